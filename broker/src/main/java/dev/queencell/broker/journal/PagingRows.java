@@ -37,7 +37,7 @@ public final class PagingRows {
       columns.add(Part.longs(pagedOut, PagedRow::epoch));
       columns.add(Part.longs(pagedOut, PagedRow::usedMicros));
       columns.add(Part.longs(pagedOut, PagedRow::dueMicros));
-      columns.add(Part.longs(pagedOut, PagedRow::orphanedMicros));
+      columns.add(Part.longs(pagedOut, PagedRow::lastDueMicros));
       parts.add(new Part("paging/out", columns));
     }
     if (!states.isEmpty()) {

@@ -37,7 +37,7 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
           case OLDEST_MESSAGE -> "paging/by_oldest";
           case LAST_USE -> "paging/by_use";
           case DUE -> "paging/by_due";
-          case ORPHANING -> "paging/by_orphaning";
+          case LAST_DUE -> "paging/by_last_due";
         };
     return order == PagedRows.Order.NAME
         ? tx.list(statement, PostgresPagedRows::row, queueId, after.name(), rowsMax)
@@ -83,7 +83,7 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
         row.getLong("paged_epoch"),
         row.getLong("paged_used_micros"),
         row.getLong("paged_due_micros"),
-        row.getLong("paged_orphaned_micros"));
+        row.getLong("paged_last_due_micros"));
   }
 
   @Override

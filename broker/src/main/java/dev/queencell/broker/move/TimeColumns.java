@@ -27,7 +27,8 @@ final class TimeColumns {
       // The end of a stream's window is the client's time.
       case "entries.due_at_micros" -> micros(column, "updated_at_micros", "kind <> 'stream'");
       // A delay counts from the age of its message.
-      case "partitions.last_due_micros" -> micros(column, "oldest_at_micros", "true");
+      case "partitions.last_due_micros", "partitions.paged_last_due_micros" ->
+          micros(column, "oldest_at_micros", "true");
       // Billing knows a tenant's count of runs by its time of creation.
       case "entries.created_at_micros" -> micros(column, column, "kind <> 'schedules'");
       default -> column.endsWith("_micros") ? micros(column, column, "true") : column;

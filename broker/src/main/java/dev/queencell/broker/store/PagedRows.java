@@ -25,8 +25,8 @@ public interface PagedRows {
     LAST_USE,
     /** Of the partitions with a delayed backlog. */
     DUE,
-    /** Of the partitions with jobs that a group can inherit. */
-    ORPHANING
+    /** Of the partitions that were paged out with a running delay. */
+    LAST_DUE
   }
 
   /** A position in an {@link Order}. Names compare by their code points, as in the index. */
@@ -70,7 +70,8 @@ public interface PagedRows {
    *
    * @param epoch 0 unless the partition is paged out
    * @param dueMicros when a delayed backlog falls due; 0 without one
-   * @param orphanedMicros when the queue's last group left delayed jobs here; 0 without such jobs
+   * @param lastDueMicros when the last delayed job falls due; 0 if no delay was running at the
+   *     page-out
    */
   record Row(
       PartitionRow identity,
@@ -78,7 +79,7 @@ public interface PagedRows {
       long epoch,
       long usedMicros,
       long dueMicros,
-      long orphanedMicros) {
+      long lastDueMicros) {
     public Position positionIn(Order order) {
       long micros =
           switch (order) {
@@ -88,7 +89,7 @@ public interface PagedRows {
             case OLDEST_MESSAGE -> contents.oldestAtMicros();
             case LAST_USE -> usedMicros;
             case DUE -> dueMicros;
-            case ORPHANING -> orphanedMicros;
+            case LAST_DUE -> lastDueMicros;
           };
       return new Position(micros, identity.name());
     }

@@ -46,7 +46,7 @@ public final class Rows {
       long epoch,
       long usedMicros,
       long dueMicros,
-      long orphanedMicros) {}
+      long lastDueMicros) {}
 
   /** What a queue knows of its paged-out partitions; only the writer reads state and times. */
   public record PagingRow(long queueId, byte[] state, long[] times) {}

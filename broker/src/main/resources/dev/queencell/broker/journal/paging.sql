@@ -4,22 +4,22 @@ UPDATE queen.partitions p
 SET first_offset = n.first_offset, next_offset = n.next_offset, segment_count = n.segment_count,
   retained_bytes = n.retained_bytes, oldest_at_micros = n.oldest_at_micros, newest_at_micros = n.newest_at_micros,
   sweep_due = n.sweep_due, idle_offset = n.next_offset, paged_epoch = n.epoch, paged_used_micros = n.used_micros,
-  paged_due_micros = nullif(n.due_micros, 0), paged_orphaned_micros = nullif(n.orphaned_micros, 0),
-  last_due_micros = n.orphaned_micros,
+  paged_due_micros = nullif(n.due_micros, 0), paged_last_due_micros = nullif(n.last_due_micros, 0),
+  last_due_micros = n.last_due_micros,
   paged_written_micros = greatest(p.created_at_micros, n.newest_at_micros),
   paged_oldest_micros = CASE WHEN n.first_offset < n.next_offset THEN n.oldest_at_micros END,
   generation = queen.next_generation(p.generation, p.ctid)
 FROM unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::bigint[], ?::bigint[], ?::boolean[],
     ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[])
   AS n (id, first_offset, next_offset, segment_count, retained_bytes, oldest_at_micros, newest_at_micros, sweep_due,
-    epoch, used_micros, due_micros, orphaned_micros)
+    epoch, used_micros, due_micros, last_due_micros)
 WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
 
 -- name: in
 -- The same index.
 UPDATE queen.partitions p
 SET paged_epoch = NULL, paged_written_micros = NULL, paged_oldest_micros = NULL, paged_used_micros = NULL,
-  paged_due_micros = NULL, paged_orphaned_micros = NULL, generation = queen.next_generation(p.generation, p.ctid)
+  paged_due_micros = NULL, paged_last_due_micros = NULL, generation = queen.next_generation(p.generation, p.ctid)
 FROM unnest(?::bigint[]) AS n (id)
 WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
 
@@ -95,11 +95,11 @@ SELECT * FROM queen.partitions
 WHERE queue_id = ? AND paged_due_micros IS NOT NULL AND (paged_due_micros, name) > (?, ?::text)
 ORDER BY paged_due_micros, name LIMIT ?;
 
--- name: by_orphaning
--- A range of partitions_by_orphaning.
+-- name: by_last_due
+-- A range of partitions_by_last_due.
 SELECT * FROM queen.partitions
-WHERE queue_id = ? AND paged_orphaned_micros IS NOT NULL AND (paged_orphaned_micros, name) > (?, ?::text)
-ORDER BY paged_orphaned_micros, name LIMIT ?;
+WHERE queue_id = ? AND paged_last_due_micros IS NOT NULL AND (paged_last_due_micros, name) > (?, ?::text)
+ORDER BY paged_last_due_micros, name LIMIT ?;
 
 -- name: sum
 -- A range of partitions_by_write. is_summed is null for an empty partition. The bytes follow StoredSize in the broker.

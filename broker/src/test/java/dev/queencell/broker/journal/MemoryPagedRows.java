@@ -26,7 +26,7 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
         paged == null ? 0 : paged.epoch(),
         paged == null ? 0 : paged.usedMicros(),
         paged == null ? 0 : paged.dueMicros(),
-        paged == null ? 0 : paged.orphanedMicros());
+        paged == null ? 0 : paged.lastDueMicros());
   }
 
   private Stream<PartitionRow> of(long queueId) {
@@ -105,7 +105,7 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
       case OLDEST_MESSAGE -> row.epoch() != 0 && isFilled;
       case LAST_USE -> row.epoch() != 0 && !isFilled;
       case DUE -> row.dueMicros() != 0;
-      case ORPHANING -> row.orphanedMicros() != 0;
+      case LAST_DUE -> row.lastDueMicros() != 0;
     };
   }
 

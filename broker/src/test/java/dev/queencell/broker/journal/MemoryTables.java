@@ -124,7 +124,7 @@ final class MemoryTables {
     rows.pagedIn.forEach(pagedOut::remove);
     for (var row : rows.pagedOut) {
       pagedOut.put(row.partitionId(), row);
-      lastDueMicros.put(row.partitionId(), row.orphanedMicros());
+      lastDueMicros.put(row.partitionId(), row.lastDueMicros());
       idleOffsets.put(row.partitionId(), row.contents().nextOffset());
       checkpoints.replace(row.partitionId(), row.contents());
     }

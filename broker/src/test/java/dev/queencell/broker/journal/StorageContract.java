@@ -671,7 +671,7 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(5, partition().idleOffset());
     write(commit -> commit.paging.lastDueMicros.put(id, start + 20));
     assertEquals(start + 20, partition().lastDueMicros());
-    assertEquals(List.of(), walk(Order.ORPHANING, Position.START));
+    assertEquals(List.of(), walk(Order.LAST_DUE, Position.START));
     assertEquals(List.of(), reader.paged().page(id, Order.LAST_WRITE, Position.START, 9));
     assertEquals(List.of(), walk(Order.DUE, Position.START));
   }
@@ -684,12 +684,12 @@ abstract class StorageContract extends StorageFixture {
       var contents =
           new Contents(0, i < 4 ? 1 : 0, 1, 8, start - i, i < 2 ? start : start + 1, false);
       long dueMicros = i < 2 ? start + i : 0;
-      long orphanedMicros = i == 2 ? start : 0;
+      long lastDueMicros = i == 2 ? start : 0;
       write(
           commit -> commit.partitions.add(row),
           commit ->
               commit.paging.pagedOut.add(
-                  new PagedRow(row.id(), contents, 1, start, dueMicros, orphanedMicros)));
+                  new PagedRow(row.id(), contents, 1, start, dueMicros, lastDueMicros)));
     }
     var byWrite = List.of(names.get(1), names.get(0), "B", "a", "empty");
 
@@ -701,7 +701,7 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(names.subList(0, 4).reversed(), walk(Order.OLDEST_MESSAGE, Position.START));
     assertEquals(List.of("empty"), walk(Order.LAST_USE, Position.START));
     assertEquals(names.subList(0, 2), walk(Order.DUE, Position.START));
-    assertEquals(List.of("a"), walk(Order.ORPHANING, Position.START));
+    assertEquals(List.of("a"), walk(Order.LAST_DUE, Position.START));
   }
 
   @Test

@@ -3,16 +3,19 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
-import java.util.UUID;
+import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -22,6 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A delayed message keeps its delay when its partition is paged out. */
 class PagedDelaysTest extends PagingFixture {
+  private static final int MANY = 7_000;
+
   /** Schedules one job in each of some partitions, for six minutes from now. */
   private List<PushOutcome> schedule(int from, int to) {
     var items =
@@ -52,8 +57,7 @@ class PagedDelaysTest extends PagingFixture {
     }
     handle(BATCH, 2 * BATCH);
     simulation.pass(Duration.ofMinutes(1));
-    assertEquals(
-        64 + 10, inMemory(), "the jobs stay in memory, and a crash keeps no other partition");
+    assertEquals(64, inMemory());
 
     simulation.holdReads(true);
     simulation.seek(all("billing"), 0);
@@ -172,7 +176,7 @@ class PagedDelaysTest extends PagingFixture {
   void moreSkippedJobsThanAReplayMayHoldNeitherStallItNorGetLost(String delivery, String group) {
     int jobs = 3_000;
     simulation.skipInvariants();
-    simulation.restartWithLedger(delivery.equals("span") ? 2L << 20 : 3L << 20);
+    simulation.restartWithLedger(group.equals("successor") ? 12L << 20 : 2L << 20);
     queue.configure("'delivery':'%s','dedupWindowSeconds':0".formatted(delivery));
     for (int first = -jobs; first < 0; first += 1_000) {
       skipScheduledJobs(first, first + 1_000);
@@ -196,25 +200,98 @@ class PagedDelaysTest extends PagingFixture {
     assertEquals(range(-jobs, 0), drainByLongPolls(group));
   }
 
-  @Test
-  void skippedJobsCountAgainstTheirTenantsMemoryUntilAPurge() {
+  /** Skips twice as many jobs as the tenant's memory holds partitions. */
+  private void skipMoreJobsThanMemoryHolds() {
     simulation.skipInvariants();
     simulation.restartWithLedger(4L << 20);
     queue.configure("'delivery':'shared','dedupWindowSeconds':0");
     admitOnFree();
-    IntStream.range(0, 3).forEach(step -> skipScheduledJobs(1_000 * step, 1_000 * (step + 1)));
-    var calls = simulation.engine().calls();
-    assertEquals(0, calls.onQueue(TENANT, "orders", found -> found.idle.withWork()).orElseThrow());
-
-    assertEquals(PushOutcome.MEMORY_FULL, schedule(3_000, 4_000).getLast().failure());
-    var neighbour = new SimulatedQueue(simulation, new UUID(2, 2), "orders");
-    neighbour.push("m");
-    assertEquals(1, neighbour.pop(1).size());
-
-    new QueueCalls(calls).purge(TENANT, "orders", null);
+    skipJobsBetweenMessages(MANY);
     simulation.pass(Duration.ofMinutes(1));
-    schedule(3_000, 4_000);
-    assertEquals(1_000, queue.view().pending());
+    inMemoryMax = MANY / 2;
+  }
+
+  /** Keeps the tenant in memory for some minutes. */
+  private void passInUse(int minutes) {
+    for (int minute = 0; minute < minutes; minute++) {
+      var _ = queue.view();
+      simulation.pass(Duration.ofMinutes(1));
+    }
+  }
+
+  @Test
+  void skippedJobsCostNoMemory() {
+    skipMoreJobsThanMemoryHolds();
+    assertEquals(64, inMemory());
+    simulation.kill();
+
+    assertNull(push(MANY, MANY + 2_000).getLast().failure());
+    assertEquals(64 + 2_000, inMemory());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aReplayOfMoreJobsThanMemoryHoldsLosesNothingAndLeavesRoomForPushes(boolean crashes) {
+    skipMoreJobsThanMemoryHolds();
+    simulation.seek(all("billing"), 0);
+    var early = drainByLongPolls("billing");
+    assertEquals(range(0, MANY), early.stream().distinct().toList());
+    assertTrue(early.size() < 2 * MANY, "some jobs block their partitions");
+    passInUse(1);
+    if (crashes) {
+      simulation.kill();
+    }
+    assertEquals(3 * MANY - early.size(), lag("billing"));
+    assertNull(push(MANY, MANY + BATCH).getLast().failure());
+
+    passInUse(6);
+    assertEquals(
+        Stream.concat(
+                IntStream.range(0, 3 * MANY).mapToObj(n -> n / 3),
+                range(MANY, MANY + BATCH).stream())
+            .toList(),
+        Stream.concat(early.stream(), drainByLongPolls("billing").stream()).sorted().toList());
+  }
+
+  @Test
+  void jobsBehindLeasesTakeNoMoreMemory() {
+    skipMoreJobsThanMemoryHolds();
+    queue.configure("'partitionConcurrency':1");
+    var seen = new HashSet<String>();
+    for (int pops = 0; pops < 200 && seen.size() < MANY; pops++) {
+      var leased = queue.pop(BATCH);
+      simulation.pass(Duration.ofMillis(250));
+      seen.addAll(SimulatedQueue.texts(leased));
+      queue.ack(leased, AckStatus.COMPLETED);
+    }
+
+    assertEquals(MANY, seen.size());
+    assertTrue(inMemory() < inMemoryMax, inMemory() + " are in memory");
+  }
+
+  @Test
+  void blockingJobsAreSetAsideOnceThereIsMemory() {
+    skipMoreJobsThanMemoryHolds();
+    simulation.seek(all("billing"), 0);
+    int early = drainByLongPolls("billing").size();
+    // This group finds no room in the partitions that the other one keeps in memory.
+    simulation.seek(all("audit"), 0);
+    passInUse(1);
+    passInUse(1);
+    var counters = simulation.engine().calls().term().counters;
+    long before = counters.coldReads.sum();
+    passInUse(1);
+    long reads = counters.coldReads.sum() - before;
+    assertEquals(0, reads, "nothing is read while nothing fits");
+    simulation.unload(TENANT);
+    simulation.pass(Duration.ofSeconds(20));
+    assertFalse(simulation.isResident(TENANT), "the wait for memory loads no tenant");
+
+    deleteGroup("audit", true);
+    simulation.restartWithLedger(64L << 20);
+    inMemoryMax = MANY;
+    assertEquals(2 * MANY - early, drainByLongPolls("billing").size());
+    assertEquals(0, queue.view().ready());
   }
 
   @Test
@@ -245,27 +322,31 @@ class PagedDelaysTest extends PagingFixture {
   }
 
   @Test
-  void pagedOutJobsThatAGroupCanInheritCountAgainstTheirTenantsMemory() {
-    simulation.skipInvariants();
-    simulation.restartWithLedger(4L << 20);
-    queue.configure("'delivery':'shared','dedupWindowSeconds':0");
-    admitOnFree();
-    IntStream.range(0, 3).forEach(step -> skipScheduledJobs(1_000 * step, 1_000 * (step + 1)));
+  void anInheritanceBeyondTheTenantsMemoryIsRefusedAndLosesNothing() {
+    skipMoreJobsThanMemoryHolds();
     push(0, 1);
     deleteGroup("billing", true);
-    for (int minute = 0; minute < 8; minute++) {
-      assertEquals(3_001, queue.view().pending());
-      simulation.pass(Duration.ofMinutes(1));
-    }
     simulation.kill();
-    assertEquals(3_001, queue.view().pending());
-    assertTrue(inMemory() < 100, inMemory() + " are in memory");
 
-    assertEquals(PushOutcome.MEMORY_FULL, push(3_000, 4_000).getLast().failure());
-    inMemoryMax = 4_000;
-    assertTrue(drainByLongPolls("successor").containsAll(range(0, 3_000)));
-    simulation.pass(Duration.ofMinutes(1));
-    assertNull(push(4_000, 6_000).getLast().failure(), "completed jobs take no memory");
+    var refusal = assertThrows(CompletionException.class, () -> drainByLongPolls("successor"));
+    assertEquals(PushOutcome.MEMORY_FULL.text(), refusal.getCause().getMessage());
+    passInUse(6);
+    assertEquals(
+        3 * MANY + 1, pop("successor", false).size() + drainByLongPolls("successor").size());
+  }
+
+  @Test
+  void jobsThatWereDueBeforeTheDeletionTakeNoRoomOfAnInheritance() {
+    skipMoreJobsThanMemoryHolds();
+    passInUse(6);
+    skipScheduledJobs(-1_000, 0);
+    passInUse(1);
+    push(0, 1);
+    deleteGroup("billing", true);
+    passInUse(6);
+    simulation.kill();
+
+    assertEquals(range(-1_000, 0), drainByLongPolls("successor"));
   }
 
   @Test

@@ -1,9 +1,11 @@
 package dev.queencell.broker.writer;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PartitionFilter;
@@ -27,6 +29,7 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -277,8 +280,11 @@ class PagedTotalsTest {
   @Test
   void aSeekFindsItsDirectionHoweverSlowItsReadsAre() {
     start(1, "shared");
+    // Only a read finds the seek's offset in a partition with an older and a newer message.
+    push(5);
+    pop("billing", null, 1, false, null);
     simulation.seek(all("billing"), 0);
-    pop("billing", "order-30", 1, false, null);
+    pop("billing", "order-5", 2, false, null);
     simulation.pass(Duration.ofSeconds(1));
     Function<long[], Map<Long, Long>> slowRead =
         ids -> {
@@ -293,20 +299,61 @@ class PagedTotalsTest {
     assertEquals(ORDERS, backlog());
   }
 
+  @Test
+  void aSeekReadsOffsetsOnlyWhereItsTimeDividesAPartition() {
+    start(1, "span");
+    IntStream.range(ORDERS, 2 * ORDERS).forEach(this::push);
+
+    new SeekCalls(simulation.engine().calls())
+        .seek(
+            all("billing"),
+            times.get(ORDERS + 10),
+            Integer.MAX_VALUE,
+            ids -> fail(ids.length + " are read"));
+
+    assertEquals(ORDERS - 10, backlog());
+  }
+
+  @Test
+  void aStoredInheritanceOpensAsAReplayFromTheBeginning() {
+    start(1, "shared");
+    simulation.seek(all("billing"), 0);
+    simulation.pass(Duration.ofSeconds(1));
+    UnaryOperator<String> stored =
+        text ->
+            new String(new StateOutput().bytes(text.getBytes(ISO_8859_1)).toBytes(), ISO_8859_1);
+    simulation.storage.changePagingStates(
+        row -> {
+          var state =
+              new String(row.state(), ISO_8859_1)
+                  .replace(stored.apply("SEEK"), stored.apply("INHERITANCE"));
+          assertTrue(state.contains("INHERITANCE"));
+          return new PagingRow(row.queueId(), state.getBytes(ISO_8859_1), row.times());
+        });
+    simulation.kill();
+
+    checkAgainstPartitions();
+    assertEquals(ORDERS, backlog());
+  }
+
   @ParameterizedTest
-  @ValueSource(ints = {1, 2})
+  @ValueSource(ints = {1, 2, 3})
   void earlierFormatsOfThePagingStateStillOpen(int format) {
     start(1, "shared");
     simulation.seek(all("billing"), times.get(10));
     simulation.pass(Duration.ofSeconds(1));
+    // Format 3 lacks an empty text, one byte, and three times.
     // Format 2 lacks the last number, one byte here, and has two more times before the last one.
     // Format 1 lacks another byte, and the last time.
     simulation.storage.changePagingStates(
         row -> {
-          var state = Arrays.copyOf(row.state(), row.state().length - (3 - format));
+          var state = Arrays.copyOf(row.state(), row.state().length - (4 - format));
           state[0] = new StateOutput().number(format).toBytes()[0];
-          int last = row.times().length - 1;
-          var more = format == 1 ? LongStream.empty() : LongStream.of(0, -1, row.times()[last]);
+          int last = row.times().length - 4;
+          var more =
+              format == 1
+                  ? LongStream.empty()
+                  : LongStream.of(0, -1, row.times()[last]).skip(format == 3 ? 2 : 0);
           return new PagingRow(
               row.queueId(),
               state,

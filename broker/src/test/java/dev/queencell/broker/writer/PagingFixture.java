@@ -51,32 +51,42 @@ abstract class PagingFixture {
     return simulation.engine().push(TENANT, items.toList());
   }
 
+  /** A pop of the queue's partitions with the given width. */
+  static PopRequest request(
+      String group,
+      int batch,
+      PopRequest.Width width,
+      boolean autoAck,
+      int waitMs,
+      boolean fromNew) {
+    return new PopRequest(
+        TENANT,
+        "orders",
+        null,
+        null,
+        null,
+        group,
+        batch,
+        width == PopRequest.Width.SENT ? batch : 1,
+        autoAck,
+        waitMs,
+        0,
+        fromNew,
+        null,
+        width,
+        false,
+        null,
+        PlanHeaders.NO_LIMIT,
+        Caller.UNKNOWN,
+        SimulatedQueue.ORDINARY);
+  }
+
   List<String> pop(String group, boolean fromNew) {
     return pop(group, fromNew, 0);
   }
 
   private List<String> pop(String group, boolean fromNew, int waitMs) {
-    var request =
-        new PopRequest(
-            TENANT,
-            "orders",
-            null,
-            null,
-            null,
-            group,
-            BATCH,
-            BATCH,
-            true,
-            waitMs,
-            0,
-            fromNew,
-            null,
-            PopRequest.Width.SENT,
-            false,
-            null,
-            PlanHeaders.NO_LIMIT,
-            Caller.UNKNOWN,
-            SimulatedQueue.ORDINARY);
+    var request = request(group, BATCH, PopRequest.Width.SENT, true, waitMs, fromNew);
     var result = simulation.engine().pop(request).result();
     if (waitMs > 0) {
       // The pager backs off for some time when no partition can leave memory.

@@ -4,13 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.Seeds;
-import dev.queencell.broker.store.Caller;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -206,27 +204,7 @@ class ReplayOrderTest extends PagingFixture {
   void autopilotSharesTheWholeReplayAmongItsConsumers() {
     simulation.skipInvariants();
     handle(0, ORDERS);
-    var request =
-        new PopRequest(
-            TENANT,
-            "orders",
-            null,
-            null,
-            null,
-            "billing",
-            100,
-            1,
-            false,
-            5_000,
-            0,
-            false,
-            null,
-            PopRequest.Width.AUTOPILOT,
-            false,
-            null,
-            PlanHeaders.NO_LIMIT,
-            Caller.UNKNOWN,
-            SimulatedQueue.ORDINARY);
+    var request = request("billing", 100, PopRequest.Width.AUTOPILOT, false, 5_000, false);
     simulation.seek(all("billing"), 0);
     simulation.hold();
     var polls = Stream.generate(() -> simulation.engine().pop(request).result()).limit(10).toList();
@@ -280,7 +258,8 @@ class ReplayOrderTest extends PagingFixture {
     var slow = calls.onQueue(TENANT, "orders", found -> found.partitions.get("slow")).orElseThrow();
     for (int orders = 0; orders < ORDERS; ) {
       orders += (int) complete(4).stream().filter(order -> order >= 0).count();
-      assertTrue(!slow.isPagedOut || slow.isFinished(), "paged out after " + orders + " orders");
+      var next = slow.queue.pagedOut.replayAfter(slow.queue.groups.get(PopRequest.QUEUE_MODE));
+      assertFalse(slow.isAfter(next), "sent back after " + orders + " orders");
     }
   }
 }

@@ -88,7 +88,7 @@ BEGIN
   INSERT INTO queen.paged_queues SELECT n, 0, '7', '{7}' FROM t;
   INSERT INTO queen.partitions
     (id, queue_id, name, created_at_micros, paged_epoch, paged_written_micros, paged_oldest_micros, paged_used_micros,
-     paged_due_micros, paged_orphaned_micros)
+     paged_due_micros, paged_last_due_micros)
   SELECT n + 100000 * i, n, 'paged ' || i, 7, 1, 7, nullif(i, 2), 7, 7, 7 FROM t, generate_series(1, 2) AS i;
   INSERT INTO queen.saved_queues SELECT n, '7' FROM t;
   INSERT INTO queen.absent_tenants SELECT id, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, 7, '7', 7, '[]' FROM t;

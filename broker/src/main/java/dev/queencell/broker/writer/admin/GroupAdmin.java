@@ -14,7 +14,6 @@ import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
@@ -226,11 +225,6 @@ public record GroupAdmin(
     if (atMicros != queue.options.orphanedAtMicros()) {
       queue.options = OptionsJson.orphaned(queue.options, atMicros);
       directory.write(queue);
-      new PagedChanges(queue.pagedOut).forgetOrphanedJobs();
-      queue
-          .partitions
-          .values()
-          .forEach(one -> new DueTimes(one).markOrphanedJobs(commit.timeline()));
     }
   }
 
@@ -252,8 +246,7 @@ public record GroupAdmin(
         deleted++;
       }
     }
-    group.ready.forEach(GroupCursor::leaveReady);
-    group.ready.clear();
+    group.removeReadyIf(_ -> true);
     group.seeding = false;
     directory.remove(group);
     group.queue.idle.groupRemoved();

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
@@ -102,12 +101,16 @@ public record Cursors(
    * sorted for the receives of an SQS FIFO queue.
    */
   private static boolean needsCursorsAtOnce(Group group) {
-    var options = group.queue.options;
     return group.queue.isFifo()
         ? group.isQueueMode()
-        : options.delaysMessages()
-            && QueueOptions.DELIVERY_SHARED.equals(options.delivery())
-            && group.queue.charge.admitsSpareCursors();
+        : group.queue.defersJobs() && group.queue.charge.admitsSpareCursors();
+  }
+
+  /**
+   * Whether a group that has popped can defer no message, because the quota or the disk is full.
+   */
+  public boolean lacksStorageToDefer(Group group) {
+    return group.terms != null && budget.isFull(group);
   }
 
   /** Makes a cursor that a group needs at once, after a load or its subscription. */

@@ -45,9 +45,6 @@ public final class DeferredMessages {
   /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
   static final int ROW_OVERHEAD_BYTES = 320;
 
-  /** The heap of this object with a first row and a small bitmap, and of the cursor's alarm. */
-  static final int HEAP_BYTES = 750;
-
   private static final int COUNT_ROWS_MAX = 1_000;
   private static final int EXPIRY_ROWS_MAX = 500;
 

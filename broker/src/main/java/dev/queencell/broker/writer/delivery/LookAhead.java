@@ -29,6 +29,11 @@ final class LookAhead {
   private long stoppedAt = -1;
 
   private long stoppedAtDueMicros;
+
+  /** The head for whose deferral the last look has found no room, and when that job is due. */
+  private long refusedAt = -1;
+
+  private long refusedDueMicros;
   private long nextMicros;
   private boolean reading;
   private int misses;
@@ -50,6 +55,16 @@ final class LookAhead {
         : nextMicros;
   }
 
+  /** Whether the head has yet to be looked at, or its deferral is only throttled. */
+  boolean isPending() {
+    return refusedDueMicros() == 0 && (reading || dueMicros() != Long.MAX_VALUE);
+  }
+
+  /** When the head is due if there was no room to defer it; else 0. */
+  long refusedDueMicros() {
+    return cursor.nextWanted() == refusedAt ? refusedDueMicros : 0;
+  }
+
   private boolean isBlocked() {
     return cursor.gone || cursor.fetching || cursor.group.seeding;
   }
@@ -62,11 +77,18 @@ final class LookAhead {
   /** Looks again at a head that is known, after a seek or new options. */
   void forget() {
     stoppedAt = -1;
+    refusedAt = -1;
   }
 
   void look(ColdReader reader) {
     long nowMicros = cursor.nowMicros();
     if (dueMicros() > nowMicros) {
+      return;
+    }
+    if (refusedDueMicros() > nowMicros && !cursor.offloaded().maySetAside()) {
+      // All cursors that wait for memory share the writer's passes, and read nothing.
+      long pauseMicros = OpenBudget.Deferral.NO.pauseMicros;
+      nextMicros = (nowMicros / pauseMicros + 1) * pauseMicros;
       return;
     }
     long head = cursor.nextWanted();
@@ -118,14 +140,20 @@ final class LookAhead {
         stopAt(next, due);
         return;
       }
-      long pauseMicros = cursor.deferralPauseMicros(frame.sizeBytes());
-      if (pauseMicros > 0) {
-        nextMicros = now + pauseMicros;
+      var deferral =
+          cursor.offloaded().maySetAside()
+              ? cursor.requestDeferral(frame.sizeBytes())
+              : OpenBudget.Deferral.NO;
+      refusedAt = deferral == OpenBudget.Deferral.NO ? next : -1;
+      refusedDueMicros = due;
+      if (deferral != OpenBudget.Deferral.NOW) {
+        nextMicros = now + deferral.pauseMicros;
         return;
       }
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
       message.dueMicros = due;
-      cursor.offloaded().passDeferred(message, walk.only(segment, next));
+      cursor.offloaded().addDeferred(message, walk.only(segment, next));
+      cursor.passWithoutPop(next);
     }
     nextMicros = now;
   }

@@ -208,7 +208,21 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long delayedUntilMicros() {
-    return Math.max(headDueMicros, firstNewDueMicros());
+    return Math.max(
+        headDueMicros, isDeferralRefused() ? lookAhead.refusedDueMicros() : firstNewDueMicros());
+  }
+
+  @Override
+  protected boolean isDeferralRefused() {
+    // At a full quota, a pop may still set the job aside in memory.
+    return lookAhead != null
+        && lookAhead.refusedDueMicros() > nowMicros()
+        && (headDueMicros != 0 || !offloaded().maySetAside());
+  }
+
+  @Override
+  protected boolean hasDeferredJob() {
+    return offloaded().isFirstDeferredNew();
   }
 
   public DeferredMessages deferred() {
@@ -344,14 +358,22 @@ public final class MessageCursor extends GroupCursor {
     deferred.rewindTo(message.dueMicros);
   }
 
+  /** Moves behind the first new message, which the look-ahead has deferred. */
+  void passWithoutPop(long offset) {
+    long before = passedByPops();
+    headDueMicros = 0;
+    pass(offset);
+    beforeLookAhead = before;
+  }
+
   @Override
   public long passedByPops() {
     return Math.min(beforeLookAhead, passed());
   }
 
-  /** How long to wait before a message of some bytes may be deferred; 0 for at once. */
-  long deferralPauseMicros(int bytes) {
-    return budget.defers(group, bytes).pauseMicros;
+  /** Whether a message of some bytes may be deferred; see {@link OpenBudget#defers}. */
+  OpenBudget.Deferral requestDeferral(int bytes) {
+    return budget.defers(group, bytes);
   }
 
   /** Counts stored bytes of deferred messages; fewer for a negative number. */
@@ -544,6 +566,9 @@ public final class MessageCursor extends GroupCursor {
     if (starved) {
       return 0;
     }
+    if (isDeferralRefused() && openCount() == 0) {
+      return lookAhead.refusedDueMicros();
+    }
     return alarm == null ? Long.MAX_VALUE : alarmMicros;
   }
 
@@ -723,6 +748,7 @@ public final class MessageCursor extends GroupCursor {
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksRoom() {
     return starved
+        || (isDeferralRefused() && !offloaded().maySetAside())
         || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
             && undelivered() + offloaded().dueDeferredCount() > 0

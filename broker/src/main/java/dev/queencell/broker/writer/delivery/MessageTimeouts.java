@@ -288,7 +288,7 @@ public final class MessageTimeouts {
         || !MessageCursor.waitsLong(message, now)) {
       return;
     }
-    long pauseMicros = cursor.deferralPauseMicros(alone.frames().length);
+    long pauseMicros = cursor.requestDeferral(alone.frames().length).pauseMicros;
     if (pauseMicros > 0) {
       cursor.defersFromMicros = now + pauseMicros;
       return;

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.state.QueueCharge;
 import java.util.List;
 import java.util.function.Predicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
@@ -92,13 +93,23 @@ public record OffloadedMessages(MessageCursor cursor) {
     storeDeferred(message);
   }
 
-  /** Defers the first new message without a pop, and moves the cursor behind it. */
-  void passDeferred(OpenMessage message, Segment alone) {
-    addDeferred(message, alone);
-    cursor.headDueMicros = 0;
-    long before = cursor.passedByPops();
-    cursor.pass(message.offset);
-    cursor.beforeLookAhead = before;
+  /** Whether memory allows setting a delayed job aside, which pins an idle partition. */
+  public boolean maySetAside() {
+    var partition = cursor.partition;
+    return partition.hasWork || cursor.hasDeferredJob() || partition.queue.idle.admitsPins(0);
+  }
+
+  /** Whether the deferred message that falls due first waits for its delay, not for a retry. */
+  boolean isFirstDeferredNew() {
+    var row = cursor.deferred == null ? null : cursor.deferred.first();
+    return row != null && row.deliveries() == 0;
+  }
+
+  /** Whether the look-ahead may be about to defer a delayed job. */
+  public boolean mayDeferHead() {
+    return cursor.lookAhead != null
+        && cursor.partition.lastDueMicros > cursor.nowMicros()
+        && cursor.lookAhead.isPending();
   }
 
   /** Defers a waiting message that has a copy. */
@@ -124,7 +135,7 @@ public record OffloadedMessages(MessageCursor cursor) {
       cursor.shelved.add(message.toRow(cursor));
       cursor.release(message);
     }
-    // The bound that the cursor has met may be one that holds only new messages back.
+    // Shelved messages are redelivered even at the plan's limit, so a starved cursor tries again.
     cursor.unstarve();
   }
 
@@ -149,7 +160,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   long heapBytes() {
-    return (deferredCount() == 0 ? 0 : DeferredMessages.HEAP_BYTES)
+    return (deferredCount() == 0 ? 0 : QueueCharge.DEFERRED_BYTES)
         + (cursor.shelved == null ? 0 : cursor.shelved.heapBytes());
   }
 }

@@ -33,8 +33,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
   public void restart() {
     if (group.queue.idle.mayPageOut()) {
       group.replayedUpTo = Position.START;
-      group.ready.stream().filter(GroupCursor::awaitsReplay).forEach(GroupCursor::leaveReady);
-      group.ready.removeIf(cursor -> !cursor.inReady);
+      group.removeReadyIf(GroupCursor::awaitsReplay);
       group.queue.partitions.values().forEach(this::addCursorIfAhead);
       group.consumers.touch(null);
     }

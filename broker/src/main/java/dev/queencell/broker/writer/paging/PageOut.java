@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.EndedLeases;
+import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
@@ -55,8 +56,9 @@ public record PageOut(
     if (idle.recentToReview + idle.recurringToReview > 0) {
       return 0;
     }
-    long dueMicros = Math.min(idle.reviewAtMicros, idle.pinEndMicros());
-    return idle.excess() > 0 ? Math.min(idle.backoffUntilMicros, dueMicros) : dueMicros;
+    return idle.excess() > 0
+        ? Math.min(idle.backoffUntilMicros, idle.reviewAtMicros)
+        : idle.reviewAtMicros;
   }
 
   /**
@@ -67,7 +69,6 @@ public record PageOut(
    */
   int step(Queue queue, Predicate<Partition> isNamed, int rowsMax) {
     var idle = queue.idle;
-    idle.endPins(STEP_VISITS_MAX);
     if (idle.reviewAtMicros <= commit.nowMicros()) {
       idle.reviewAtMicros = Long.MAX_VALUE;
       idle.recentToReview = idle.recent.size();
@@ -170,6 +171,7 @@ public record PageOut(
           || (cursor.suspension != null && !isDelayed(cursor))
           || cursor.openCount() > 0
           || (cursor instanceof SpanCursor span && span.lease != null)
+          || (cursor instanceof MessageCursor messages && messages.offloaded().mayDeferHead())
           || needsEndedLease(cursor)) {
         return false;
       }
@@ -207,7 +209,7 @@ public record PageOut(
       return true;
     }
     if (cursor != null && isDelayed(cursor)) {
-      return cursor.delayedUntilMicros() <= commit.nowMicros() + Walks.DUE_LEAD_MICROS;
+      return cursor.delayedUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS;
     }
     if (cursor != null && cursor.inReady && keepsPlace(cursor)) {
       return true;

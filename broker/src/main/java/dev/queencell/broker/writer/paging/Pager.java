@@ -86,7 +86,7 @@ public record Pager(
       // One read may page in more than one commit pages out, so the next commit pages out first.
       commit.later(() -> commit.pagingDue.add(queue));
     } else if (!startRead(queue, isLoaded)) {
-      long read = Math.min(retention.pagedOutDueMicros(queue), queue.pagedOut.dueMicros());
+      long read = Math.min(retention.pagedOutDueMicros(queue), walks.delays().dueMicros(queue));
       long due =
           Math.min(
               Math.max(pageOut.dueMicros(queue), now + STEP_PAUSE_MICROS),
@@ -101,12 +101,15 @@ public record Pager(
     if (!queue.pagedOut.hasBegun()) {
       return false;
     }
+    var delays = walks.delays();
     List<Predicate<Queue>> kinds =
         List.of(
             walks::list,
             one -> walks.replay(one, isLoaded),
-            walks::inherit,
-            one -> walks.due(one, isLoaded),
+            delays::inherit,
+            one -> isLoaded && delays.countEnded(one),
+            one -> isLoaded && delays.defer(one),
+            one -> delays.due(one, isLoaded),
             one -> isLoaded && walks.recount(one),
             one -> isLoaded && walks.expire(one));
     int turn = queue.pagedOut.reads.turn++;

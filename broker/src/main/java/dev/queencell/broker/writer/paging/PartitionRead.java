@@ -146,9 +146,7 @@ final class PartitionRead {
     var partition =
         new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
     partition.isPagedOut = true;
-    partition.lastDueMicros = isPurged ? 0 : row.orphanedMicros();
-    long orphanedAt = queue.options.orphanedAtMicros();
-    partition.hasOrphanedJobs = !isPurged && orphanedAt != 0 && row.orphanedMicros() >= orphanedAt;
+    partition.lastDueMicros = isPurged ? 0 : row.lastDueMicros();
     partition.usedAtSeconds =
         (int)
             TimeUnit.MICROSECONDS.toSeconds(

@@ -33,9 +33,6 @@ public record Walks(
   /** Retention's partitions are paged in so much ahead, so that they share reads and commits. */
   static final long EXPIRY_LEAD_MICROS = 10_000_000;
 
-  /** The same for the partitions with a delayed backlog. */
-  static final long DUE_LEAD_MICROS = 1_000_000;
-
   /** No further page is read for retention while so many partitions wait for it. */
   private static final int EXPIRING_MAX = 512;
 
@@ -124,54 +121,8 @@ public record Walks(
     }
   }
 
-  /** Pages in the next partitions whose delayed backlog has fallen due. */
-  boolean due(Queue queue, boolean isLoaded) {
-    var paged = queue.pagedOut;
-    boolean isDue = isLoaded && paged.dueMicros() <= commit.nowMicros() && queue.idle.admitsPage();
-    if (!isDue && !paged.isDuePageAwaited) {
-      return false;
-    }
-    pageIn.read(queue, Order.DUE, paged.dueAfter, this::takeDueBacklog);
-    return true;
-  }
-
-  private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
-    var paged = read.queue.pagedOut;
-    paged.isDuePageAwaited = false;
-    read.queue.groups.values().forEach(group -> group.consumers.touch(null));
-    for (int i = 0; i < read.rows.size(); i++) {
-      long dueMicros = read.rows.get(i).dueMicros();
-      if (dueMicros > commit.nowMicros() + DUE_LEAD_MICROS) {
-        paged.dueAfter = Position.before(dueMicros);
-        return;
-      }
-      pageIn.take(page.partitions().get(i));
-    }
-    paged.dueAfter = Objects.requireNonNullElse(page.next(), Position.END);
-    if (paged.dueAfter.isEnd()) {
-      paged.groups.values().forEach(PagedGroup::clearDelayedBacklog);
-    }
-  }
-
-  /** Pages in the next partitions with jobs that a group inherits. */
-  boolean inherit(Queue queue) {
-    var walk = queue.pagedOut.inheritance;
-    if (walk.after.isEnd()) {
-      return false;
-    }
-    pageIn.read(
-        queue,
-        Order.ORPHANING,
-        walk.after,
-        (_, page) -> {
-          page.partitions().stream().filter(one -> one.hasOrphanedJobs).forEach(pageIn::take);
-          walk.after = Objects.requireNonNullElse(page.next(), Position.END);
-          if (walk.after.isEnd()) {
-            walk.waiting.forEach(commit::later);
-            walk.waiting.clear();
-          }
-        });
-    return true;
+  DelayWalks delays() {
+    return new DelayWalks(commit, cursors, pageIn);
   }
 
   boolean recount(Queue queue) {

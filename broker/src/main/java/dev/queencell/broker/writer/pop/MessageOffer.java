@@ -378,7 +378,9 @@ public final class MessageOffer implements PopClaims.Offer {
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
-    if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
+    if (cursor.keepsOrder()
+        || !claims.pop.request.terms().passesDelayed()
+        || !cursor.offloaded().maySetAside()) {
       headDueMicros = delayed.dueMicros;
       return false;
     }

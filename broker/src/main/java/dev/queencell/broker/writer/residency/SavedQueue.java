@@ -26,7 +26,7 @@ import java.util.Map;
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
-  private static final int FORMAT = 5;
+  private static final int FORMAT = 6;
 
   /** The entries that set no alarm, so that a load may restore them in steps. */
   private enum Entry {
@@ -72,7 +72,6 @@ final class SavedQueue {
             .number(partition.id)
             .number(partition.usedAtSeconds)
             .number(partition.lastDueMicros)
-            .flag(partition.hasOrphanedJobs)
             .flag(partition.waitsForGroup);
       }
       for (var cursor : partition.cursors()) {
@@ -126,7 +125,6 @@ final class SavedQueue {
         var partition = partition(queue);
         partition.usedAtSeconds = in.integer();
         partition.lastDueMicros = in.number();
-        partition.hasOrphanedJobs = in.flag();
         partition.waitsForGroup = in.flag();
       }
       case GROUP -> groups.get(in.number()).restore(in);

@@ -149,7 +149,7 @@ public final class TenantLoader {
     }
     var partition =
         new Partition(queue, row.id(), row.name(), row.createdAtMicros(), stored.contents());
-    new DueTimes(partition).load(stored.lastDueMicros(), clock.time.timeline());
+    new DueTimes(partition).load(stored.lastDueMicros());
     directory.add(partition);
     queue.idle.load(partition, stored.idleOffset());
     partitions.put(partition.id, partition);

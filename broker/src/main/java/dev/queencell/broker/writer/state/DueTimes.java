@@ -24,21 +24,33 @@ public record DueTimes(Partition partition) {
   }
 
   /** Restores an upper bound from the partition's row. */
-  public void load(long storedMicros, Timeline timeline) {
+  public void load(long storedMicros) {
     if (partition.queue.options.delaysMessages()) {
       partition.lastDueMicros = partition.firstOffset < partition.nextOffset ? storedMicros : 0;
       raise(partition.newestAtMicros, UNSTORED_SECONDS_MAX);
-      markOrphanedJobs(timeline);
     }
   }
 
-  /** Records whether a delay was running when the queue's last group was deleted. */
-  public void markOrphanedJobs(Timeline timeline) {
+  /** Whether a delay was running when the queue's last group was deleted. */
+  public boolean hasOrphanedJobs(Timeline timeline) {
     long orphanedAt = partition.queue.options.orphanedAtMicros();
-    partition.hasOrphanedJobs =
-        partition.firstOffset < partition.nextOffset
-            && partition.oldestAtMicros < orphanedAt
-            && orphanedAt <= partition.delayEndMicros(timeline);
+    return partition.oldestAtMicros < orphanedAt && isRunningAt(orphanedAt, timeline);
+  }
+
+  /** Forgets the last due time, unless a seek or an inheritance can bring back a waiting job. */
+  void forgetIfEnded(OpenCommit commit) {
+    if (!isRunningAt(commit.nowMicros(), commit.timeline())
+        && !hasOrphanedJobs(commit.timeline())) {
+      partition.lastDueMicros = 0;
+    }
+  }
+
+  /** Allows for outages that a wrong wall clock has overstated. */
+  private boolean isRunningAt(long micros, Timeline timeline) {
+    long oldest = partition.oldestAtMicros;
+    return partition.lastDueMicros != 0
+        && partition.firstOffset < partition.nextOffset
+        && micros <= partition.lastDueMicros + timeline.ageFrom(oldest) - oldest;
   }
 
   /** An added second covers the time until the message's segment is sealed. */

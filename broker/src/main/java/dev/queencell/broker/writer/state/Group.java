@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** A consumer group on a queue: which partitions are ready for it, and who waits. */
 public final class Group {
@@ -173,6 +174,19 @@ public final class Group {
     return subscribedFromMicros != 0 && subscribedFromMicros == queue.options.orphanedAtMicros();
   }
 
+  /** Whether a pop would start an inheritance by subscribing its group, which may be new. */
+  static boolean wouldInherit(Queue queue, PopRequest request) {
+    var group = queue.groups.get(request.group());
+    if (group != null && group.registered) {
+      return !group.subscribes() && group.inherits();
+    }
+    return queue.options.orphanedAtMicros() != 0
+        && request.fromNew()
+        && request.from() == null
+        && !request.group().equals(PopRequest.QUEUE_MODE)
+        && queue.groups.size() == (group == null ? 0 : 1);
+  }
+
   /** Whether the group reads every partition, also those on which it has no cursor yet. */
   public boolean subscribes() {
     return registered && seeded;
@@ -190,6 +204,12 @@ public final class Group {
     takenSinceRefill++;
     cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
     return cursor;
+  }
+
+  /** Takes some cursors out of the ready list. */
+  public void removeReadyIf(Predicate<GroupCursor> leaves) {
+    ready.stream().filter(leaves).forEach(GroupCursor::leaveReady);
+    ready.removeIf(cursor -> !cursor.inReady);
   }
 
   /**

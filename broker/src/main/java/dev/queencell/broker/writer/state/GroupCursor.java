@@ -161,6 +161,16 @@ public abstract class GroupCursor {
         : 0;
   }
 
+  /** Whether a delayed job is deferred, as far as memory knows. */
+  protected boolean hasDeferredJob() {
+    return false;
+  }
+
+  /** Whether the next new message is a delayed job for whose deferral there was no room. */
+  protected boolean isDeferralRefused() {
+    return false;
+  }
+
   /** Suspends delivery until an alarm, which calls {@link #resume}. */
   public void suspend(Suspension.Why why, Alarms.Alarm<Runnable> alarm) {
     endSuspension();
@@ -192,12 +202,14 @@ public abstract class GroupCursor {
       group.ready.addLast(this);
     }
     inReady = true;
+    countWaiting();
     setInWindow(!partition.hasWork && !hasRedelivery());
   }
 
   /** Notes that the cursor leaves the ready list; the caller removes its entry. */
   public void leaveReady() {
     inReady = false;
+    countWaiting();
     setInWindow(false);
   }
 
@@ -218,7 +230,6 @@ public abstract class GroupCursor {
   }
 
   private void setInWindow(boolean isIn) {
-    countWaiting();
     if (isIn != inWindow) {
       inWindow = isIn;
       group.windowSize += isIn ? 1 : -1;

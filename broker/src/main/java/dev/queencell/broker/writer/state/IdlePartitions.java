@@ -18,9 +18,9 @@ import java.util.stream.Stream;
  * its messages. A later seek or subscription does not change that: what it replays is paged in and
  * out as it is read, so it takes little heap, and no producer is refused for it.
  *
- * <p>A seek or subscription can skip a delayed job, and another one can bring it back. Only a
- * cursor in memory defers a job, so the job <em>pins</em> its idle partition in memory until it is
- * due. Pinned partitions count against the tenant's memory only.
+ * <p>A replay can meet a delayed job. Once a cursor has set the job aside, it <em>pins</em> its
+ * idle partition in memory until it is completed. Pinned partitions count against the tenant's
+ * memory only.
  */
 public final class IdlePartitions {
   /** So many idle partitions may wait for their time to leave; further ones leave at once. */
@@ -34,8 +34,8 @@ public final class IdlePartitions {
 
   private static final int STORED_PER_COMMIT = 1_000;
 
-  /** Pins end at whole seconds, so that they share the writer's passes. */
-  private static final long PIN_STEP_MICROS = 1_000_000;
+  /** A queue may pin so many partitions, whatever its tenant holds. */
+  static final int PINS_MIN = 300;
 
   /** Longest idle first. A listed partition may have work again, or be deleted. */
   public final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
@@ -67,9 +67,6 @@ public final class IdlePartitions {
 
   /** The pinned partitions in the order of their last writes. */
   private NavigableMap<Position, Partition> pinned = Collections.emptyNavigableMap();
-
-  /** The pinned partitions by their last due time; null while there are none. */
-  private Alarms<Partition> pins;
 
   IdlePartitions(Queue queue, OpenCommit commit) {
     this.queue = queue;
@@ -182,35 +179,31 @@ public final class IdlePartitions {
 
   /** Pins or unpins an idle partition; true if it is pinned. */
   public boolean updatePin(Partition partition) {
-    if (partition.lastDueMicros == 0 || partition.open != null || !mayPageOut()) {
+    if (partition.lastDueMicros == 0
+        || partition.open != null
+        || !mayPageOut()
+        || Stream.of(partition.cursors()).allMatch(cursor -> cursor.openCount() == 0)) {
       unpin(partition);
-      return false;
-    }
-    long endMicros = partition.delayEndMicros(commit.timeline());
-    boolean isRunning = endMicros > commit.nowMicros() && partition.isFilled();
-    // A due job stays open until a pop takes it, and must not use up the memory of other replays.
-    if (!isRunning && Stream.of(partition.cursors()).allMatch(cursor -> cursor.openCount() == 0)) {
-      unpin(partition);
-    } else if (partition.pin == null) {
-      if (pins == null) {
-        pins = new Alarms<>();
-        pinned = new TreeMap<>();
-      }
+    } else if (!partition.isPinned
+        && (admitsPins(0)
+            || Stream.of(partition.cursors()).anyMatch(GroupCursor::hasDeferredJob))) {
+      partition.isPinned = true;
+      pinned = pinned.isEmpty() ? new TreeMap<>() : pinned;
       pinned.put(partition.position(), partition);
-      long at = Math.ceilDiv(endMicros, PIN_STEP_MICROS) * PIN_STEP_MICROS;
-      partition.pin = pins.at(isRunning ? at : Long.MAX_VALUE, partition);
-      commit.pagingDue.add(queue);
     }
-    return partition.pin != null;
+    return partition.isPinned;
   }
 
   private void unpin(Partition partition) {
-    if (partition.pin != null) {
-      partition.pin.cancel();
-      partition.pin = null;
+    if (partition.isPinned) {
+      partition.isPinned = false;
       pinned.remove(partition.position());
-      pins = pinned.isEmpty() ? null : pins;
     }
+  }
+
+  /** Whether further partitions, which take some bytes, may be pinned. */
+  public boolean admitsPins(long bytes) {
+    return pinned.size() < PINS_MIN || queue.charge.admitsPins(bytes);
   }
 
   /** The pinned partitions after one position and up to another, oldest write first. */
@@ -226,20 +219,6 @@ public final class IdlePartitions {
   public Stream<Partition> listed() {
     return Stream.concat(recent.stream(), recurring.stream())
         .filter(one -> queue.partitionsById.get(one.id) == one);
-  }
-
-  /** When the next pin ends; the largest number for never. */
-  public long pinEndMicros() {
-    return pins == null ? Long.MAX_VALUE : pins.untilNext(0, Long.MAX_VALUE);
-  }
-
-  /** Lists up to so many partitions again whose jobs have fallen due. */
-  public void endPins(int partitionsMax) {
-    for (int i = 0; i < partitionsMax && pinEndMicros() <= commit.nowMicros(); i++) {
-      var partition = pins.takeDue(commit.nowMicros());
-      unpin(partition);
-      add(partition);
-    }
   }
 
   /** A standard queue of SQS has a few partitions, and chooses among them by their number. */

@@ -216,7 +216,7 @@ public final class OpenCommit {
             partition.queue.pagedOut.epoch,
             partition.usedMicros(),
             partition.backlogDueMicros(nowMicros()),
-            partition.hasOrphanedJobs ? partition.queue.options.orphanedAtMicros() : 0));
+            partition.lastDueMicros));
   }
 
   /** Takes the partitions that were paged out off the next checkpoint. */

@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
@@ -35,6 +34,9 @@ public record PagedChanges(PagedOut paged) {
     own.add(new Placement(isPlainSeek ? Placement.Kind.SEEK : kind, ++paged.epoch, startMicros));
     own.hasConsumed |= skipsAll && !paged.queue.options.leasesSpans();
     paged.sums.readByGroup.put(group, paged.sums.stored);
+    if (!skipsAll) {
+      searchJobsToDefer();
+    }
     readersChanged();
     if (!changesNoBacklog) {
       updateBacklog(group, startMicros);
@@ -91,7 +93,7 @@ public record PagedChanges(PagedOut paged) {
       paged.purgedEpoch = ++paged.epoch;
       paged.purgedAtMicros = paged.nowMicros();
       paged.sums.purge();
-      forgetOrphanedJobs();
+      paged.delays.inheritable = 0;
       paged.groups.values().forEach(PagedGroup::clearBacklog);
       new Recounts(paged).finish();
     }
@@ -107,6 +109,8 @@ public record PagedChanges(PagedOut paged) {
           .resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
       if (Visibility.delayMicros(paged.queue.options) < Visibility.delayMicros(before)) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
+        // A cursor defers only the jobs whose own delay is longer than the queue's.
+        searchJobsToDefer();
         // The new epoch discards a page that would undo the rewind.
         paged.epoch++;
       }
@@ -115,23 +119,20 @@ public record PagedChanges(PagedOut paged) {
     }
   }
 
-  /** Notes that no group can inherit a job from the partitions that are paged out by now. */
-  public void forgetOrphanedJobs() {
-    if (paged.orphaned > 0) {
-      paged.orphaned = 0;
-      paged.queue.charge.update();
-      paged.changed();
+  private void searchJobsToDefer() {
+    if (paged.queue.defersJobs()) {
+      paged.delays.undeferredAfter = paged.beforeDelaysRunningAt(paged.nowMicros());
     }
   }
 
   /** Pages in the partitions with the jobs that a group inherits, and then runs a task. */
   public void pageInInherited(Group group, Runnable then) {
-    if (!group.inherits() || paged.count() == 0) {
+    if (!group.inherits() || !group.queue.defersJobs() || paged.count() == 0) {
       then.run();
       return;
     }
-    paged.inheritance.after = Position.before(group.subscribedFromMicros);
-    paged.inheritance.waiting.add(then);
+    paged.delays.inheritedAfter = paged.beforeDelaysRunningAt(group.subscribedFromMicros);
+    paged.delays.afterInheritance.add(then);
     // The new epoch discards a read that began at another position.
     paged.epoch++;
     paged.changed();

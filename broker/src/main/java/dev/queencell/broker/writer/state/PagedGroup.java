@@ -36,7 +36,7 @@ public final class PagedGroup {
   public Position replayAfter = Position.END;
 
   /** Up to here, the replay has paged out no partition whose next message was not due. */
-  private Position delayedAfter = Position.END;
+  Position delayedAfter = Position.END;
 
   /** The group has passed no message that was written at this time or later. */
   long passedBeforeMicros;

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -43,7 +44,7 @@ public final class PagedOut {
 
   public final PagedSums sums = new PagedSums();
   public final PagedReads reads = new PagedReads();
-  public final InheritanceWalk inheritance = new InheritanceWalk();
+  public final PagedDelays delays = new PagedDelays();
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
@@ -57,9 +58,6 @@ public final class PagedOut {
 
   /** A pop waits for the page after {@link #dueAfter}. */
   public boolean isDuePageAwaited;
-
-  /** The number of partitions that {@linkplain Partition#hasOrphanedJobs have orphaned jobs}. */
-  long orphaned;
 
   public long epoch = 1;
 
@@ -167,6 +165,14 @@ public final class PagedOut {
     return commit.nowMicros();
   }
 
+  /**
+   * The position, by last due times, in front of all partitions with a delay that runs at a time.
+   */
+  public Position beforeDelaysRunningAt(long micros) {
+    // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
+    return Position.before(micros - LongStream.of(commit.timeline().excesses()).max().orElse(0));
+  }
+
   PagedGroup of(Group group) {
     return groups.computeIfAbsent(group, _ -> new PagedGroup());
   }
@@ -237,7 +243,7 @@ public final class PagedOut {
   }
 
   private void addToSums(Partition partition, int sign) {
-    orphaned = Math.max(0, orphaned + (partition.hasOrphanedJobs ? sign : 0));
+    delays.count(partition.lastDueMicros, partition.name, sign);
     sums.count(partition, sign);
     if (recount != null && !partition.isAfter(recount.after)) {
       recount.sums.count(partition, sign);
@@ -263,6 +269,9 @@ public final class PagedOut {
         boolean isDelayed = dueMicros > nowMicros();
         paged.addBacklog(partition.writtenMicros(), isDelayed);
         dueAfter = isDelayed ? dueAfter.rewoundTo(dueMicros) : dueAfter;
+        if (isDelayed && cursor.isDeferralRefused()) {
+          delays.undeferredAfter = delays.undeferredAfter.rewoundTo(partition.lastDueMicros);
+        }
       }
     }
   }

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  * stay readable.
  */
 final class PagingState {
-  private static final int FORMAT = 3;
+  private static final int FORMAT = 4;
 
   /** Stands for the end of time, which a move must not shift. */
   private static final long NEVER = -1;
@@ -33,8 +33,10 @@ final class PagingState {
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
     out.number(paged.spanMicrosMax)
         .optional(paged.recount(), recount -> out.flag(recount.countsBytes));
-    out.number(paged.orphaned);
+    out.number(paged.delays.inheritable).text(paged.delays.endedUpTo.name());
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
+    times.add(paged.delays.endedUpTo.micros()).add(paged.delays.undeferredAfter.micros());
+    paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
     return new PagingRow(
         queue.id,
         out.toBytes(),
@@ -49,7 +51,7 @@ final class PagingState {
     out.text(group.name);
     paged.sums.readBy(group).save(out);
     paged.sums.backlogOf(group).save(out);
-    times.accept(own.backlogAfter().micros());
+    times.accept(own.replayAfter.micros());
     out.flag(own.hasConsumed)
         .each(
             own.placements,
@@ -95,11 +97,21 @@ final class PagingState {
         .forEach(own -> own.passedBeforeMicros = format == 1 ? Long.MAX_VALUE : times.getAsLong());
     paged.spanMicrosMax = format == 1 ? Long.MAX_VALUE : in.number();
     boolean wasRecounting = in.flag();
-    if (wasRecounting || format == 1) {
-      new Recounts(paged).updateSums(paged.groups.keySet(), wasRecounting && in.flag());
+    boolean wasCountingBytes = wasRecounting && in.flag();
+    paged.delays.inheritable = format < 3 ? 0 : in.number();
+    if (format >= 4) {
+      restoreDelays(paged, in, times);
     }
-    paged.orphaned = format < 3 ? 0 : in.number();
-    queue.charge.update();
+    if (wasRecounting || format < 3) {
+      new Recounts(paged).updateSums(paged.groups.keySet(), wasCountingBytes);
+    }
+  }
+
+  private static void restoreDelays(PagedOut paged, StateInput in, LongSupplier times) {
+    paged.delays.endedUpTo = new Position(times.getAsLong(), in.text());
+    paged.delays.undeferredAfter = Position.before(times.getAsLong());
+    paged.groups.values().forEach(own -> own.delayedAfter = Position.before(times.getAsLong()));
+    paged.dueAfter = Position.START;
   }
 
   private static void restoreGroup(PagedOut paged, Group group, StateInput in, LongSupplier times) {
@@ -109,9 +121,16 @@ final class PagingState {
     own.replayAfter = Position.before(times.getAsLong());
     group.replayedUpTo = own.replayAfter;
     own.hasConsumed = in.flag();
-    in.each(
-        () ->
-            own.placements.add(
-                new Placement(Placement.Kind.valueOf(in.text()), in.number(), times.getAsLong())));
+    in.each(() -> own.placements.add(restorePlacement(in, times)));
+  }
+
+  /** An inheritance of format 2 replays from the beginning, which loses no job. */
+  private static Placement restorePlacement(StateInput in, LongSupplier times) {
+    var kind = in.text();
+    long epoch = in.number();
+    long sinceMicros = times.getAsLong();
+    return kind.equals("INHERITANCE")
+        ? new Placement(Placement.Kind.SEEK_BACK, epoch, 0)
+        : new Placement(Placement.Kind.valueOf(kind), epoch, sinceMicros);
   }
 }

@@ -6,7 +6,6 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.store.Timeline;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -58,8 +57,8 @@ public final class Partition {
   public boolean isListedIdle;
   public byte idleReviews;
 
-  /** Set while delayed jobs pin the idle partition in memory; rings when the last job is due. */
-  Alarms.Alarm<Partition> pin;
+  /** A delayed job that a cursor has set aside keeps the idle partition in memory. */
+  boolean isPinned;
 
   /** The object has left memory, or is a copy of stored rows that is only looked at. */
   public boolean isPagedOut;
@@ -94,11 +93,6 @@ public final class Partition {
 
   /** The last due time that the partition's row is known to cover, in minutes since the epoch. */
   int storedDueMinutes;
-
-  /**
-   * A delay was running when the queue's last group was deleted, so a group can inherit the job.
-   */
-  public boolean hasOrphanedJobs;
 
   /** When retention next checks the partition, by the message clock; or null. */
   public Alarms.Alarm<Partition> due;
@@ -161,19 +155,11 @@ public final class Partition {
     return first == Long.MAX_VALUE ? 0 : first;
   }
 
-  /** The {@link #lastDueMicros}, corrected for outages that a wrong wall clock has overstated. */
-  long delayEndMicros(Timeline timeline) {
-    return lastDueMicros == 0
-        ? 0
-        : lastDueMicros + timeline.ageFrom(oldestAtMicros) - oldestAtMicros;
-  }
-
   /** Gives up the messages below an offset. */
   public void startAt(long offset) {
     firstOffset = offset;
     if (offset == nextOffset) {
       lastDueMicros = Math.min(lastDueMicros, newestAtMicros);
-      hasOrphanedJobs = false;
     }
     queue.filled.follow(this);
   }

@@ -223,4 +223,9 @@ public final class Queue {
   public boolean isFifo() {
     return options.sqs() != null && SqsCommands.isFifo(key.name());
   }
+
+  /** Whether the queue has had delayed jobs, and lets later messages overtake them. */
+  public boolean defersJobs() {
+    return options.delaysMessages() && QueueOptions.DELIVERY_SHARED.equals(options.delivery());
+  }
 }

@@ -24,6 +24,9 @@ public final class QueueCharge {
   /** An open message in memory, without its lease. */
   public static final int OPEN_MESSAGE_BYTES = 300;
 
+  /** A cursor's deferred messages, with a first row, a small bitmap and the cursor's alarm. */
+  public static final int DEFERRED_BYTES = 750;
+
   private static final int MESSAGE_CURSOR_BYTES = 300;
   private static final int SQS_BYTES = 300;
 
@@ -104,24 +107,9 @@ public final class QueueCharge {
     var groupName = request.group();
     var group = queue.groups.get(groupName);
     boolean isPaid = (group != null && group.registered) || registeredGroups == 0;
-    // An inheritance counts as potential heap already, so it is refused only if the cell can't hold
-    // it.
-    long inherited = wouldInherit(group, request) ? inheritanceBytes() : 0;
-    boolean fits =
-        inherited == 0 || accounting.admitsOverdraft(accounting.potentialBytes(queue.key.tenant()));
-    return (fits ? 0 : inherited)
+    return (Group.wouldInherit(queue, request) ? inheritanceBytes() : 0)
         + ofGroup(groupName)
         + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
-  }
-
-  private boolean wouldInherit(Group group, PopRequest request) {
-    if (group != null && group.registered) {
-      return !group.subscribes() && group.inherits();
-    }
-    return request.fromNew()
-        && request.from() == null
-        && !request.group().equals(PopRequest.QUEUE_MODE)
-        && queue.groups.size() == (group == null ? 0 : 1);
   }
 
   /** What it adds that a group, which may be new, gets some cursors. */
@@ -202,6 +190,11 @@ public final class QueueCharge {
     return accounting.admitsReplay(queue.key.tenant());
   }
 
+  /** See {@link MemoryAccounting#admitsPins}. */
+  boolean admitsPins(long bytes) {
+    return accounting.admitsPins(queue.key.tenant(), bytes);
+  }
+
   /** See {@link MemoryAccounting#isShort}. */
   public boolean isMemoryShort() {
     return accounting.isShort(queue.key.tenant());
@@ -240,7 +233,11 @@ public final class QueueCharge {
   public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);
-    long potential = released ? 0 : spareCursors * cursorBytes + inheritanceBytes();
+    boolean isPagingInInherited =
+        inheritanceBytes() > 0
+            && queue.groups.values().stream().anyMatch(group -> group.seeding && group.inherits());
+    long potential =
+        released ? 0 : spareCursors * cursorBytes + (isPagingInInherited ? inheritanceBytes() : 0);
     if (potential != potentialBytes) {
       accounting.addPotential(queue.key.tenant(), potential - potentialBytes);
       potentialBytes = potential;
@@ -264,13 +261,19 @@ public final class QueueCharge {
     }
   }
 
-  /** The heap of the paged-out partitions that an inheriting group would page in together. */
+  /**
+   * The heap of the paged-out partitions that an inheriting group would page in together, beyond
+   * the pins that every queue is granted.
+   */
   private long inheritanceBytes() {
-    boolean isPending =
-        queue.pagedOut.orphaned > 0
-            && queue.groups.values().stream()
-                .allMatch(group -> !group.subscribes() || group.isInheriting());
-    return isPending ? queue.pagedOut.orphaned * (PARTITION_BYTES + cursorBytes) : 0;
+    long partitions = queue.pagedOut.delays.inheritable - IdlePartitions.PINS_MIN;
+    return partitions > 0 && queue.defersJobs() ? ofPinning(partitions) : 0;
+  }
+
+  /** The heap of some paged-out partitions once every group has deferred a job in each. */
+  public long ofPinning(long partitions) {
+    long cursorsBytes = (long) Math.max(1, queue.groups.size()) * (cursorBytes + DEFERRED_BYTES);
+    return partitions * (PARTITION_BYTES + bytesOf(queue.pagedOut.lastName) + cursorsBytes);
   }
 
   private long possibleCursors(long morePinned) {

@@ -398,6 +398,7 @@ public final class QueueDirectory {
     if (!queue.pagedOut.hasBegun()) {
       queue.pagedOut = new PagedOut(queue, commit);
     }
+    new DueTimes(partition).forgetIfEnded(commit);
     commit.pageOut(partition);
     queue.pagedOut.add(partition);
     partition.isPagedOut = true;

@@ -1,0 +1,138 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.state.DueTimes;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedGroup;
+import dev.queencell.broker.writer.state.PagedReads;
+import dev.queencell.broker.writer.state.Queue;
+import java.util.Objects;
+
+/** The {@link Walks} through the paged-out partitions that hold delayed messages. */
+record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
+  /**
+   * A delayed backlog is in memory so long before it is due. A job with a shorter wait is not
+   * deferred, and only a pop gets past it.
+   */
+  static final long DUE_LEAD_MICROS = 5_000_000;
+
+  private static final long ROOM_CHECK_MICROS = 1_000_000;
+  private static final int COUNT_ROWS = 2_000;
+
+  /** When one of these walks is next due; the largest number for never. */
+  long dueMicros(Queue queue) {
+    var paged = queue.pagedOut;
+    return paged.delays.undeferredAfter.isEnd()
+        ? paged.dueMicros()
+        : Math.min(paged.dueMicros(), commit.nowMicros() + ROOM_CHECK_MICROS);
+  }
+
+  /** Pages in the next partitions whose delayed backlog has fallen due. */
+  boolean due(Queue queue, boolean isLoaded) {
+    var paged = queue.pagedOut;
+    boolean isDue = isLoaded && paged.dueMicros() <= commit.nowMicros() && queue.idle.admitsPage();
+    if (!isDue && !paged.isDuePageAwaited) {
+      return false;
+    }
+    pageIn.read(queue, Order.DUE, paged.dueAfter, this::takeDueBacklog);
+    return true;
+  }
+
+  private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
+    var paged = read.queue.pagedOut;
+    paged.isDuePageAwaited = false;
+    read.queue.groups.values().forEach(group -> group.consumers.touch(null));
+    for (int i = 0; i < read.rows.size(); i++) {
+      long dueMicros = read.rows.get(i).dueMicros();
+      if (dueMicros > commit.nowMicros() + DUE_LEAD_MICROS) {
+        paged.dueAfter = Position.before(dueMicros);
+        return;
+      }
+      pageIn.take(page.partitions().get(i));
+    }
+    paged.dueAfter = Objects.requireNonNullElse(page.next(), Position.END);
+    if (paged.dueAfter.isEnd()) {
+      paged.groups.values().forEach(PagedGroup::clearDelayedBacklog);
+    }
+  }
+
+  /**
+   * Pages in the next partitions in which a group may have got a delayed job back, once the jobs of
+   * a whole page can be deferred.
+   */
+  boolean defer(Queue queue) {
+    var paged = queue.pagedOut;
+    var delays = paged.delays;
+    if (paged.groups.values().stream().allMatch(own -> own.backlogAfter().isEnd())) {
+      delays.undeferredAfter = Position.END;
+    }
+    if (delays.undeferredAfter.isEnd()
+        || queue.idle.isOverfull()
+        || !queue.idle.admitsPins(queue.charge.ofPinning(pageIn.pageSize(queue)))
+        || queue.groups.values().stream().anyMatch(cursors::lacksStorageToDefer)) {
+      return false;
+    }
+    pageIn.read(
+        queue,
+        Order.LAST_DUE,
+        delays.undeferredAfter,
+        (_, page) -> {
+          page.partitions().stream().filter(one -> !one.isFinished()).forEach(pageIn::take);
+          delays.undeferredAfter = Objects.requireNonNullElse(page.next(), Position.END);
+          paged.changed();
+        });
+    return true;
+  }
+
+  /** Pages in the next partitions with jobs that a group inherits. */
+  boolean inherit(Queue queue) {
+    var delays = queue.pagedOut.delays;
+    if (delays.inheritedAfter.isEnd()) {
+      return false;
+    }
+    pageIn.read(
+        queue,
+        Order.LAST_DUE,
+        delays.inheritedAfter,
+        (_, page) -> {
+          page.partitions().stream()
+              .filter(one -> new DueTimes(one).hasOrphanedJobs(commit.timeline()))
+              .forEach(pageIn::take);
+          delays.inheritedAfter = Objects.requireNonNullElse(page.next(), Position.END);
+          if (delays.inheritedAfter.isEnd()) {
+            delays.afterInheritance.forEach(commit::later);
+            delays.afterInheritance.clear();
+          }
+        });
+    return true;
+  }
+
+  /**
+   * Takes the next partitions off the inheritable ones whose jobs were due before the last group
+   * was deleted.
+   */
+  boolean countEnded(Queue queue) {
+    var paged = queue.pagedOut;
+    var delays = paged.delays;
+    var end = paged.beforeDelaysRunningAt(queue.options.orphanedAtMicros());
+    if (delays.inheritable == 0 || delays.endedUpTo.compareTo(end) >= 0) {
+      return false;
+    }
+    pageIn.read(
+        new PartitionRead(queue, false),
+        Order.LAST_DUE,
+        delays.endedUpTo,
+        COUNT_ROWS,
+        (_, page) -> {
+          page.partitions().stream()
+              .filter(one -> one.lastDueMicros < end.micros())
+              .forEach(one -> delays.count(one.lastDueMicros, one.name, -1));
+          delays.endedUpTo =
+              page.next() == null || page.next().compareTo(end) > 0 ? end : page.next();
+          paged.changed();
+        });
+    return true;
+  }
+}
