@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,9 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -347,6 +350,31 @@ class PagedDelaysTest extends PagingFixture {
     simulation.kill();
 
     assertEquals(range(-1_000, 0), drainByLongPolls("successor"));
+  }
+
+  @Test
+  void aPopThatOutlastsItsSearchIsRefusedAndItsRetryFindsTheMessage() {
+    simulation.restartPagingOutAtOnce(true);
+    schedule(-20, 0);
+    push(0, 1);
+    simulation.seek(all("billing"), Long.MAX_VALUE);
+    simulation.pass(Duration.ofSeconds(1));
+    simulation.holdReads(true);
+    var pop =
+        simulation
+            .engine()
+            .pop(request("audit", 1, PopRequest.Width.SENT, true, 0, false))
+            .result();
+    for (int reads = 0; reads < 100 && !pop.isDone(); reads++) {
+      simulation.pass(Duration.ofSeconds(3));
+      simulation.hold();
+      simulation.runReads();
+      simulation.release();
+    }
+    simulation.holdReads(false);
+
+    assertEquals(429, assertInstanceOf(HttpProblem.class, pop.exceptionNow()).status());
+    assertEquals(List.of(0), drain("audit"));
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -225,6 +226,17 @@ public final class ParkedPops {
   private void refuse(PopCommand pop) {
     leave(pop);
     pop.reject(answers.noRoom());
+  }
+
+  /** Has a client retry a pop, because an empty response would claim that no message is due. */
+  void refuseDuringSearch(PopCommand pop) {
+    leave(pop);
+    pop.reject(
+        new HttpProblem(
+            429,
+            "the broker is still searching the replay for a message that is due; a retry continues the search",
+            "rate_limited",
+            1));
   }
 
   private void scheduleCheck() {

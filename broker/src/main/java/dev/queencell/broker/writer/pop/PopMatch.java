@@ -242,8 +242,10 @@ public final class PopMatch {
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
         parked.endAt(pop, nanoTime + pollHoldNanos);
+      } else if (reads && givesUpSearch(pop, group, nanoTime)) {
+        parked.refuseDuringSearch(pop);
       } else {
-        parked.endIfImpatient(pop, reads && !givesUpSearch(pop, group, nanoTime));
+        parked.endIfImpatient(pop, reads);
       }
     }
   }
@@ -276,8 +278,11 @@ public final class PopMatch {
    * waiting.
    */
   private static boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
-    return nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
-        && group.queue.pagedOut.hasDelayedBacklog(group);
+    return !pop.waits
+        && !pop.isOver()
+        && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
+        && (group.queue.pagedOut.hasDelayedBacklog(group)
+            || (group.queue.defersJobs() && group.isReplaying()));
   }
 
   /** The most partitions that a pop can take. */
@@ -376,8 +381,10 @@ public final class PopMatch {
       serveDiscovery(pop, nanoTime);
       return;
     }
-    parked.endIfImpatient(
-        pop,
-        fetching && candidates.stream().noneMatch(group -> givesUpSearch(pop, group, nanoTime)));
+    if (fetching && candidates.stream().anyMatch(group -> givesUpSearch(pop, group, nanoTime))) {
+      parked.refuseDuringSearch(pop);
+    } else {
+      parked.endIfImpatient(pop, fetching);
+    }
   }
 }
