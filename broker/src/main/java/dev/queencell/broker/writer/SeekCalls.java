@@ -32,11 +32,11 @@ record SeekCalls(WriterCalls calls) {
     var found =
         calls.onPartitions(
             tenant, GroupCalls.partitionOf(key), writer -> survey(writer, key, since));
-    var starts = starts(found.ends, offsets);
+    var starts = starts(found.moves, offsets);
     var seek =
         new Seek(
             since,
-            goesBack(found.ends, starts)
+            goesBack(found.moves, starts)
                 || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets)));
     if (found.pagedOut == 0) {
       return move(key, found.queueId, starts, seek, groupsMax);
@@ -52,11 +52,11 @@ record SeekCalls(WriterCalls calls) {
     if (rest == null) {
       throw GroupCommands.tooManyGroups(groupsMax);
     }
-    return rest.pagedOut + move(key, rest.queueId, starts(rest.ends, offsets), seek, groupsMax);
+    return rest.pagedOut + move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
   }
 
-  private static boolean goesBack(List<Ends> ends, Map<Long, Long> starts) {
-    return ends.stream().anyMatch(end -> starts.get(end.partition) <= end.passed);
+  private static boolean goesBack(List<Move> moves, Map<Long, Long> starts) {
+    return moves.stream().anyMatch(move -> starts.get(move.partition) <= move.passed);
   }
 
   /**
@@ -66,31 +66,31 @@ record SeekCalls(WriterCalls calls) {
   private boolean goesBackInPagedOut(
       CursorKey key, long since, Survey found, Function<long[], Map<Long, Long>> offsets) {
     var seen =
-        found.ends.stream().map(Ends::partition).collect(Collectors.toCollection(HashSet::new));
-    PartitionLists.Copier<List<Ends>> withPagedIn =
+        found.moves.stream().map(Move::partition).collect(Collectors.toCollection(HashSet::new));
+    PartitionLists.Copier<List<Move>> withPagedIn =
         (_, queue, page) -> {
           // No page has a partition that was paged in during the search.
           var pagedIn = queue.partitions.values().stream().filter(one -> !seen.contains(one.id));
-          var ends = endsOf(Stream.concat(page.stream(), pagedIn), key.group(), since);
+          var moves = movesOf(Stream.concat(page.stream(), pagedIn), key.group(), since);
           seen.clear();
           seen.addAll(queue.partitionsById.keySet());
-          return ends;
+          return moves;
         };
     return new PartitionLists(calls, key.tenant(), key.queue())
         .pagesWithout(found.skipped, Position.before(since), withPagedIn)
-        .anyMatch(ends -> goesBack(ends, starts(ends, offsets)));
+        .anyMatch(moves -> goesBack(moves, starts(moves, offsets)));
   }
 
   private static Map<Long, Long> starts(
-      List<Ends> ends, Function<long[], Map<Long, Long>> offsets) {
+      List<Move> moves, Function<long[], Map<Long, Long>> offsets) {
     var starts = new HashMap<Long, Long>();
-    ends.forEach(end -> starts.put(end.partition, end.start));
-    ends.stream()
-        .filter(Ends::needsRead)
+    moves.forEach(move -> starts.put(move.partition, move.start));
+    moves.stream()
+        .filter(Move::needsRead)
         .gather(Gatherers.windowFixed(PARTITIONS_PER_MOVE))
         .forEach(
             some ->
-                starts.putAll(offsets.apply(some.stream().mapToLong(Ends::partition).toArray())));
+                starts.putAll(offsets.apply(some.stream().mapToLong(Move::partition).toArray())));
     return starts;
   }
 
@@ -168,20 +168,20 @@ record SeekCalls(WriterCalls calls) {
   }
 
   /**
-   * The two ends of a cursor's move.
+   * A seek in one partition.
    *
    * @param passed the last offset that the group has had
    * @param start the next offset to deliver, unless a read finds one
    * @param needsRead the partition may hold messages from both sides of the seek's time
    */
-  private record Ends(long partition, long passed, long start, boolean needsRead) {}
+  private record Move(long partition, long passed, long start, boolean needsRead) {}
 
   /**
    * The partitions of a seek: those in memory, and the number of the others.
    *
    * @param skipped what a search for the seek's direction may skip; null if no search is needed
    */
-  private record Survey(long queueId, List<Ends> ends, int pagedOut, PagedRows.Summable skipped) {}
+  private record Survey(long queueId, List<Move> moves, int pagedOut, PagedRows.Summable skipped) {}
 
   private static Survey survey(WriterParts writer, CursorKey key, long since) {
     var queue = writer.directory.find(key.tenant(), key.queue());
@@ -199,12 +199,12 @@ record SeekCalls(WriterCalls calls) {
         isWhole && !queue.options.leasesSpans() && queue.pagedOut.mayHavePassed(group, since);
     return new Survey(
         queue.id,
-        endsOf(partitions, key.group(), since),
+        movesOf(partitions, key.group(), since),
         isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
         needsSearch ? queue.pagedOut.notPassed(group, since) : null);
   }
 
-  private static List<Ends> endsOf(Stream<Partition> partitions, String group, long since) {
+  private static List<Move> movesOf(Stream<Partition> partitions, String group, long since) {
     return partitions
         .map(
             one -> {
@@ -212,7 +212,7 @@ record SeekCalls(WriterCalls calls) {
               boolean skipsAll =
                   since == Long.MAX_VALUE || (one.open == null && since > one.newestAtMicros);
               boolean readsAll = one.firstOffset < one.sealedEnd() && since <= one.oldestAtMicros;
-              return new Ends(
+              return new Move(
                   one.id,
                   cursor == null ? -1 : cursor.passedByPops(),
                   readsAll ? one.firstOffset : one.nextOffset,
