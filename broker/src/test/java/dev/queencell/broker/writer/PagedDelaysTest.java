@@ -16,6 +16,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -270,6 +271,19 @@ class PagedDelaysTest extends PagingFixture {
 
     assertEquals(MANY, seen.size());
     assertTrue(inMemory() < inMemoryMax, inMemory() + " are in memory");
+  }
+
+  @Test
+  void aPushUnblocksItsPartitionAtOnce() {
+    skipMoreJobsThanMemoryHolds();
+    simulation.seek(all("billing"), 0);
+    var early = drainByLongPolls("billing");
+    int last = MANY - 1;
+    assertEquals(1, Collections.frequency(early, last));
+
+    queue.pushTo("order-" + last, 0, "-1");
+    simulation.pass(Duration.ofMillis(10));
+    assertTrue(drain("billing").containsAll(List.of(-1, last)));
   }
 
   @Test

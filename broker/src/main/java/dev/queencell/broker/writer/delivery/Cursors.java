@@ -9,6 +9,7 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -107,10 +108,14 @@ public record Cursors(
   }
 
   /**
-   * Whether a group that has popped can defer no message, because the quota or the disk is full.
+   * Whether the disk, or the quota that came with the queue's last pop, takes no deferred message.
    */
-  public boolean lacksStorageToDefer(Group group) {
-    return group.terms != null && budget.isFull(group);
+  public boolean lacksStorageToDefer(Queue queue) {
+    return queue.groups.values().stream()
+        .filter(group -> group.terms != null)
+        .max(Comparator.comparingLong(group -> group.lastPopMicros))
+        .filter(budget::isFull)
+        .isPresent();
   }
 
   /** Makes a cursor that a group needs at once, after a load or its subscription. */

@@ -40,7 +40,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 public final class DeferredMessages {
 
   /** A shorter wait is spent in memory, which spares it a copy and two reads. */
-  static final long WAIT_MICROS_MIN = 5 * MessageCursor.MICROS;
+  public static final long WAIT_MICROS_MIN = 5 * MessageCursor.MICROS;
 
   /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
   static final int ROW_OVERHEAD_BYTES = 320;

@@ -34,6 +34,7 @@ final class LookAhead {
   private long refusedAt = -1;
 
   private long refusedDueMicros;
+  private boolean isRefusedForMemory;
   private long nextMicros;
   private boolean reading;
   private int misses;
@@ -47,12 +48,13 @@ final class LookAhead {
    * yet.
    */
   long dueMicros() {
-    return reading
-            || isBlocked()
-            || cursor.nextWanted() >= cursor.partition.sealedEnd()
-            || cursor.nextWanted() == stoppedAt
-        ? Long.MAX_VALUE
-        : nextMicros;
+    if (reading
+        || isBlocked()
+        || cursor.nextWanted() >= cursor.partition.sealedEnd()
+        || cursor.nextWanted() == stoppedAt) {
+      return Long.MAX_VALUE;
+    }
+    return lacksMemory() && cursor.hasMemoryToDefer() ? cursor.nowMicros() : nextMicros;
   }
 
   /** Whether the head has yet to be looked at, or its deferral is only throttled. */
@@ -63,6 +65,11 @@ final class LookAhead {
   /** When the head is due if there was no room to defer it; else 0. */
   long refusedDueMicros() {
     return cursor.nextWanted() == refusedAt ? refusedDueMicros : 0;
+  }
+
+  /** Whether the last look has found no memory to defer the head, which is not due yet. */
+  boolean lacksMemory() {
+    return isRefusedForMemory && refusedDueMicros() > cursor.nowMicros();
   }
 
   private boolean isBlocked() {
@@ -85,7 +92,7 @@ final class LookAhead {
     if (dueMicros() > nowMicros) {
       return;
     }
-    if (refusedDueMicros() > nowMicros && !cursor.offloaded().maySetAside()) {
+    if (lacksMemory() && !cursor.hasMemoryToDefer()) {
       // All cursors that wait for memory share the writer's passes, and read nothing.
       long pauseMicros = OpenBudget.Deferral.NO.pauseMicros;
       nextMicros = (nowMicros / pauseMicros + 1) * pauseMicros;
@@ -140,10 +147,9 @@ final class LookAhead {
         stopAt(next, due);
         return;
       }
+      isRefusedForMemory = !cursor.hasMemoryToDefer();
       var deferral =
-          cursor.offloaded().maySetAside()
-              ? cursor.requestDeferral(frame.sizeBytes())
-              : OpenBudget.Deferral.NO;
+          isRefusedForMemory ? OpenBudget.Deferral.NO : cursor.requestDeferral(frame.sizeBytes());
       refusedAt = deferral == OpenBudget.Deferral.NO ? next : -1;
       refusedDueMicros = due;
       if (deferral != OpenBudget.Deferral.NOW) {
@@ -160,11 +166,15 @@ final class LookAhead {
 
   void save(StateOutput out) {
     out.number(stoppedAt).number(stoppedAtDueMicros).number(nextMicros);
+    out.number(refusedAt).number(refusedDueMicros).flag(isRefusedForMemory);
   }
 
   LookAhead restore(StateInput in) {
     stopAt(in.number(), in.number());
     nextMicros = in.number();
+    refusedAt = in.number();
+    refusedDueMicros = in.number();
+    isRefusedForMemory = in.flag();
     return this;
   }
 }

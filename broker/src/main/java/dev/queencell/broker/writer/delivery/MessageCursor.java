@@ -217,12 +217,17 @@ public final class MessageCursor extends GroupCursor {
     // At a full quota, a pop may still set the job aside in memory.
     return lookAhead != null
         && lookAhead.refusedDueMicros() > nowMicros()
-        && (headDueMicros != 0 || !offloaded().maySetAside());
+        && (headDueMicros != 0 || lookAhead.lacksMemory());
   }
 
   @Override
   protected boolean hasDeferredJob() {
-    return offloaded().isFirstDeferredNew();
+    return deferred != null && deferred.first() != null && deferred.first().deliveries() == 0;
+  }
+
+  /** Whether the look-ahead has yet to decide on the first new message. */
+  public boolean awaitsLookAhead() {
+    return lookAhead != null && lookAhead.isPending();
   }
 
   public DeferredMessages deferred() {
@@ -566,8 +571,11 @@ public final class MessageCursor extends GroupCursor {
     if (starved) {
       return 0;
     }
-    if (isDeferralRefused() && openCount() == 0) {
-      return lookAhead.refusedDueMicros();
+    if (isDeferralRefused() && openCount() == offloaded().deferredCount()) {
+      // The look-ahead's retries are no reason to keep the tenant in memory.
+      return Math.min(
+          lookAhead.refusedDueMicros(),
+          deferred == null ? Long.MAX_VALUE : deferred.dueMicros(nowMicros()));
     }
     return alarm == null ? Long.MAX_VALUE : alarmMicros;
   }
@@ -748,7 +756,7 @@ public final class MessageCursor extends GroupCursor {
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksRoom() {
     return starved
-        || (isDeferralRefused() && !offloaded().maySetAside())
+        || (isDeferralRefused() && lookAhead.lacksMemory())
         || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
             && undelivered() + offloaded().dueDeferredCount() > 0

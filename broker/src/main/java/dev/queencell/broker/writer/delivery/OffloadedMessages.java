@@ -93,25 +93,6 @@ public record OffloadedMessages(MessageCursor cursor) {
     storeDeferred(message);
   }
 
-  /** Whether memory allows setting a delayed job aside, which pins an idle partition. */
-  public boolean maySetAside() {
-    var partition = cursor.partition;
-    return partition.hasWork || cursor.hasDeferredJob() || partition.queue.idle.admitsPins(0);
-  }
-
-  /** Whether the deferred message that falls due first waits for its delay, not for a retry. */
-  boolean isFirstDeferredNew() {
-    var row = cursor.deferred == null ? null : cursor.deferred.first();
-    return row != null && row.deliveries() == 0;
-  }
-
-  /** Whether the look-ahead may be about to defer a delayed job. */
-  public boolean mayDeferHead() {
-    return cursor.lookAhead != null
-        && cursor.partition.lastDueMicros > cursor.nowMicros()
-        && cursor.lookAhead.isPending();
-  }
-
   /** Defers a waiting message that has a copy. */
   void defer(OpenMessage waiting) {
     cursor.release(waiting);

@@ -52,7 +52,7 @@ public final class OpenBudget {
     NOW(0),
     /** The tenant is ahead of its pace, or a seek is under way. */
     LATER(100_000),
-    /** The tenant's quota or the disk is full. */
+    /** The tenant's quota, the disk or the memory for a replay's jobs is full. */
     NO(10_000_000);
 
     /** The wait before the next try. */

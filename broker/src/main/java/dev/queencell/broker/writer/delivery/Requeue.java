@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.rule.Visibility;
-import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.delivery.CopyWalk.Copy;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -84,12 +83,8 @@ public final class Requeue {
     if (last.isBeingDeleted()) {
       return last.deletion.startedAtMicros;
     }
-    var options = last.queue.options;
-    boolean schedules =
-        options.delaysMessages()
-            && options.sqs() == null
-            && options.delivery().equals(QueueOptions.DELIVERY_SHARED);
-    return schedules
+    return last.queue.defersJobs()
+            && last.queue.options.sqs() == null
             && (last.unread > 0
                 || !last.queue.pagedOut.backlogAfter(last).isEnd()
                 || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0))

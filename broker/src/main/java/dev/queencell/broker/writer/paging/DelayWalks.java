@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedGroup;
@@ -13,12 +14,13 @@ import java.util.Objects;
 /** The {@link Walks} through the paged-out partitions that hold delayed messages. */
 record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
   /**
-   * A delayed backlog is in memory so long before it is due. A job with a shorter wait is not
-   * deferred, and only a pop gets past it.
+   * A backlog that is due so soon stays in memory. Its job is not deferred, and only a pop gets
+   * past it.
    */
-  static final long DUE_LEAD_MICROS = 5_000_000;
+  static final long DUE_LEAD_MICROS = DeferredMessages.WAIT_MICROS_MIN;
 
   private static final long ROOM_CHECK_MICROS = 1_000_000;
+  private static final long COUNT_INTERVAL_MICROS = 600_000_000;
   private static final int COUNT_ROWS = 2_000;
 
   /** When one of these walks is next due; the largest number for never. */
@@ -62,7 +64,7 @@ record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
    * Pages in the next partitions in which a group may have got a delayed job back, once the jobs of
    * a whole page can be deferred.
    */
-  boolean defer(Queue queue) {
+  boolean pageInUndeferred(Queue queue) {
     var paged = queue.pagedOut;
     var delays = paged.delays;
     if (paged.groups.values().stream().allMatch(own -> own.backlogAfter().isEnd())) {
@@ -70,8 +72,8 @@ record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
     }
     if (delays.undeferredAfter.isEnd()
         || queue.idle.isOverfull()
-        || !queue.idle.admitsPins(queue.charge.ofPinning(pageIn.pageSize(queue)))
-        || queue.groups.values().stream().anyMatch(cursors::lacksStorageToDefer)) {
+        || !queue.idle.admitsPins(queue.charge.ofDeferringIn(pageIn.pageSize(queue)))
+        || cursors.lacksStorageToDefer(queue)) {
       return false;
     }
     pageIn.read(
@@ -97,9 +99,12 @@ record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
         Order.LAST_DUE,
         delays.inheritedAfter,
         (_, page) -> {
-          page.partitions().stream()
-              .filter(one -> new DueTimes(one).hasOrphanedJobs(commit.timeline()))
-              .forEach(pageIn::take);
+          var inherited =
+              page.partitions().stream()
+                  .filter(one -> new DueTimes(one).hasOrphanedJobs(commit.timeline()))
+                  .toList();
+          delays.inherited += inherited.size();
+          inherited.forEach(pageIn::take);
           delays.inheritedAfter = Objects.requireNonNullElse(page.next(), Position.END);
           if (delays.inheritedAfter.isEnd()) {
             delays.afterInheritance.forEach(commit::later);
@@ -109,14 +114,13 @@ record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
     return true;
   }
 
-  /**
-   * Takes the next partitions off the inheritable ones whose jobs were due before the last group
-   * was deleted.
-   */
-  boolean countEnded(Queue queue) {
+  /** Subtracts the next partitions whose delays have ended from the count of inheritable ones. */
+  boolean subtractEnded(Queue queue) {
     var paged = queue.pagedOut;
     var delays = paged.delays;
-    var end = paged.beforeDelaysRunningAt(queue.options.orphanedAtMicros());
+    long orphanedAt = queue.options.orphanedAtMicros();
+    long lastCount = commit.nowMicros() / COUNT_INTERVAL_MICROS * COUNT_INTERVAL_MICROS;
+    var end = paged.beforeDelaysRunningAt(orphanedAt == 0 ? lastCount : orphanedAt);
     if (delays.inheritable == 0 || delays.endedUpTo.compareTo(end) >= 0) {
       return false;
     }

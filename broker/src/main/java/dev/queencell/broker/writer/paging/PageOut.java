@@ -7,6 +7,7 @@ import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.IdlePartitions;
@@ -171,12 +172,18 @@ public record PageOut(
           || (cursor.suspension != null && !isDelayed(cursor))
           || cursor.openCount() > 0
           || (cursor instanceof SpanCursor span && span.lease != null)
-          || (cursor instanceof MessageCursor messages && messages.offloaded().mayDeferHead())
+          || isAboutToDefer(cursor)
           || needsEndedLease(cursor)) {
         return false;
       }
     }
     return partition.queue.groups.values().stream().noneMatch(group -> needs(group, partition));
+  }
+
+  private boolean isAboutToDefer(GroupCursor cursor) {
+    return cursor instanceof MessageCursor messages
+        && messages.awaitsLookAhead()
+        && new DueTimes(cursor.partition).isRunningAt(commit.nowMicros(), commit.timeline());
   }
 
   /** SQS counts its delayed messages in memory, also those that a native group has skipped. */

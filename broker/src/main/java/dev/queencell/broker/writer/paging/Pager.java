@@ -107,8 +107,8 @@ public record Pager(
             walks::list,
             one -> walks.replay(one, isLoaded),
             delays::inherit,
-            one -> isLoaded && delays.countEnded(one),
-            one -> isLoaded && delays.defer(one),
+            one -> isLoaded && delays.subtractEnded(one),
+            one -> isLoaded && delays.pageInUndeferred(one),
             one -> delays.due(one, isLoaded),
             one -> isLoaded && walks.recount(one),
             one -> isLoaded && walks.expire(one));

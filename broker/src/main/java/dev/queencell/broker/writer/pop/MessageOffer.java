@@ -380,7 +380,7 @@ public final class MessageOffer implements PopClaims.Offer {
     long now = visible.nowMicros();
     if (cursor.keepsOrder()
         || !claims.pop.request.terms().passesDelayed()
-        || !cursor.offloaded().maySetAside()) {
+        || !cursor.hasMemoryToDefer()) {
       headDueMicros = delayed.dueMicros;
       return false;
     }

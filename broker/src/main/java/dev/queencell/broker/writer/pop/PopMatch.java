@@ -277,8 +277,9 @@ public final class PopMatch {
    * A replay may read any number of delayed partitions, so a pop that is no long poll stops
    * waiting.
    */
-  private static boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
+  private boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
     return !pop.waits
+        && !parked.awaitsRoom(pop)
         && !pop.isOver()
         && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
         && (group.queue.pagedOut.hasDelayedBacklog(group)

@@ -45,8 +45,8 @@ public record DueTimes(Partition partition) {
     }
   }
 
-  /** Allows for outages that a wrong wall clock has overstated. */
-  private boolean isRunningAt(long micros, Timeline timeline) {
+  /** Whether a delay runs at a time. Allows for outages that a wrong wall clock has overstated. */
+  public boolean isRunningAt(long micros, Timeline timeline) {
     long oldest = partition.oldestAtMicros;
     return partition.lastDueMicros != 0
         && partition.firstOffset < partition.nextOffset

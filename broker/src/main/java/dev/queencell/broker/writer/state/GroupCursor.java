@@ -161,7 +161,12 @@ public abstract class GroupCursor {
         : 0;
   }
 
-  /** Whether a delayed job is deferred, as far as memory knows. */
+  /** Whether memory allows deferring a delayed job, which pins an idle partition. */
+  public boolean hasMemoryToDefer() {
+    return partition.hasWork || hasDeferredJob() || partition.queue.idle.admitsPins(0);
+  }
+
+  /** Whether the deferred message that is due first waits for its delay, and not for a retry. */
   protected boolean hasDeferredJob() {
     return false;
   }

@@ -185,7 +185,7 @@ public final class IdlePartitions {
         || Stream.of(partition.cursors()).allMatch(cursor -> cursor.openCount() == 0)) {
       unpin(partition);
     } else if (!partition.isPinned
-        && (admitsPins(0)
+        && ((partition.lastDueMicros > commit.nowMicros() && admitsPins(0))
             || Stream.of(partition.cursors()).anyMatch(GroupCursor::hasDeferredJob))) {
       partition.isPinned = true;
       pinned = pinned.isEmpty() ? new TreeMap<>() : pinned;

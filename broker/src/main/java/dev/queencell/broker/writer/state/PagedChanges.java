@@ -132,6 +132,7 @@ public record PagedChanges(PagedOut paged) {
       return;
     }
     paged.delays.inheritedAfter = paged.beforeDelaysRunningAt(group.subscribedFromMicros);
+    paged.delays.inherited = 0;
     paged.delays.afterInheritance.add(then);
     // The new epoch discards a read that began at another position.
     paged.epoch++;

@@ -17,10 +17,15 @@ public final class PagedDelays {
   /** The partitions after this position have yet to be paged in for an inheriting group. */
   public Position inheritedAfter = Position.END;
 
-  /** The tasks that run once those partitions are in memory. After a crash, a pop starts over. */
+  /** How many partitions have been paged in for that group. */
+  public long inherited;
+
+  /**
+   * The tasks that run once all those partitions are in memory. After a crash, a pop starts over.
+   */
   public final List<Runnable> afterInheritance = new ArrayList<>(0);
 
-  /** Up to here, all delays had ended when the queue's last group was deleted. */
+  /** Up to here, all delays have ended, and no group can inherit their jobs. */
   public Position endedUpTo = Position.START;
 
   /** The number of partitions after {@link #endedUpTo}: the most that a group can inherit from. */

@@ -233,11 +233,7 @@ public final class QueueCharge {
   public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);
-    boolean isPagingInInherited =
-        inheritanceBytes() > 0
-            && queue.groups.values().stream().anyMatch(group -> group.seeding && group.inherits());
-    long potential =
-        released ? 0 : spareCursors * cursorBytes + (isPagingInInherited ? inheritanceBytes() : 0);
+    long potential = released ? 0 : spareCursors * cursorBytes + reservedForInheritance();
     if (potential != potentialBytes) {
       accounting.addPotential(queue.key.tenant(), potential - potentialBytes);
       potentialBytes = potential;
@@ -267,13 +263,23 @@ public final class QueueCharge {
    */
   private long inheritanceBytes() {
     long partitions = queue.pagedOut.delays.inheritable - IdlePartitions.PINS_MIN;
-    return partitions > 0 && queue.defersJobs() ? ofPinning(partitions) : 0;
+    return partitions > 0 && queue.defersJobs() ? ofDeferringIn(partitions) : 0;
   }
 
   /** The heap of some paged-out partitions once every group has deferred a job in each. */
-  public long ofPinning(long partitions) {
+  public long ofDeferringIn(long partitions) {
     long cursorsBytes = (long) Math.max(1, queue.groups.size()) * (cursorBytes + DEFERRED_BYTES);
     return partitions * (PARTITION_BYTES + bytesOf(queue.pagedOut.lastName) + cursorsBytes);
+  }
+
+  /** The heap that an inheritance under way may yet take. */
+  private long reservedForInheritance() {
+    if (!queue.pagedOut.hasBegun()
+        || queue.options.orphanedAtMicros() == 0
+        || queue.groups.values().stream().noneMatch(group -> group.seeding && group.inherits())) {
+      return 0;
+    }
+    return inheritanceBytes() + queue.pagedOut.delays.inherited * DEFERRED_BYTES;
   }
 
   private long possibleCursors(long morePinned) {
