@@ -274,6 +274,32 @@ class PagedDelaysTest extends PagingFixture {
   }
 
   @Test
+  void theSearchForJobsYieldsToTheReadsOfAPop() {
+    skipMoreJobsThanMemoryHolds();
+    simulation.restartWithLedger(64L << 20);
+    passInUse(1);
+    simulation.holdReads(true);
+    simulation.seek(all("billing"), 0);
+    var counters = simulation.engine().calls().term().counters;
+    long before = counters.coldReads.sum();
+    var pop =
+        simulation
+            .engine()
+            .pop(request("billing", BATCH, PopRequest.Width.SENT, true, 0, false))
+            .result();
+    for (int round = 0; round < 100 && !pop.isDone(); round++) {
+      simulation.hold();
+      simulation.runReads();
+      simulation.release();
+      simulation.pass(Duration.ofMillis(100));
+    }
+
+    assertEquals(BATCH, SimulatedQueue.messages(pop.resultNow()).size());
+    long reads = counters.coldReads.sum() - before;
+    assertTrue(reads < 1_500, reads + " reads");
+  }
+
+  @Test
   void aPushUnblocksItsPartitionAtOnce() {
     skipMoreJobsThanMemoryHolds();
     simulation.seek(all("billing"), 0);

@@ -4,6 +4,7 @@ import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeferredMessages;
+import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedGroup;
@@ -12,13 +13,14 @@ import dev.queencell.broker.writer.state.Queue;
 import java.util.Objects;
 
 /** The {@link Walks} through the paged-out partitions that hold delayed messages. */
-record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
+record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn pageIn) {
   /**
    * A backlog that is due so soon stays in memory. Its job is not deferred, and only a pop gets
    * past it.
    */
   static final long DUE_LEAD_MICROS = DeferredMessages.WAIT_MICROS_MIN;
 
+  private static final long READER_CHECK_MICROS = 100_000;
   private static final long ROOM_CHECK_MICROS = 1_000_000;
   private static final long COUNT_INTERVAL_MICROS = 600_000_000;
   private static final int COUNT_ROWS = 2_000;
@@ -26,9 +28,11 @@ record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
   /** When one of these walks is next due; the largest number for never. */
   long dueMicros(Queue queue) {
     var paged = queue.pagedOut;
-    return paged.delays.undeferredAfter.isEnd()
-        ? paged.dueMicros()
-        : Math.min(paged.dueMicros(), commit.nowMicros() + ROOM_CHECK_MICROS);
+    if (paged.delays.undeferredAfter.isEnd()) {
+      return paged.dueMicros();
+    }
+    long pauseMicros = hasRoomForPage(queue) ? READER_CHECK_MICROS : ROOM_CHECK_MICROS;
+    return Math.min(paged.dueMicros(), commit.nowMicros() + pauseMicros);
   }
 
   /** Pages in the next partitions whose delayed backlog has fallen due. */
@@ -70,10 +74,10 @@ record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
     if (paged.groups.values().stream().allMatch(own -> own.backlogAfter().isEnd())) {
       delays.undeferredAfter = Position.END;
     }
+    // Each partition of a page costs a read, which every round of a pop's reads would queue behind.
     if (delays.undeferredAfter.isEnd()
-        || queue.idle.isOverfull()
-        || !queue.idle.admitsPins(queue.charge.ofDeferringIn(pageIn.pageSize(queue)))
-        || cursors.lacksStorageToDefer(queue)) {
+        || reader.isReadingFor(queue.key.tenant())
+        || !hasRoomForPage(queue)) {
       return false;
     }
     pageIn.read(
@@ -86,6 +90,12 @@ record DelayWalks(OpenCommit commit, Cursors cursors, PageIn pageIn) {
           paged.changed();
         });
     return true;
+  }
+
+  private boolean hasRoomForPage(Queue queue) {
+    return !queue.idle.isOverfull()
+        && queue.idle.admitsPins(queue.charge.ofDeferringIn(pageIn.pageSize(queue)))
+        && !cursors.lacksStorageToDefer(queue);
   }
 
   /** Pages in the next partitions with jobs that a group inherits. */

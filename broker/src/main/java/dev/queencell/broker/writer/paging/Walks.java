@@ -122,7 +122,7 @@ public record Walks(
   }
 
   DelayWalks delays() {
-    return new DelayWalks(commit, cursors, pageIn);
+    return new DelayWalks(commit, reader, cursors, pageIn);
   }
 
   boolean recount(Queue queue) {
