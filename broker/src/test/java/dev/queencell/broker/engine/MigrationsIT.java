@@ -149,10 +149,13 @@ class MigrationsIT {
       // The neighbour goes on where it was, and is checked at the end.
       now.neighbour = cell.neighbour.at(() -> now.engine);
       assertSame(now);
+      // Version 72 stores due times; its migration assumes a year for earlier rows.
+      var leastDelay = Integer.parseInt(version) < 72 ? "1 day" : "1 minute";
       assertEquals(
           1,
           OLD.number(
-              "SELECT count(*) FROM queen.partitions WHERE last_due_micros > extract(epoch FROM now() + '1 day') * 1000000"),
+              "SELECT count(*) FROM queen.partitions WHERE last_due_micros > extract(epoch FROM now() + '%s') * 1000000"
+                  .formatted(leastDelay)),
           "only the delayed job's partition has a due time");
       assertLeasesAndCursors(now);
       assertEquals(
