@@ -62,7 +62,7 @@ final class AppOptions {
           .with(RunOptions.PAYLOAD_FILL, RunOptions.DURATION, RunOptions.DRAIN, RunOptions.REPORT)
           .with(RunOptions.TIMEOUT, RunOptions.COMPLETED_RETENTION, RunOptions.PENDING_RETENTION)
           .with(RunOptions.LEASE_TIME, RunOptions.FAIL_ON_VERIFY, RunOptions.OUT)
-          .with(RunOptions.RUN_ID, RunOptions.NOTE);
+          .with(RunOptions.RUN_ID, RunOptions.NOTE, RunOptions.WHILE_LOCKED);
 
   private AppOptions() {}
 }

@@ -23,16 +23,18 @@ final class LoadRun {
   private final Load load;
   private final LongSupplier open;
   private final IntervalFiles files;
+  private final LoadLock lock;
   private final Meter meter;
   private long nextReport;
   private long nextLive;
 
   /** Prepares a run; {@code open} tells how many messages are owed, as a quick upper bound. */
-  LoadRun(RunFrame frame, Load load, LongSupplier open, IntervalFiles files) {
+  LoadRun(RunFrame frame, Load load, LongSupplier open, IntervalFiles files, LoadLock lock) {
     this.frame = frame;
     this.load = load;
     this.open = open;
     this.files = files;
+    this.lock = lock;
     meter = load.bench.meter;
     nextLive = meter.window.runStartNanos;
     nextReport = nextLive + frame.options.get(RunOptions.REPORT) * SECOND_NANOS;
@@ -43,13 +45,13 @@ final class LoadRun {
       throws InterruptedException {
     consumers.forEach(PollingWorker::start);
     load.start();
-    BooleanSupplier ended = () -> load.finished() || frame.interruption.isLoadEnded();
+    BooleanSupplier ended = () -> load.finished() || isEndedEarly();
     boolean cut = steer("ramp", meter.window.startNanos, ended);
     var atStart = Usage.now();
     cut = cut || steer("load", meter.window.endNanos(), ended);
     meter.window.cut(System.nanoTime());
     var atEnd = Usage.now();
-    load.stop(cut || frame.interruption.isLoadEnded());
+    load.stop(cut || isEndedEarly());
     if (!cut && !consumers.isEmpty()) {
       long deadline = System.nanoTime() + frame.options.get(RunOptions.DRAIN) * SECOND_NANOS;
       steer("drain", deadline, () -> load.inFlight.get() == 0 && drained.getAsBoolean());
@@ -66,6 +68,13 @@ final class LoadRun {
     }
     return Health.of(
         atStart, atEnd, meter.latencies, load.late(), frame.transport.connectionWaits());
+  }
+
+  private boolean isEndedEarly() {
+    if (lock.isReleased()) {
+      frame.interruption.endLoad();
+    }
+    return frame.interruption.isLoadEnded();
   }
 
   /** Reports until the phase is done or its time is up; true when an end was asked for. */

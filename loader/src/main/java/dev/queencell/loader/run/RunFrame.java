@@ -231,9 +231,10 @@ public final class RunFrame {
             RunOptions.seconds(options));
     bench = load.bench;
     bench.meter = new Meter(window, options.get(RunOptions.CROWD, false));
-    try (var files = new IntervalFiles(out, runId, bench.meter);
+    try (var lock = new LoadLock(options);
+        var files = new IntervalFiles(out, runId, bench.meter);
         var host = HostSampler.start()) {
-      health = new LoadRun(this, load, open, files).run(consumers, drained);
+      health = new LoadRun(this, load, open, files, lock).run(consumers, drained);
       record.json().putArray("hostUse").add(host.report(window).put("runId", runId));
     }
   }

@@ -106,6 +106,11 @@ public final class RunOptions {
       Option.choice("payload-fill", "what payloads are filled with", "text", "constant");
   public static final Option<Integer> DURATION =
       Option.integer("duration", 60, 1, YEAR_SECONDS, "s", "length of the load, the ramp included");
+  public static final Option<String> WHILE_LOCKED =
+      Option.any(
+          "while-locked",
+          "a file",
+          "end the load before -duration when another program releases its fcntl lock on this file");
   public static final Option<Integer> DRAIN =
       Option.integer(
           "drain",

@@ -79,7 +79,8 @@ final class ThroughputOptions {
           .with(RunOptions.REPORT, RunOptions.TIMEOUT, RunOptions.RETRIES)
           .with(RunOptions.COMPLETED_RETENTION, RunOptions.PENDING_RETENTION)
           .with(RunOptions.LEASE_TIME, RunOptions.DEDUP_WINDOW, RunOptions.FAIL_ON_VERIFY)
-          .with(RunOptions.FAULT, RunOptions.OUT, RunOptions.RUN_ID, RunOptions.NOTE);
+          .with(RunOptions.FAULT, RunOptions.OUT, RunOptions.RUN_ID, RunOptions.NOTE)
+          .with(RunOptions.WHILE_LOCKED);
 
   private ThroughputOptions() {}
 

@@ -1,6 +1,7 @@
 package dev.queencell.loader.cloud;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -18,13 +19,17 @@ import dev.queencell.testsupport.RunsAlone;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -387,6 +392,33 @@ class CloudModeTest {
     assertTrue(shed > 250, this::report);
     assertEquals(300, record.at("/totals/offered").asInt());
     assertEquals(300 - shed, record.at("/totals/accepted").asInt());
+  }
+
+  @Test
+  void aReleasedLockEndsTheLoadWithACompleteVerdict() throws Exception {
+    var file = Files.createFile(directory.resolve("load.lock"));
+    var running = new FutureTask<>(() -> run("-duration 600 -while-locked " + file));
+    try (var holder = FileChannel.open(file, StandardOpenOption.WRITE);
+        var _ = holder.lock()) {
+      Thread.startVirtualThread(running);
+      awaitAccepted();
+    }
+    var record = running.get();
+
+    assertEquals(0, exit, this::report);
+    assertEquals("PASS", record.path("verdict").asString());
+    assertFalse(record.path("partial").asBoolean());
+    assertTrue(record.at("/totals/accepted").asInt() > 0, this::report);
+    assertCounts(record, Map.of());
+  }
+
+  @Test
+  void aLockThatNobodyHoldsFailsTheSetUpAndLeavesNoRecord() throws Exception {
+    var file = Files.createFile(directory.resolve("load.lock"));
+    assertThrows(NoSuchFileException.class, () -> run("-while-locked " + file));
+
+    assertEquals(1, exit);
+    assertTrue(report().contains("it takes a file with an exclusive fcntl lock"), this::report);
   }
 
   @Test
