@@ -13,6 +13,8 @@ DISK_MIB=3072
 # The relay, or the two servers of --standby.
 RELAY_PORT_OFFSET=6
 RUN_ID=chaos
+# The loads run while the conductor locks this file in --out (ScriptStage.java).
+LOAD_LOCK=load.lock
 
 usage() {
   cat <<'MESSAGE'
@@ -214,6 +216,7 @@ on_load() {
   local id=${1%% *}
   local -a load
   read -r -a load <<<"${1#* }"
+  load+=(-while-locked "$OUT/$LOAD_LOCK")
   set -m
   if [[ $id == "$RUN_ID" ]]; then
     "$QUEENCELL_ROOT/runpt.sh" --home "$QUEENCELL_HOME" --force "$OUT" "$id" -- "${load[@]}" </dev/null >"$OUT/$id-run.txt" 2>&1 &
@@ -239,12 +242,14 @@ on_exit() {
 clean_up() {
   local pid
   trap - EXIT
-  stop_conductor
-  if [[ -n ${FAULT_HELD:-} ]] && ! is_failover "$FAULT"; then fault_end "$FAULT" || true; fi
+  # Before the conductor's end releases the lock, so that the loads' records say that they are partial.
   for pid in "${LOAD_PIDS[@]}"; do
     if is_alive "$pid"; then send_signal TERM "-$pid"; fi
   done
+  stop_conductor
+  if [[ -n ${FAULT_HELD:-} ]] && ! is_failover "$FAULT"; then fault_end "$FAULT" || true; fi
   for pid in "${LOAD_PIDS[@]}"; do wait "$pid" 2>/dev/null || true; done
+  rm -f -- "$OUT/$LOAD_LOCK"
   if [[ -n $MADE_CELL ]]; then remove_own_cell; fi
   pair_down
   send_signal TERM "$RELAY_PID"

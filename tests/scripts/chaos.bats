@@ -81,6 +81,7 @@ wrong() {
   [[ $(grep -c ',began,' "$out/events.csv") == 3 ]]
   grep -q '"fault":"cut","event":"well","ms":[0-9]' "$out/events.json"
   [[ -e $out/chaos.summary.json && -e $out/chaos-app.json ]]
+  [[ ! -e $out/load.lock ]]
   [[ ! -e $FOLDER/home ]]
   nothing_runs "$FOLDER/home"
 }

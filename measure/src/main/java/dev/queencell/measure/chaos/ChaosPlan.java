@@ -25,10 +25,19 @@ record ChaosPlan(
     int recoveryS) {
   static final int TENANTS = 3;
 
-  /** The load goes on for so long after the last moment at which a fault may begin. */
+  /** The load goes on for at least so long after the last moment at which a fault may begin. */
   static final int TAIL_S = 15;
 
+  /** The longest wait for the first messages of all loads. */
+  static final int LOAD_BEGIN_S = 300;
+
   private static final int DRAIN_MIN_S = 60;
+
+  /** A fault's waits: for delivery while it lasts, a process's end, health, and delivery. */
+  private static final int WAITS_PER_FAULT = 4;
+
+  /** For the script to begin and end a fault, which may include rebuilding a standby. */
+  private static final int SCRIPT_ALLOWANCE_S = 600;
 
   boolean isRandom() {
     return minutes > 0;
@@ -51,21 +60,27 @@ record ChaosPlan(
     return fault.equals("standby-away") ? 2 * longS : usualS;
   }
 
-  /** The length of the load under these faults. */
+  /** The planned length of the load under these faults, from when all loads deliver. */
   int durationS(List<String> possible) {
     int ofFixedOrder = possible.stream().mapToInt(fault -> slotS + holdS(fault, 0)).sum();
     return TAIL_S + (isRandom() ? minutes * 60 : ofFixedOrder);
   }
 
+  /** The limit of a load that nobody ends: it covers the slowest start and last fault. */
+  int durationMaxS(List<String> possible) {
+    int lastFaultS = 2 * Math.max(holdS, longS) + WAITS_PER_FAULT * recoveryS + SCRIPT_ALLOWANCE_S;
+    return LOAD_BEGIN_S + durationS(possible) + lastFaultS;
+  }
+
   /**
    * The loader's options. Leases are short, so that what a dead consumer or a lost answer held
-   * comes again within the drain. The last fault of a random schedule may reach into the drain.
+   * comes again within the drain.
    */
-  List<String> loaderOptions(String mode, int durationS) {
-    int drainS = Math.max(recoveryS, DRAIN_MIN_S) + (isRandom() ? 2 * longS : 0);
+  List<String> loaderOptions(String mode, int durationMaxS) {
+    int drainS = Math.max(recoveryS, DRAIN_MIN_S);
     var ofAll =
         "-mode %s -duration %d -drain %d -report 1 -lease-time 10 -timeout 15000 -partitions 8"
-            .formatted(mode, durationS, drainS);
+            .formatted(mode, durationMaxS, drainS);
     var options = new ArrayList<>(List.of(ofAll.split(" ", -1)));
     options.addAll(
         mode.equals("order") ? List.of("-messages", "0") : List.of("-rate", "" + ratePerSec));

@@ -10,13 +10,15 @@ import java.util.Random;
 /**
  * One run: starts the loads, brings on fault after fault, waits after each until the cell is well
  * and delivers, and ends with the verdicts of the loads and the witnesses.
+ *
+ * <p>The run ends the loads, once the planned time and the last recovery are both over. The planned
+ * time counts from when all loads deliver, and limits only when a fault may begin.
  */
 final class ChaosRun {
   private static final String FIRST_RUN_ID = "chaos";
   private static final int NOT_RECOVERED = 1;
   private static final int VERDICT_FAILS = 3;
   private static final int SETTLE_S = 3;
-  private static final long LOAD_BEGIN_MS = 300_000;
   private static final long POLL_INTERVAL_MS = 100;
 
   private final ChaosPlan plan;
@@ -61,16 +63,18 @@ final class ChaosRun {
     if (plan.hasTenants()) {
       stage.provision(ChaosPlan.TENANTS);
     }
-    // A load has a fixed duration, so all other set-up comes before it.
     stage.startWitnesses(plan.hasTenants());
-    startLoads(durationS);
-    long lastBeginEpochMs = stage.nowEpochMs() + (durationS - ChaosPlan.TAIL_S) * 1000L;
+    startLoads();
+    long plannedEndEpochMs = stage.nowEpochMs() + durationS * 1000L;
+    long lastBeginEpochMs = plannedEndEpochMs - ChaosPlan.TAIL_S * 1000L;
     if (plan.isRandom()) {
       runAtRandom(lastBeginEpochMs);
     } else {
       runInOrder(lastBeginEpochMs);
     }
     stage.say("the faults are over; waiting for the end of the load");
+    await(plannedEndEpochMs - stage.nowEpochMs(), () -> !loadsRun());
+    stage.endLoads();
     return conclude();
   }
 
@@ -87,16 +91,16 @@ final class ChaosRun {
     }
   }
 
-  private void startLoads(int durationS) throws IOException, InterruptedException {
+  private void startLoads() throws IOException, InterruptedException {
     stage.say(
         "starting the loads %s, and waiting until messages come through"
             .formatted(names(plan.modes())));
     for (var mode : plan.modes()) {
       var runId = runIds.isEmpty() ? FIRST_RUN_ID : FIRST_RUN_ID + "-" + mode;
-      stage.startLoad(runId, plan.loaderOptions(mode, durationS));
+      stage.startLoad(runId, plan.loaderOptions(mode, plan.durationMaxS(possible)));
       runIds.add(runId);
     }
-    await(LOAD_BEGIN_MS, () -> allDeliverSince(Map.of()) || !loadsRun());
+    await(ChaosPlan.LOAD_BEGIN_S * 1000L, () -> allDeliverSince(Map.of()) || !loadsRun());
     for (var runId : runIds) {
       if (!deliversSince(runId, 0)) {
         throw new Abort("the load " + runId + " did not begin", runId);

@@ -1,6 +1,8 @@
 package dev.queencell.measure.chaos;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.queencell.cell.api.Api;
 import dev.queencell.cell.home.CellHome;
@@ -8,6 +10,7 @@ import dev.queencell.measure.file.CsvFile;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,6 +24,9 @@ import java.util.Optional;
  * A real cell. Whatever starts or signals a process is a request to {@code tools/chaos.sh}: one
  * line of words on standard output, answered by one line on standard input. The script has a
  * function {@code on_WORD} for the first word of each request.
+ *
+ * <p>The loads run while this process locks {@code load.lock}, so they also end when it is killed.
+ * The script names that file to the loaders, and removes it.
  */
 final class ScriptStage implements Stage, AutoCloseable {
   private static final Duration HEALTH_DEADLINE = Duration.ofSeconds(10);
@@ -36,6 +42,9 @@ final class ScriptStage implements Stage, AutoCloseable {
   private final Api anyService;
   private final Map<String, Optional<ProcessHandle>> loads = new HashMap<>();
   private Witnesses witnesses;
+
+  /** Null before the first load. */
+  private FileChannel loadLock;
 
   ScriptStage(
       CellHome home,
@@ -145,6 +154,12 @@ final class ScriptStage implements Stage, AutoCloseable {
 
   @Override
   public void startLoad(String runId, List<String> options) throws IOException {
+    if (loadLock == null) {
+      loadLock = FileChannel.open(out.resolve("load.lock"), CREATE, WRITE);
+      if (loadLock.tryLock() == null) {
+        throw new IOException("another run is using " + out + "; use another --out");
+      }
+    }
     var pid = ask("load " + runId + " " + String.join(" ", options));
     loads.put(runId, ProcessHandle.of(Long.parseLong(pid)));
   }
@@ -160,6 +175,11 @@ final class ScriptStage implements Stage, AutoCloseable {
     CsvFile.each(
         out.resolve(runId + "-interval.csv"), row -> delivered.add(row.decimal("delivered")));
     return delivered;
+  }
+
+  @Override
+  public void endLoads() throws IOException {
+    loadLock.close();
   }
 
   @Override

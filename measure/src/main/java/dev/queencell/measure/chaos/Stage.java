@@ -47,6 +47,9 @@ interface Stage {
   /** The messages that the load's consumers got, for each of its seconds so far. */
   List<Double> deliveredBySecond(String runId) throws IOException;
 
+  /** Tells all loads to stop pushing; they drain and give their verdicts. */
+  void endLoads() throws IOException;
+
   Ended awaitLoad(String runId) throws IOException;
 
   /** Starts the witnesses; their consumer through the proxy only where there are tenants. */

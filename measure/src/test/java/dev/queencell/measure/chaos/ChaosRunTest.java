@@ -38,6 +38,7 @@ class ChaosRunTest {
     boolean witnessPasses = true;
     boolean stopsWhileHeld;
     long witnessesStartMs;
+    long firstDeliveryMs;
     private boolean isHeld;
     private long nowMs;
     private long faultEndedMs = Long.MAX_VALUE;
@@ -103,10 +104,19 @@ class ChaosRunTest {
     @Override
     public List<Double> deliveredBySecond(String runId) {
       return LongStream.range(0, nowMs / 1000)
-          .map(second -> second * 1000 - faultEndedMs)
-          .mapToObj(
-              ms -> ms > 0 && (ms < deliversAfterMs || (isHeld && stopsWhileHeld)) ? 0.0 : 50.0)
+          .mapToObj(second -> deliversAt(second * 1000) ? 50.0 : 0.0)
           .toList();
+    }
+
+    private boolean deliversAt(long epochMs) {
+      long ms = epochMs - faultEndedMs;
+      boolean isStopped = ms > 0 && (ms < deliversAfterMs || (isHeld && stopsWhileHeld));
+      return epochMs >= firstDeliveryMs && !isStopped;
+    }
+
+    @Override
+    public void endLoads() {
+      loadEndsMs = Math.min(loadEndsMs, nowMs);
     }
 
     @Override
@@ -192,6 +202,45 @@ class ChaosRunTest {
   void slowWitnessesTakeNoTimeFromTheFaults() throws Exception {
     cell.witnessesStartMs = 80_000;
     assertEquals(0, run(FAULTS, 0, 0));
+  }
+
+  @Test
+  void aSlowStartOfTheLoadsTakesNoTimeFromTheFaults() throws Exception {
+    cell.firstDeliveryMs = 290_000;
+    assertEquals(0, run(FAULTS, 0, 0));
+    assertSaid("long-cut delivering messages come through 5.0 s later");
+  }
+
+  @Test
+  void theLoadsOutlastASlowRecoveryFromTheLastFault() throws Exception {
+    cell.wellAfterMs = 19_000;
+    cell.deliversAfterMs = 37_000;
+    assertEquals(0, run(List.of("cut", "stall"), 0, 0));
+    assertSaid("stall delivering messages come through 38.0 s later");
+  }
+
+  @Test
+  void theRunEndsTheLoadsAfterThePlannedTimeFromTheirFirstMessages() throws Exception {
+    cell.firstDeliveryMs = 40_000;
+    assertEquals(0, run(FAULTS, 0, 0));
+    assertEquals(41_000 + 82_000, cell.loadEndsMs);
+  }
+
+  @Test
+  void theLoadsOutlastTheLastRandomFault() throws Exception {
+    cell.wellAfterMs = 19_000;
+    cell.deliversAfterMs = 37_000;
+    assertEquals(0, run(List.of("long-cut"), 1, 7));
+    var recoveries = cell.said.stream().filter(line -> line.contains("long-cut delivering"));
+    assertEquals(cell.begun.size(), recoveries.count());
+  }
+
+  @Test
+  void aCellThatDeliversNothingBeyondThePlannedTimeEndsTheRunWithOne() throws Exception {
+    cell.wellAfterMs = 19_000;
+    cell.deliversAfterMs = Long.MAX_VALUE;
+    assertEquals(1, run(List.of("standby-away", "cut"), 0, 0));
+    assertSaid("cut not-delivering no message comes through");
   }
 
   @Test
