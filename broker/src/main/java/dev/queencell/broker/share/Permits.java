@@ -9,6 +9,7 @@ import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -28,6 +29,9 @@ public final class Permits {
   private final FairQueue<UUID, TurnRequest> waiting = new FairQueue<>(TurnRequest::tenant);
   private boolean isRetryScheduled;
   private long refusals;
+
+  /** The end of the wait that the pace has set for the next heavy request; empty for none. */
+  private OptionalLong heavyDueNanos = OptionalLong.empty();
 
   private record TurnRequest(UUID tenant, Consumer<Permit> then) {}
 
@@ -76,6 +80,7 @@ public final class Permits {
    */
   public synchronized void ask(UUID tenant, Consumer<Permit> then) {
     pace.active(tenant);
+    heavyDueNanos = waiting.isEmpty() ? OptionalLong.empty() : heavyDueNanos;
     waiting.add(new TurnRequest(tenant, then));
     dispatch();
   }
@@ -134,13 +139,25 @@ public final class Permits {
         waiting.heads().stream()
             .filter(waiter -> places.held(waiter.tenant) == 0)
             .min(Comparator.comparingDouble(waiter -> pace.heavyLoad(waiter.tenant)));
-    long waitNanos = lightest.map(waiter -> pace.waitNanos(waiter.tenant)).orElse(0L);
+    long waitNanos = lightest.map(waiter -> heavyWaitNanos(waiter.tenant)).orElse(0L);
     if (waitNanos > 0 && !isRetryScheduled) {
       isRetryScheduled = true;
       CompletableFuture.delayedExecutor(waitNanos, TimeUnit.NANOSECONDS, Runnable::run)
           .execute(this::retry);
     }
     return lightest.isEmpty() || waitNanos > 0 ? null : waiting.poll(lightest.get()::equals);
+  }
+
+  /**
+   * Later work does not prolong a wait. All semaphores share the pace, and one with a steady stream
+   * of requests would otherwise keep it overdrawn for the others.
+   */
+  private long heavyWaitNanos(UUID tenant) {
+    long now = pace.nanoTime();
+    long paceNanos = pace.waitNanos(tenant);
+    long waitNanos = Math.min(paceNanos, heavyDueNanos.orElse(now + paceNanos) - now);
+    heavyDueNanos = waitNanos > 0 ? OptionalLong.of(now + waitNanos) : OptionalLong.empty();
+    return waitNanos;
   }
 
   private synchronized void retry() {

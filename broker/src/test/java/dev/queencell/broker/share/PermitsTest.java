@@ -2,6 +2,7 @@ package dev.queencell.broker.share;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.testsupport.Await;
@@ -80,6 +81,24 @@ class PermitsTest {
     Await.until("the pace lets a heavy tenant go on", () -> order.size() == 2);
     assertEquals(List.of(quiet, heavy), order);
     assertEquals(1, turns.waiting());
+  }
+
+  @Test
+  void aHeavyTenantGetsItsTurnWhileWorkElsewhereKeepsThePaceOverdrawn() {
+    var replaying = UUID.randomUUID();
+    pace.active(quiet);
+    work(heavy, 100 * MS);
+    var listings = new Permits(1, 1, pace);
+    synchronized (listings) {
+      ask(listings, heavy, heavy);
+      assertEquals(List.of(), order);
+      work(replaying, 300 * MS);
+    }
+
+    assertTrue(pace.waitNanos(heavy) > 0);
+    Await.until("the wait that the pace had asked for is over", () -> order.size() == 1);
+    given.getFirst().end(0);
+    assertEquals(1, listings.waiting(), "the next request waits anew");
   }
 
   @Test
