@@ -29,8 +29,9 @@ public record GroupState(
     List<Cursor> cursors) {
 
   /** The sums of the cursors in paged-out partitions, which {@code cursors} does not list. */
-  public record PagedCursors(long count, long lagging, long lag, boolean consumed) {
-    public static final PagedCursors NONE = new PagedCursors(0, 0, 0, false);
+  public record PagedCursors(
+      long count, long lagging, long lag, long open, long waiting, boolean consumed) {
+    public static final PagedCursors NONE = new PagedCursors(0, 0, 0, 0, 0, false);
   }
 
   /** The same group at a later instant, with at most so many of its cursors. */

@@ -229,7 +229,7 @@ public final class CursorView {
         .put("offsetLag", state.lag())
         .put("timeLagSeconds", lagSeconds())
         .put("leaseActive", state.open().leased() > 0 || isLeased())
-        .putAll(group.openCounts(List.of(this)));
+        .putAll(group.openCounts(List.of(this), GroupState.PagedCursors.NONE));
   }
 
   Document laggingRow() {

@@ -176,24 +176,26 @@ public final class GroupView {
             cursors.stream()
                 .filter(cursor -> cursor.isLeased() || cursor.state.open().leased() > 0)
                 .count())
-        .putAll(openCounts(cursors))
+        .putAll(openCounts(cursors, pagedOut()))
         .put("pauser", options.paused().pops() ? options.pauser() : null)
         .put("lastError", head.flatMap(this::failed).map(CursorView::lastError))
         .put("head", head.map(CursorView::delivery));
   }
 
   /** The mode of delivery and the open messages of some cursors; nothing for spans. */
-  Document openCounts(List<CursorView> some) {
+  Document openCounts(List<CursorView> some, GroupState.PagedCursors paged) {
     var counts = new Document();
     return options.leasesSpans()
         ? counts
         : counts
             .put("delivery", options.delivery())
-            .put("openMessages", some.stream().mapToLong(one -> one.state.open().messages()).sum())
+            .put(
+                "openMessages",
+                paged.open() + some.stream().mapToLong(one -> one.state.open().messages()).sum())
             .put("leasedMessages", some.stream().mapToLong(one -> one.state.open().leased()).sum())
             .put(
                 "waitingMessages",
-                some.stream().mapToLong(one -> one.state.open().waiting()).sum());
+                paged.waiting() + some.stream().mapToLong(one -> one.state.open().waiting()).sum());
   }
 
   /** The head if its error is known, else the cursor that failed last. */

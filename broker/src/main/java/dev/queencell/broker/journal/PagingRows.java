@@ -38,6 +38,9 @@ public final class PagingRows {
       columns.add(Part.longs(pagedOut, PagedRow::usedMicros));
       columns.add(Part.longs(pagedOut, PagedRow::dueMicros));
       columns.add(Part.longs(pagedOut, PagedRow::lastDueMicros));
+      columns.add(Part.ints(pagedOut, row -> row.deferred().rows()));
+      columns.add(Part.longs(pagedOut, row -> row.deferred().bytes()));
+      columns.add(Part.ints(pagedOut, row -> row.deferred().outliving()));
       parts.add(new Part("paging/out", columns));
     }
     if (!states.isEmpty()) {

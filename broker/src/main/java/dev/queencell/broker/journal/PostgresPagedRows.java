@@ -2,6 +2,8 @@ package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.DeferredTotals;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.store.StoredSize;
@@ -83,7 +85,11 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
         row.getLong("paged_epoch"),
         row.getLong("paged_used_micros"),
         row.getLong("paged_due_micros"),
-        row.getLong("paged_last_due_micros"));
+        row.getLong("paged_last_due_micros"),
+        new DeferredTotals(
+            row.getInt("paged_deferred_rows"),
+            row.getLong("paged_deferred_bytes"),
+            row.getInt("paged_outliving")));
   }
 
   @Override
@@ -94,6 +100,12 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
       Consumer<RetryRow> retries)
       throws SQLException {
     tx.visit("tenant/cursors", PostgresQueues.cursorVisitor(each, rates, retries), partitionIds);
+  }
+
+  @Override
+  public void openMessages(long[] partitionIds, long[] groupIds, Consumer<OpenRow> each)
+      throws SQLException {
+    tx.each("paging/open_messages", PostgresQueues::openMessage, each, partitionIds, groupIds);
   }
 
   @Override

@@ -2,6 +2,8 @@ package dev.queencell.broker.store;
 
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.DeferredTotals;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
@@ -25,7 +27,7 @@ public interface PagedRows {
     LAST_USE,
     /** Of the partitions with a delayed backlog. */
     DUE,
-    /** Of the partitions that were paged out with a running delay. */
+    /** Of the partitions that were paged out with a running delay or with deferred messages. */
     LAST_DUE
   }
 
@@ -69,9 +71,9 @@ public interface PagedRows {
    * A partition's row.
    *
    * @param epoch 0 unless the partition is paged out
-   * @param dueMicros when a delayed backlog falls due; 0 without one
-   * @param lastDueMicros when the last delayed job falls due; 0 if no delay was running at the
-   *     page-out
+   * @param dueMicros when a delayed backlog falls due, or a deferred message expires; 0 for neither
+   * @param lastDueMicros when the last delayed job falls due; 0 if the partition had neither a
+   *     running delay nor a deferred message at the page-out
    */
   record Row(
       PartitionRow identity,
@@ -79,7 +81,13 @@ public interface PagedRows {
       long epoch,
       long usedMicros,
       long dueMicros,
-      long lastDueMicros) {
+      long lastDueMicros,
+      DeferredTotals deferred) {
+    /** The {@link #dueMicros}, or the largest number for never. */
+    public long wakeMicros() {
+      return dueMicros == 0 ? Long.MAX_VALUE : dueMicros;
+    }
+
     public Position positionIn(Order order) {
       long micros =
           switch (order) {
@@ -96,7 +104,7 @@ public interface PagedRows {
   }
 
   /**
-   * Selects the partitions that a {@link Scan} adds up.
+   * Selects the partitions that a {@link Scan} adds up; never one with deferred messages.
    *
    * @param purgedEpoch the partitions of earlier epochs count as empty
    * @param beforeEpoch a selected partition was paged out before this epoch
@@ -136,6 +144,10 @@ public interface PagedRows {
       Consumer<CursorRow> each,
       Consumer<RateRow> rates,
       Consumer<RetryRow> retries)
+      throws SQLException;
+
+  /** Visits the open messages of some groups in some partitions. */
+  void openMessages(long[] partitionIds, long[] groupIds, Consumer<OpenRow> each)
       throws SQLException;
 
   /** The number of dead letters by partition; a partition without any may be missing. */

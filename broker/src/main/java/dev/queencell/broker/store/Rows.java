@@ -46,7 +46,18 @@ public final class Rows {
       long epoch,
       long usedMicros,
       long dueMicros,
-      long lastDueMicros) {}
+      long lastDueMicros,
+      DeferredTotals deferred) {}
+
+  /**
+   * The deferred messages of all groups in one partition.
+   *
+   * @param bytes as they count towards the storage quota
+   * @param outliving the distinct messages among them whose segments are gone
+   */
+  public record DeferredTotals(int rows, long bytes, int outliving) {
+    public static final DeferredTotals NONE = new DeferredTotals(0, 0, 0);
+  }
 
   /** What a queue knows of its paged-out partitions; only the writer reads state and times. */
   public record PagingRow(long queueId, byte[] state, long[] times) {}
@@ -109,6 +120,8 @@ public final class Rows {
    * @param leaseEnd last leased offset, meaningless without a lease; with a lease for each message,
    *     the highest offset handed out
    * @param leaseUntilMicros when the lease ends, in broker time; 0 for none
+   * @param attemptBase the first offset of the last delivery; with a lease for each message, the
+   *     first offset that was deferred before any pop had reached it; -1 for none
    */
   public record CursorRow(
       long partitionId,

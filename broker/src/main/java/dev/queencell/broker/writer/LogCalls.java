@@ -107,7 +107,7 @@ public record LogCalls(WriterCalls calls) {
                     partition.firstOffset < partition.nextOffset || partition.retained() > 0)
             .forEach(found::add);
         visited += partitions.size();
-        if (queue.pagedOut.sums.stored().messages() > 0) {
+        if (queue.pagedOut.sums.retained() > 0) {
           pagedQueues.add(queue.key.name());
         }
       }

@@ -74,7 +74,11 @@ public record MoveCalls(Term term) {
 
   /** Deletes the queues of a tenant that is shut. */
   public void deleteQueues(UUID tenant) {
-    repeat(writer -> writer.removals.unload(tenant) && writer.removals.deleteStoredQueues(tenant));
+    repeat(
+        writer -> {
+          writer.directory.queuesOf(tenant).forEach(queue -> queue.idle.cancelHolders());
+          return writer.removals.unload(tenant) && writer.removals.deleteStoredQueues(tenant);
+        });
   }
 
   /** Repeats a step until the reads that are under way for its tenant let it succeed. */

@@ -5,10 +5,12 @@ import static java.util.stream.Collectors.toMap;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.state.PagedChanges;
+import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.sql.Statements;
@@ -23,6 +25,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -84,17 +87,15 @@ public record QueueCalls(WriterCalls calls) {
       return OptionalLong.empty();
     }
     var names = begun.names;
+    Function<Partition, Long> committed =
+        one -> partition == null || partition.equals(one.name) ? one.nextOffset - 1 : null;
     long deleted =
         begun.pagedOutMessages
             + new SeekCalls(calls)
                 .sweepDeferred(
                     tenant,
                     queue,
-                    null,
-                    found ->
-                        partition == null || partition.equals(found.name)
-                            ? found.nextOffset - 1
-                            : null,
+                    found -> DeferredSweep.targets(found, null, committed, Seek.TO_THE_END),
                     Seek.TO_THE_END,
                     Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {

@@ -7,6 +7,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -99,7 +100,13 @@ record SeekCalls(WriterCalls calls) {
     var tenant = key.tenant();
     Function<Partition, Long> committed =
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
-    var _ = sweepDeferred(tenant, key.queue(), key.group(), committed, seek, Long.MAX_VALUE);
+    Function<Queue, List<DeferredSweep.Target>> targets =
+        queue ->
+            Stream.concat(
+                    DeferredSweep.targets(queue, key.group(), committed, seek).stream(),
+                    pagedOutSince(queue, key.group(), starts, seek))
+                .toList();
+    var _ = sweepDeferred(tenant, key.queue(), targets, seek, Long.MAX_VALUE);
     var all = List.copyOf(starts.entrySet());
     int moved = 0;
     // Some partitions at a time, so that others are served between.
@@ -125,14 +132,42 @@ record SeekCalls(WriterCalls calls) {
     }
     if (seek.isByTime()) {
       // Messages that were shelved since the first sweep have escaped both it and the move.
-      var _ = sweepDeferred(tenant, key.queue(), key.group(), committed, seek, 0);
       var _ =
-          calls.<Boolean>inSteps(
+          sweepDeferred(
               tenant,
-              (writer, work) ->
-                  writer.groupAdmin.backfill(key, seek.sinceMicros(), () -> work.finish(true)));
+              key.queue(),
+              queue -> DeferredSweep.targets(queue, key.group(), committed, null),
+              seek,
+              0);
+      backfill(key, seek.sinceMicros());
     }
     return moved;
+  }
+
+  /**
+   * The cursors of a seek by time that may have taken deferred messages out of memory since its
+   * survey.
+   */
+  private static Stream<DeferredSweep.Target> pagedOutSince(
+      Queue queue, String group, Map<Long, Long> starts, Seek seek) {
+    if (!seek.isByTime() || !queue.pagedOut.hasDeferred()) {
+      return Stream.empty();
+    }
+    return starts.keySet().stream()
+        .filter(id -> !queue.partitionsById.containsKey(id))
+        .map(
+            id ->
+                new DeferredSweep.Target(group, new PartitionId(queue.id, id), starts.get(id) - 1));
+  }
+
+  private void backfill(CursorKey key, long sinceMicros) {
+    WriterTask.Steps<Boolean> steps =
+        (writer, work) -> writer.groupAdmin.backfill(key, sinceMicros, () -> work.finish(true));
+    var _ =
+        WriterCalls.joined(
+            calls.submit(
+                key.tenant(),
+                () -> new WriterTask<>(key.tenant(), steps).using(GroupCalls.partitionOf(key))));
   }
 
   /**
@@ -144,14 +179,11 @@ record SeekCalls(WriterCalls calls) {
   long sweepDeferred(
       UUID tenant,
       String queue,
-      String group,
-      Function<Partition, Long> committed,
+      Function<Queue, List<DeferredSweep.Target>> targets,
       Seek seek,
       long end) {
-    var targets =
-        calls.onQueue(tenant, queue, found -> DeferredSweep.targets(found, group, committed));
     var copies = new HashMap<Long, Long>();
-    for (var target : targets.orElse(List.of())) {
+    for (var target : calls.onQueue(tenant, queue, targets).orElse(List.of())) {
       long ofCursor = 0;
       long below = end;
       do {
@@ -162,7 +194,7 @@ record SeekCalls(WriterCalls calls) {
         below = step.below();
         ofCursor += step.copies();
       } while (below > 0);
-      copies.merge(target.partitionId(), ofCursor, Math::max);
+      copies.merge(target.partitionId().partition(), ofCursor, Math::max);
     }
     return copies.values().stream().mapToLong(Long::longValue).sum();
   }

@@ -197,7 +197,7 @@ final class WriterParts {
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
     leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
     LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
-    budget = new OpenBudget(clock, commit, disk::refuses, openBytes);
+    budget = new OpenBudget(clock, commit, disk::refuses, directory::pagedDeferredBytes, openBytes);
     var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
     cursors = new Cursors(commit, reader, budget, leases, timeouts);
     parked = newParkedPops();
@@ -226,7 +226,7 @@ final class WriterParts {
   }
 
   Requeue newRequeue(Runnable then) {
-    return new Requeue(commit, reader, appends, groupAdmin.deadLetters(), then);
+    return new Requeue(commit, reader, cursors.timeouts(), appends, groupAdmin.deadLetters(), then);
   }
 
   private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {

@@ -5,21 +5,23 @@ SET first_offset = n.first_offset, next_offset = n.next_offset, segment_count = 
   retained_bytes = n.retained_bytes, oldest_at_micros = n.oldest_at_micros, newest_at_micros = n.newest_at_micros,
   sweep_due = n.sweep_due, idle_offset = n.next_offset, paged_epoch = n.epoch, paged_used_micros = n.used_micros,
   paged_due_micros = nullif(n.due_micros, 0), paged_last_due_micros = nullif(n.last_due_micros, 0),
-  last_due_micros = n.last_due_micros,
+  last_due_micros = n.last_due_micros, paged_deferred_rows = nullif(n.deferred_rows, 0),
+  paged_deferred_bytes = nullif(n.deferred_bytes, 0), paged_outliving = nullif(n.outliving, 0),
   paged_written_micros = greatest(p.created_at_micros, n.newest_at_micros),
   paged_oldest_micros = CASE WHEN n.first_offset < n.next_offset THEN n.oldest_at_micros END,
   generation = queen.next_generation(p.generation, p.ctid)
 FROM unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::bigint[], ?::bigint[], ?::boolean[],
-    ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[])
+    ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::integer[])
   AS n (id, first_offset, next_offset, segment_count, retained_bytes, oldest_at_micros, newest_at_micros, sweep_due,
-    epoch, used_micros, due_micros, last_due_micros)
+    epoch, used_micros, due_micros, last_due_micros, deferred_rows, deferred_bytes, outliving)
 WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
 
 -- name: in
 -- The same index.
 UPDATE queen.partitions p
 SET paged_epoch = NULL, paged_written_micros = NULL, paged_oldest_micros = NULL, paged_used_micros = NULL,
-  paged_due_micros = NULL, paged_last_due_micros = NULL, generation = queen.next_generation(p.generation, p.ctid)
+  paged_due_micros = NULL, paged_last_due_micros = NULL, paged_deferred_rows = NULL, paged_deferred_bytes = NULL,
+  paged_outliving = NULL, generation = queen.next_generation(p.generation, p.ctid)
 FROM unnest(?::bigint[]) AS n (id)
 WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
 
@@ -115,10 +117,20 @@ SELECT count(*) AS scanned,
 FROM (
   SELECT id, name, paged_written_micros, retained_bytes, next_offset - first_offset AS messages,
     segment_count * ?8::bigint AS row_bytes, newest_at_micros - oldest_at_micros AS span_micros,
-    CASE WHEN first_offset < next_offset AND paged_epoch >= ?5 THEN paged_epoch < ?6 AND oldest_at_micros >= ?7 END AS is_summed
+    CASE WHEN paged_epoch < ?5 THEN NULL WHEN paged_deferred_rows > 0 THEN false
+      WHEN first_offset < next_offset THEN paged_epoch < ?6 AND oldest_at_micros >= ?7 END AS is_summed
   FROM queen.partitions
   WHERE queue_id = ?1 AND paged_written_micros IS NOT NULL AND (paged_written_micros, name) > (?2, ?3::text)
   ORDER BY paged_written_micros, name LIMIT ?4) page;
+
+-- name: open_messages
+-- A range of the primary key for each cursor.
+SELECT found.* FROM unnest(?::bigint[]) AS p (id), unnest(?::bigint[]) AS g (id), LATERAL (
+  SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros,
+    lease_high, lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
+    unanswered, lease_size, alone,
+    coalesce(octet_length(frame), 0) AS copy_bytes, deferred_until_micros IS NOT NULL AS deferred
+  FROM queen.open_messages WHERE partition_id = p.id AND group_id = g.id OFFSET 0) found;
 
 -- name: dead_letters
 -- The sums by primary key, and the changes that are not folded in yet.

@@ -2,6 +2,8 @@ package dev.queencell.broker.journal;
 
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.DeferredTotals;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
@@ -26,7 +28,8 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
         paged == null ? 0 : paged.epoch(),
         paged == null ? 0 : paged.usedMicros(),
         paged == null ? 0 : paged.dueMicros(),
-        paged == null ? 0 : paged.lastDueMicros());
+        paged == null ? 0 : paged.lastDueMicros(),
+        paged == null ? DeferredTotals.NONE : paged.deferred());
   }
 
   private Stream<PartitionRow> of(long queueId) {
@@ -79,10 +82,13 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
     for (var row : rows) {
       var contents = row.contents();
       long stored = contents.nextOffset() - contents.firstOffset();
-      if (stored == 0 || row.epoch() < wanted.purgedEpoch()) {
+      boolean hasDeferred = row.deferred().rows() > 0;
+      if ((stored == 0 && !hasDeferred) || row.epoch() < wanted.purgedEpoch()) {
         continue;
       }
-      if (row.epoch() < wanted.beforeEpoch() && contents.oldestAtMicros() >= wanted.sinceMicros()) {
+      if (!hasDeferred
+          && row.epoch() < wanted.beforeEpoch()
+          && contents.oldestAtMicros() >= wanted.sinceMicros()) {
         long spanMicros = contents.newestAtMicros() - contents.oldestAtMicros();
         partitions++;
         messages += stored;
@@ -116,6 +122,19 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
       Consumer<RateRow> rates,
       Consumer<RetryRow> retries) {
     new MemoryQueues(tables).cursors(partitionIds, each, rates, retries);
+  }
+
+  @Override
+  public void openMessages(long[] partitionIds, long[] groupIds, Consumer<OpenRow> each) {
+    for (long partitionId : partitionIds) {
+      new MemoryQueues(tables)
+          .openMessages(
+              new long[] {partitionId},
+              row ->
+                  LongStream.of(groupIds)
+                      .filter(id -> id == row.groupId())
+                      .forEach(_ -> each.accept(row)));
+    }
   }
 
   @Override

@@ -26,6 +26,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CopyRow;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.HighestIds;
@@ -485,7 +486,10 @@ abstract class StorageContract extends StorageFixture {
     var contents = new Contents(0, (long) size * count, count, 1, start, start + count - 1, false);
     for (boolean isPagedOut : List.of(false, true)) {
       if (isPagedOut) {
-        write(commit -> commit.paging.pagedOut.add(new PagedRow(id, contents, 1, start, 0, 0)));
+        write(
+            commit ->
+                commit.paging.pagedOut.add(
+                    new PagedRow(id, contents, 1, start, 0, 0, DeferredTotals.NONE)));
       }
       for (long age = 0; age <= count; age++) {
         assertEquals(
@@ -642,18 +646,33 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
+  void aPageReadsTheOpenMessagesOfTheGivenGroupsOnly() throws SQLException {
+    var row = open(0, 1, 0);
+    write(commit -> commit.cursor(cursor(1, -1, 0)), commit -> commit.open.opened.add(row));
+    var found = new ArrayList<OpenRow>();
+
+    reader.paged().openMessages(new long[] {id}, new long[] {-1}, found::add);
+    assertEquals(List.of(), found);
+    reader.paged().openMessages(new long[] {id, id}, new long[] {-1, row.groupId()}, found::add);
+    assertEquals(List.of(row, row), found);
+  }
+
+  @Test
   void aPagedOutPartitionIsFoundButNotLoadedUntilItIsPagedIn() throws SQLException {
     var contents = new Contents(0, 2, 1, 8, start, start + 5, false);
+    var deferred = new DeferredTotals(4, 1_400, 2);
     for (long time : List.of(-1L, start)) {
       write(
           commit ->
               commit.paging.pagedOut.add(
-                  new PagedRow(id, contents, 3, start + 9, start + 11, start + 13)),
+                  new PagedRow(id, contents, 3, start + 9, start + 11, start + 13, deferred)),
           commit ->
               commit.paging.states.add(new PagingRow(id, new byte[] {1}, new long[] {0, time})));
     }
     var expected =
-        List.of(new PagedRows.Row(partition(id), contents, 3, start + 9, start + 11, start + 13));
+        List.of(
+            new PagedRows.Row(
+                partition(id), contents, 3, start + 9, start + 11, start + 13, deferred));
     var states = new ArrayList<String>();
     try (var stored = reader.queues()) {
       stored.queues(List.of(tenant), (_, _) -> {}, row -> states.add(Arrays.toString(row.times())));
@@ -667,6 +686,8 @@ abstract class StorageContract extends StorageFixture {
 
     write(commit -> commit.paging.pagedIn.add(id));
     assertEquals(new StoredPartition(partition(id), contents, 2, start + 13), partition());
+    assertEquals(
+        DeferredTotals.NONE, reader.paged().numbered(new long[] {id}).getFirst().deferred());
     write(commit -> commit.paging.idleOffsets.put(id, 5L));
     assertEquals(5, partition().idleOffset());
     write(commit -> commit.paging.lastDueMicros.put(id, start + 20));
@@ -689,7 +710,14 @@ abstract class StorageContract extends StorageFixture {
           commit -> commit.partitions.add(row),
           commit ->
               commit.paging.pagedOut.add(
-                  new PagedRow(row.id(), contents, 1, start, dueMicros, lastDueMicros)));
+                  new PagedRow(
+                      row.id(),
+                      contents,
+                      1,
+                      start,
+                      dueMicros,
+                      lastDueMicros,
+                      DeferredTotals.NONE)));
     }
     var byWrite = List.of(names.get(1), names.get(0), "B", "a", "empty");
 
@@ -709,13 +737,26 @@ abstract class StorageContract extends StorageFixture {
     var summed = new Contents(2, 9, 3, 100, start, start + 7, false);
     var rows =
         List.of(
-            new PagedRow(id + 2, summed, 2, start, 0, 0),
-            new PagedRow(id + 3, summed, 1, start, 0, 0),
-            new PagedRow(id + 4, summed, 3, start, 0, 0),
+            new PagedRow(id + 2, summed, 2, start, 0, 0, DeferredTotals.NONE),
+            new PagedRow(id + 3, summed, 1, start, 0, 0, DeferredTotals.NONE),
+            new PagedRow(id + 4, summed, 3, start, 0, 0, DeferredTotals.NONE),
             new PagedRow(
-                id + 5, new Contents(2, 9, 3, 100, start - 1, start + 7, false), 2, start, 0, 0),
-            new PagedRow(id + 6, new Contents(9, 9, 0, 0, 0, start + 7, false), 2, start, 0, 0),
-            new PagedRow(id + 7, summed, 2, start, 0, 0));
+                id + 5,
+                new Contents(2, 9, 3, 100, start - 1, start + 7, false),
+                2,
+                start,
+                0,
+                0,
+                DeferredTotals.NONE),
+            new PagedRow(
+                id + 6,
+                new Contents(9, 9, 0, 0, 0, start + 7, false),
+                2,
+                start,
+                0,
+                0,
+                DeferredTotals.NONE),
+            new PagedRow(id + 7, summed, 2, start, 0, 0, DeferredTotals.NONE));
     var names = List.of("a", "b purged", "c later epoch", "d older", "e empty", "f");
     for (var row : rows) {
       var identity = new PartitionRow(row.partitionId(), id, names.get(rows.indexOf(row)), start);
@@ -737,6 +778,21 @@ abstract class StorageContract extends StorageFixture {
         new PagedRows.Scan(id, new Position(start + 7, "f"), 9, summable, new StoredSize(0));
     assertEquals(
         new PagedRows.Sum(0, 0, 0, 0, Set.of(), Position.END), reader.paged().sum(behindAll));
+
+    for (var row : List.of(rows.get(0), rows.get(1), rows.get(4))) {
+      var withJob =
+          new PagedRow(
+              row.partitionId(),
+              row.contents(),
+              row.epoch(),
+              start,
+              0,
+              start,
+              new DeferredTotals(1, 350, 1));
+      write(commit -> commit.paging.pagedOut.add(withJob));
+    }
+    var all = new PagedRows.Scan(id, Position.START, 9, summable, new StoredSize(0));
+    assertEquals(Set.of(id + 2, id + 4, id + 5, id + 6), reader.paged().sum(all).otherIds());
   }
 
   private List<String> walk(Order order, Position from) throws SQLException {

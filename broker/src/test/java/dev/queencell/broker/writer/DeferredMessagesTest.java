@@ -19,6 +19,7 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Duration;
 import java.time.Instant;
@@ -230,7 +231,12 @@ class DeferredMessagesTest {
 
     var back = new Seek(0, true);
     new SeekCalls(simulation.engine().calls())
-        .sweepDeferred(queue.tenant(), "q", null, _ -> 9L, back, Long.MAX_VALUE);
+        .sweepDeferred(
+            queue.tenant(),
+            "q",
+            found -> DeferredSweep.targets(found, null, _ -> 9L, back),
+            back,
+            Long.MAX_VALUE);
     assertEquals(10, queue.cursor().open().messages());
     pass(8);
     assertEquals(4_510, queue.cursor().open().waiting());

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.journal.MemoryStorage;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenRow;
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** What holds for the writer's memory between any two passes. */
 final class Invariants {
@@ -157,9 +155,7 @@ final class Invariants {
     }
     require(inWindows == queue.idle.inWindows, "a queue's windows add up", queue.key);
     if (queue.idle.mayPageOut()) {
-      var known =
-          Stream.concat(queue.idle.listed(), queue.idle.pinnedBetween(Position.START, Position.END))
-              .collect(Collectors.toSet());
+      var known = queue.idle.listed().collect(Collectors.toSet());
       queue
           .partitions
           .values()

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
@@ -16,10 +15,8 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -128,7 +125,7 @@ class PagedDelaysTest extends PagingFixture {
     queue.configure("'delivery':'shared','dedupWindowSeconds':0");
     admitOnFree();
     skipJobsBetweenMessages(orders);
-    inMemoryMax = orders;
+    inMemoryMax = orders / 3;
     simulation.seek(all("billing"), 0);
     boolean inherits = group.equals("successor");
     if (inherits) {
@@ -212,7 +209,7 @@ class PagedDelaysTest extends PagingFixture {
     admitOnFree();
     skipJobsBetweenMessages(MANY);
     simulation.pass(Duration.ofMinutes(1));
-    inMemoryMax = MANY / 2;
+    inMemoryMax = MANY / 3;
   }
 
   /** Keeps the tenant in memory for some minutes. */
@@ -235,17 +232,19 @@ class PagedDelaysTest extends PagingFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aReplayOfMoreJobsThanMemoryHoldsLosesNothingAndLeavesRoomForPushes(boolean crashes) {
+  void aReplayOfMoreJobsThanMemoryHoldsBlocksNothingAndLeavesRoomForPushes(boolean crashes) {
     skipMoreJobsThanMemoryHolds();
     simulation.seek(all("billing"), 0);
     var early = drainByLongPolls("billing");
     assertEquals(range(0, MANY), early.stream().distinct().toList());
-    assertTrue(early.size() < 2 * MANY, "some jobs block their partitions");
+    assertEquals(2 * MANY, early.size());
     passInUse(1);
+    assertEquals(64, inMemory());
     if (crashes) {
       simulation.kill();
     }
-    assertEquals(3 * MANY - early.size(), lag("billing"));
+    assertEquals(MANY, lag("billing"));
+    assertEquals(0, queue.view().ready());
     assertNull(push(MANY, MANY + BATCH).getLast().failure());
 
     passInUse(6);
@@ -300,41 +299,22 @@ class PagedDelaysTest extends PagingFixture {
   }
 
   @Test
-  void aPushUnblocksItsPartitionAtOnce() {
+  void aSecondGroupDefersTheSameJobsAndThenNothingIsRead() {
     skipMoreJobsThanMemoryHolds();
     simulation.seek(all("billing"), 0);
-    var early = drainByLongPolls("billing");
-    int last = MANY - 1;
-    assertEquals(1, Collections.frequency(early, last));
-
-    queue.pushTo("order-" + last, 0, "-1");
-    simulation.pass(Duration.ofMillis(10));
-    assertTrue(drain("billing").containsAll(List.of(-1, last)));
-  }
-
-  @Test
-  void blockingJobsAreSetAsideOnceThereIsMemory() {
-    skipMoreJobsThanMemoryHolds();
-    simulation.seek(all("billing"), 0);
-    int early = drainByLongPolls("billing").size();
-    // This group finds no room in the partitions that the other one keeps in memory.
-    simulation.seek(all("audit"), 0);
+    assertEquals(2 * MANY, drainByLongPolls("billing").size());
     passInUse(1);
+    simulation.seek(all("audit"), 0);
+    assertEquals(2 * MANY, drainByLongPolls("audit").size());
     passInUse(1);
     var counters = simulation.engine().calls().term().counters;
     long before = counters.coldReads.sum();
     passInUse(1);
-    long reads = counters.coldReads.sum() - before;
-    assertEquals(0, reads, "nothing is read while nothing fits");
+    assertEquals(before, counters.coldReads.sum());
+    assertEquals(0, queue.view().ready());
     simulation.unload(TENANT);
     simulation.pass(Duration.ofSeconds(20));
-    assertFalse(simulation.isResident(TENANT), "the wait for memory loads no tenant");
-
-    deleteGroup("audit", true);
-    simulation.restartWithLedger(64L << 20);
-    inMemoryMax = MANY;
-    assertEquals(2 * MANY - early, drainByLongPolls("billing").size());
-    assertEquals(0, queue.view().ready());
+    assertFalse(simulation.isResident(TENANT), "waiting jobs load no tenant");
   }
 
   @Test
@@ -365,21 +345,20 @@ class PagedDelaysTest extends PagingFixture {
   }
 
   @Test
-  void anInheritanceBeyondTheTenantsMemoryIsRefusedAndLosesNothing() {
+  void aGroupInheritsMoreJobsThanMemoryHolds() {
     skipMoreJobsThanMemoryHolds();
     push(0, 1);
     deleteGroup("billing", true);
     simulation.kill();
 
-    var refusal = assertThrows(CompletionException.class, () -> drainByLongPolls("successor"));
-    assertEquals(PushOutcome.MEMORY_FULL.text(), refusal.getCause().getMessage());
+    assertEquals(List.of(), drainByLongPolls("successor"));
+    assertEquals(MANY, lag("successor"));
     passInUse(6);
-    assertEquals(
-        3 * MANY + 1, pop("successor", false).size() + drainByLongPolls("successor").size());
+    assertEquals(range(0, MANY), drainByLongPolls("successor"));
   }
 
   @Test
-  void jobsThatWereDueBeforeTheDeletionTakeNoRoomOfAnInheritance() {
+  void jobsThatWereDueBeforeTheDeletionAreNotInherited() {
     skipMoreJobsThanMemoryHolds();
     passInUse(6);
     skipScheduledJobs(-1_000, 0);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.GroupCommands;
+import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,14 +31,18 @@ class PagedSeeksTest {
   private static final int STEPS = 50;
   private static final int HISTORIES = 30;
 
-  @Test
-  void aHistoryLeavesTheSameBacklogInEveryPartition() {
+  /** Longer than the pause in the deferral of jobs that follows a seek. */
+  private static final Duration STEP = Duration.ofSeconds(20);
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHistoryLeavesTheSameBacklogInEveryPartition(boolean isMostlyJobs) {
     Seeds.run(
-        "SEEKS",
+        isMostlyJobs ? "JOB_SEEKS" : "SEEKS",
         HISTORIES,
         seed -> {
-          var expected = run(seed, false);
-          var actual = run(seed, true);
+          var expected = run(seed, false, isMostlyJobs);
+          var actual = run(seed, true, isMostlyJobs);
           for (int step = 0; step < STEPS; step++) {
             var before = expected.subList(0, step);
             assertEquals(expected.get(step), actual.get(step), () -> String.join("\n", before));
@@ -73,21 +77,26 @@ class PagedSeeksTest {
   }
 
   /** Returns each step with the backlogs after it. */
-  private static List<String> run(long seed, boolean pagesOut) {
+  private static List<String> run(long seed, boolean pagesOut, boolean isMostlyJobs) {
     try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
       simulation.restartPagingOutAtOnce(pagesOut);
       var client = new Client(simulation, new SplittableRandom(seed), new ArrayList<>(List.of(0L)));
-      client
-          .queue()
-          .configure(
-              "'delivery':'%s'"
-                  .formatted(client.pick(List.of("span", "shared", "shared", "ordered"))));
+      var delivery =
+          isMostlyJobs ? "shared" : client.pick(List.of("span", "shared", "shared", "ordered"));
+      client.queue().configure("'delivery':'%s'".formatted(delivery));
       var lines = new ArrayList<String>();
       for (int step = 0; step < STEPS; step++) {
-        var call = step < PARTITIONS ? client.push() : client.step();
-        // A seek pauses the deferral of jobs for some seconds.
-        simulation.pass(Duration.ofSeconds(7));
-        lines.add(call + ": " + GROUPS.stream().map(client::backlog).toList());
+        long beginNanos = simulation.clock().nanoTime();
+        var call =
+            step < PARTITIONS
+                ? client.push(isMostlyJobs ? 2 : 8)
+                : isMostlyJobs ? client.stepAmongJobs() : client.step();
+        simulation.pass(
+            STEP.minusSeconds(2).minusNanos(simulation.clock().nanoTime() - beginNanos));
+        // Each pass ends with a round of retention, which may need pages first.
+        simulation.pass(Duration.ofSeconds(1));
+        simulation.pass(Duration.ofSeconds(1));
+        lines.add(call + ": " + GROUPS.stream().map(client::backlog).toList() + client.totals());
       }
       return lines;
     }
@@ -103,7 +112,7 @@ class PagedSeeksTest {
       var group = pick(GROUPS);
       int time = random.nextInt(times.size());
       return switch (random.nextInt(16)) {
-        case 0, 1, 2 -> push();
+        case 0, 1, 2 -> push(8);
         case 3, 4, 5, 6 -> "seek %s to %d: %d".formatted(group, time, seek(group, times.get(time)));
         case 7, 8 -> "seek %s to the end: %d".formatted(group, seek(group, Long.MAX_VALUE));
         case 9, 10 -> subscribe(group, random.nextBoolean() ? 0 : time);
@@ -121,9 +130,67 @@ class PagedSeeksTest {
       };
     }
 
-    String push() {
+    /** Also lets jobs outlive their segments, expire and be purged. */
+    String stepAmongJobs() {
+      return switch (random.nextInt(24)) {
+        case 0, 1 -> push(1);
+        case 2, 3, 4 -> skipAndBringBack(pick(GROUPS));
+        case 5, 6 -> retain("'completedRetentionSeconds':" + pick(List.of(0, 30, 130)));
+        case 7 -> retain("'retentionSeconds':" + pick(List.of(0, 290, 590)));
+        case 8 ->
+            random.nextInt(3) > 0
+                ? crash()
+                : "purge " + new QueueCalls(simulation.engine().calls()).purge(TENANT, QUEUE, null);
+        default -> step();
+      };
+    }
+
+    /** Makes the partitions idle in which only this group lags, and gives it their jobs back. */
+    String skipAndBringBack(String group) {
+      return "skip and bring back %s: %d %d"
+          .formatted(group, seek(group, Long.MAX_VALUE), seek(group, 0));
+    }
+
+    String retain(String option) {
+      queue().configure("'retentionEnabled':true," + option);
+      return option;
+    }
+
+    String crash() {
+      simulation.kill();
+      return "crash";
+    }
+
+    String totals() {
+      var view = queue().view();
+      var groups =
+          new GroupCalls(simulation.engine().calls())
+              .list(TENANT, null)
+              .flatMap(List::stream)
+              .map(Client::openCounts)
+              .toList();
+      return " all %s open %s"
+          .formatted(
+              List.of(
+                  view.retained(),
+                  view.retainedBytes(),
+                  view.pending(),
+                  view.ready(),
+                  view.readyPartitions()),
+              groups);
+    }
+
+    static List<Long> openCounts(GroupState group) {
+      var open = group.cursors().stream().map(GroupState.Cursor::open).toList();
+      return List.of(
+          group.pagedOut().open() + open.stream().mapToLong(GroupState.Open::messages).sum(),
+          group.pagedOut().waiting() + open.stream().mapToLong(GroupState.Open::waiting).sum());
+    }
+
+    /** Pushes a message; one in so many is a job, which falls due between two steps. */
+    String push(int oneJobIn) {
       var partition = "p" + random.nextInt(PARTITIONS);
-      int delaySeconds = random.nextInt(8) == 0 ? 3_600 : 0;
+      int delaySeconds = random.nextInt(oneJobIn) == 0 ? pick(List.of(213, 513, 3_613)) : 0;
       queue().pushTo(partition, delaySeconds, "m");
       times.add(simulation.engine().calls().term().nowMicros() + 500_000);
       return "push %d to %s+%d".formatted(times.size() - 2, partition, delaySeconds);

@@ -13,6 +13,7 @@ import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.engine.Seeds;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.state.Partition;
@@ -122,6 +123,30 @@ class PagedTotalsTest {
     return queue.view().pending();
   }
 
+  /** What the stored copies of the existing groups count towards the quota. */
+  private long copyBytes() {
+    var groupIds =
+        simulation
+            .engine()
+            .calls()
+            .onQueue(
+                TENANT,
+                QUEUE,
+                found -> found.groups.values().stream().map(group -> group.id).toList())
+            .orElseThrow();
+    var rows = new ArrayList<OpenRow>();
+    assertDoesNotThrow(
+        () ->
+            simulation
+                .storage
+                .queues()
+                .openMessages(LongStream.rangeClosed(1, ORDERS).toArray(), rows::add));
+    return rows.stream()
+        .filter(row -> groupIds.contains(row.groupId()))
+        .mapToLong(row -> row.copyBytes() + 320)
+        .sum();
+  }
+
   private void checkAgainstPartitions() {
     simulation.holdReads(false);
     simulation.pass(Duration.ofSeconds(1));
@@ -135,8 +160,15 @@ class PagedTotalsTest {
           List.of(
               all.stream().mapToLong(PartitionView::pending).sum(),
               all.stream().filter(one -> one.pending() > 0).count(),
-              all.stream().mapToLong(PartitionView::retainedBytes).sum()),
-          List.of(view.pending(), view.pendingPartitions(), view.retainedBytes()),
+              all.stream().mapToLong(PartitionView::ready).sum(),
+              all.stream().mapToLong(PartitionView::retained).sum(),
+              all.stream().mapToLong(PartitionView::retainedBytes).sum() + copyBytes()),
+          List.of(
+              view.pending(),
+              view.pendingPartitions(),
+              view.ready(),
+              view.retained(),
+              view.retainedBytes()),
           group);
     }
     var completedBytes =
@@ -337,18 +369,22 @@ class PagedTotalsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3})
+  @ValueSource(ints = {1, 2, 3, 4})
   void earlierFormatsOfThePagingStateStillOpen(int format) {
     start(1, "shared");
     simulation.seek(all("billing"), times.get(10));
     simulation.pass(Duration.ofSeconds(1));
-    // Format 3 lacks an empty text, one byte, and three times.
+    // Format 4 ends with an empty text, one more byte.
+    // Format 3 lacks three times.
     // Format 2 lacks the last number, one byte here, and has two more times before the last one.
     // Format 1 lacks another byte, and the last time.
     simulation.storage.changePagingStates(
         row -> {
-          var state = Arrays.copyOf(row.state(), row.state().length - (4 - format));
+          var state = Arrays.copyOf(row.state(), row.state().length + format - 3);
           state[0] = new StateOutput().number(format).toBytes()[0];
+          if (format == 4) {
+            return new PagingRow(row.queueId(), state, row.times());
+          }
           int last = row.times().length - 4;
           var more =
               format == 1
@@ -434,13 +470,64 @@ class PagedTotalsTest {
     return backlogs;
   }
 
+  @Test
+  void totalsStayExactWhenChangesInterruptTheWalksOverDeferredJobs() {
+    Seeds.run("JOB_TOTALS", HISTORIES, this::runHistoryWithJobs);
+  }
+
+  private List<Long> runHistoryWithJobs(long seed) {
+    var random = new SplittableRandom(seed);
+    start(seed, "shared");
+    var backlogs = new ArrayList<Long>();
+    for (int round = 0; round < 4; round++) {
+      queue.configure(
+          "'retentionEnabled':true,'completedRetentionSeconds':" + pick(random, List.of(0, 20)));
+      for (int jobs = 0; jobs < 12; jobs++) {
+        times.add(simulation.engine().calls().term().nowMicros());
+        queue.pushTo("order-" + random.nextInt(ORDERS), random.nextInt(30, 300), "job");
+      }
+      times.add(simulation.engine().calls().term().nowMicros() + 1_000);
+      GROUPS.forEach(group -> simulation.seek(all(group), Long.MAX_VALUE));
+      simulation.seek(all(pick(random, GROUPS)), times.get(times.size() - 13));
+      IntStream.range(0, 4).forEach(_ -> simulation.pass(Duration.ofSeconds(10)));
+      simulation.holdReads(true);
+      for (int changes = 1 + random.nextInt(12); changes > 0; changes--) {
+        change(random);
+        IntStream.range(0, random.nextInt(8)).forEach(_ -> runOneRead());
+        simulation.pass(Duration.ofMillis(pick(random, List.of(250, 4_000))));
+      }
+      if (random.nextInt(3) == 0) {
+        simulation.kill();
+      }
+      simulation.holdReads(false);
+      simulation.pass(Duration.ofSeconds(70));
+      checkAgainstPartitions();
+      backlogs.add(backlog());
+    }
+    return backlogs;
+  }
+
+  /** Deletes a group, or only begins the requeue that has to come first. */
+  private void delete(String group, boolean withSubscription) {
+    simulation
+        .engine()
+        .calls()
+        .tell(
+            TENANT,
+            writer -> {
+              if (writer.groupAdmin.delete(TENANT, group, QUEUE, withSubscription).isEmpty()) {
+                writer.newRequeue(() -> {}).start(writer.groupAdmin.named(TENANT, group, QUEUE));
+              }
+            });
+  }
+
   private void change(RandomGenerator random) {
     var group = pick(random, GROUPS);
     long time = pick(random, times);
     switch (random.nextInt(10)) {
       case 0, 1, 2 -> seek(group, time, random.nextBoolean());
       case 3 -> seek(group, pick(random, List.of(0L, Long.MAX_VALUE)), false);
-      case 4 -> groups().delete(TENANT, group, QUEUE, random.nextBoolean());
+      case 4 -> delete(group, random.nextBoolean());
       case 5 ->
           queue.configure("'dedupWindowSeconds':" + pick(random, List.of(0, 60, 1_000, 7_200)));
       case 6 -> pop(group, "order-" + random.nextInt(ORDERS), 1, random.nextBoolean(), null);

@@ -19,6 +19,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -389,6 +390,35 @@ class MoveIT {
             .post("/api/v1/push", "{'items':[" + items.getFirst() + "]}")
             .at("/0/status")
             .asString());
+  }
+
+  @Test
+  void deferredJobsOfPagedOutPartitionsComeAlong() throws IOException {
+    int jobs = 1_300;
+    var tenant = ProxiedTenant.create(cell, "reminders", "left");
+    var seek = "/api/v1/consumer-groups/mail/queues/later/seek";
+    var depth = "/api/v1/resources/queues/later/depth?partitionLimit=1";
+    var pagedRows = "SELECT count(paged_deferred_rows) FROM queen.partitions";
+    tenant.post("/api/v1/configure", "{'queue':'later','options':{'delivery':'shared'}}");
+    var items =
+        IntStream.range(0, jobs)
+            .mapToObj(
+                "{'queue':'later','partition':'o%d','delaySeconds':3600,'payload':1}"::formatted);
+    items
+        .gather(Gatherers.windowFixed(100))
+        .forEach(some -> tenant.post("/api/v1/push", "{'items':" + some + "}"));
+    tenant.post(seek, "{'toEnd':true}");
+    tenant.post(seek, "{'timestamp':'2020-01-01T00:00:00Z'}");
+    Await.until("all jobs are deferred", () -> tenant.get(depth).get("ready").intValue() == 0);
+
+    move("reminders", "right");
+    assertTrue(sql("right", pagedRows) > 0);
+    // A seek to a time keeps the jobs, and counts them anew from their rows.
+    tenant.post(seek, "{'timestamp':'%s'}".formatted(Instant.now()));
+    assertEquals(jobs, tenant.get("/api/v1/consumer-groups").at("/0/waitingMessages").intValue());
+    tenant.post(seek, "{'toEnd':true}");
+    assertEquals(0, tenant.get(depth).get("pending").intValue());
+    Await.until("the jobs' rows are deleted", () -> sql("right", pagedRows) == 0);
   }
 
   @Test

@@ -274,6 +274,7 @@ public final class BacklogRanking {
       return false;
     }
     long waiting = count.group.cursors().stream().mapToLong(GroupCursor::waitingCount).sum();
+    waiting += count.group.queue.pagedOut.sums.backlogOf(count.group).open().waiting();
     return count.messages > waiting || count.group.queue.options.paused().pops();
   }
 

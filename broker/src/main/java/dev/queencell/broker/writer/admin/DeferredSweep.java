@@ -1,9 +1,11 @@
 package dev.queencell.broker.writer.admin;
 
+import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -23,7 +25,7 @@ import java.util.function.Function;
  * A step below offset 0 does only that, and follows the move.
  */
 public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
-  /** For so long after a step its group defers nothing, which would undo a seek back. */
+  /** For so long after a step its group defers nothing, which would undo a cursor's move back. */
   private static final long REST_MICROS = 5 * MessageCursor.MICROS;
 
   private final Target target;
@@ -33,7 +35,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private Swept swept;
 
   /** A cursor, and the offset behind which it will start. */
-  public record Target(String queue, String group, long partitionId, long committed) {}
+  public record Target(String group, PartitionId partitionId, long committed) {}
 
   /**
    * What a step has done.
@@ -51,14 +53,16 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   }
 
   /**
-   * The cursors of a queue that have deferred messages, or shelved ones without a segment.
+   * The cursors of a queue whose deferred messages need a sweep, or that have shelved ones without
+   * a segment.
    *
    * @param group null for all
    * @param committed gives the offset behind which a partition's cursors will start; null to leave
    *     the partition out
+   * @param seek null after the move, when only shelved messages are left to sweep
    */
   public static List<Target> targets(
-      Queue queue, String group, Function<Partition, Long> committed) {
+      Queue queue, String group, Function<Partition, Long> committed, Seek seek) {
     var targets = new ArrayList<Target>();
     if (queue.copyBytes == 0) {
       return targets;
@@ -69,13 +73,19 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
         if (place != null
             && (group == null || group.equals(cursor.group.name))
             && cursor instanceof MessageCursor messages
-            && (messages.offloaded().deferredCount() > 0
+            && ((seek != null && messages.offloaded().needsSweep(place, seek))
                 || messages.offloaded().shelvedFrom(0) < partition.firstOffset)) {
-          targets.add(new Target(queue.key.name(), cursor.group.name, partition.id, place));
+          targets.add(
+              new Target(cursor.group.name, new PartitionId(queue.id, partition.id), place));
         }
       }
     }
     return targets;
+  }
+
+  @Override
+  public void namePartitions(PartitionNames names) {
+    names.add(target.partitionId);
   }
 
   public void process(QueueDirectory directory, Cursors cursors) {
@@ -83,8 +93,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
       finish(swept);
       return;
     }
-    var queue = directory.find(tenant, target.queue);
-    var partition = queue == null ? null : queue.partitionsById.get(target.partitionId);
+    var partition = directory.find(tenant, target.partitionId);
     if (partition == null || !(partition.cursor(target.group) instanceof MessageCursor cursor)) {
       finish(new Swept(0, 0));
     } else if (!hasSoughtShelved
@@ -108,7 +117,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     long first = seek.back() ? Math.min(end, deferred.countBelow(place + 1)) : 0;
     long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
     var offsets = deferred.offsetsAt(from, end);
-    if (seek.back()) {
+    if (seek.back() || deferred.countBelow(place + 1) < end) {
       cursor.group.defersFromMicros = cursor.nowMicros() + REST_MICROS;
     }
     deferred.readAt(
@@ -127,8 +136,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     long copies = 0;
     long repeatsFrom = Long.MAX_VALUE;
     for (var row : rows) {
-      boolean scheduled = row.deliveries() == 0 && row.dueAtMicros() >= seek.sinceMicros();
-      if (row.offset() > place || !seek.keeps(scheduled, skips)) {
+      if (seek.ends(row, place + 1, skips)) {
         cursor.deferred().close(row);
         copies += row.offset() < firstOffset ? 1 : 0;
         repeatsFrom = row.offset() > place ? Math.min(repeatsFrom, row.offset()) : repeatsFrom;

@@ -26,7 +26,6 @@ import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.UUID;
 
@@ -117,6 +116,12 @@ public record GroupAdmin(
    */
   public OptionalInt delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = named(tenant, name, queue);
+    if (deleteMetadata) {
+      // This comes before a requeue, so that the next group gets its messages also after a crash.
+      groups.stream()
+          .filter(group -> group.queue.groups.size() == 1 && !group.isInheriting())
+          .forEach(this::orphan);
+    }
     return groups.stream().anyMatch(Requeue::isNeeded)
         ? OptionalInt.empty()
         : OptionalInt.of(groups.stream().mapToInt(group -> delete(group, deleteMetadata)).sum());
@@ -124,18 +129,10 @@ public record GroupAdmin(
 
   /** After a seek by time: gives a group the messages since then that only other groups hold. */
   public void backfill(CursorKey key, long sinceMicros, Runnable then) {
-    var moved =
-        named(key.tenant(), key.group(), key.queue()).stream()
-            .flatMap(
-                group ->
-                    group.queue.partitions.values().stream()
-                        .filter(
-                            partition ->
-                                key.partition() == null || key.partition().equals(partition.name))
-                        .filter(partition -> Cursors.needsBackfill(group, partition)))
-            .map(partition -> cursors.need(partition, key.group()))
-            .filter(Objects::nonNull);
-    cursors.backfill(moved.toList(), sinceMicros, then);
+    named(key.tenant(), key.group(), key.queue()).stream()
+        .findAny()
+        .ifPresentOrElse(
+            group -> cursors.backfill(group, key.partition(), sinceMicros, then), then);
   }
 
   /**
@@ -149,6 +146,7 @@ public record GroupAdmin(
       var kind = neverSkips(seek, queue) ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK;
       var group = directory.group(queue, key.group());
       new PagedChanges(queue.pagedOut).place(group, kind, seek.sinceMicros());
+      queue.idle.sought(group, null, seek);
       errors.forgetPagedOut(group);
       queue.size.readersChanged();
     }
@@ -197,6 +195,8 @@ public record GroupAdmin(
         var group = directory.group(queue, key.group());
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
+        queue.idle.sought(group, partition, seek);
+        group.defersFromMicros = seek.back() ? group.defersFromMicros : 0;
         ended += cursor == null ? 0 : cursor.openCount();
         boolean staysAtBeginning =
             cursor == null
@@ -229,9 +229,6 @@ public record GroupAdmin(
   }
 
   private int delete(Group group, boolean deleteMetadata) {
-    if (group.queue.groups.size() == 1 && deleteMetadata && !group.isInheriting()) {
-      orphan(group);
-    }
     parked.endEmpty(group);
     int deleted = (int) group.queue.pagedOut.sums.readBy(group).partitions();
     for (var partition : group.queue.partitions.values()) {

@@ -118,7 +118,12 @@ public record GroupStates(
     return count == 0
         ? GroupState.PagedCursors.NONE
         : new GroupState.PagedCursors(
-            count, backlog.partitions(), backlog.messages(), paged.groups.get(group).hasConsumed);
+            count,
+            backlog.partitions(),
+            backlog.messages(),
+            backlog.open().messages(),
+            backlog.open().waiting(),
+            paged.groups.get(group).hasConsumed);
   }
 
   private GroupState.Cursor of(GroupCursor cursor) {

@@ -27,14 +27,14 @@ public final class QueueViews {
     var group = groupName == null ? null : queue.groups.get(groupName);
     var pagedOut = queue.pagedOut.sums;
     var backlog = groupName == null ? pagedOut.backlog() : pagedOut.depthOf(group);
-    long retained = pagedOut.stored().messages();
+    long retained = pagedOut.retained();
     long pending = backlog.messages();
     long processing = 0;
     long segments = pagedOut.stored().segments();
     long retainedBytes = queue.bytesBesidePartitions();
     long pendingPartitions = backlog.partitions();
-    long readyPartitions = backlog.partitions();
-    long ready = backlog.messages();
+    long readyPartitions = backlog.readyPartitions();
+    long ready = backlog.ready();
     var partitions = new ArrayList<PartitionView>();
     for (var partition : queue.partitions.values()) {
       var view = of(partition, groupName, timeline);

@@ -4,12 +4,15 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.CopyWalk.Copy;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
@@ -29,7 +32,8 @@ final class Backfill {
   private final ColdReader reader;
   private final OpenBudget budget;
   private final MessageTimeouts timeouts;
-  private final ArrayDeque<MessageCursor> targets;
+  private final Function<Partition, GroupCursor> cursorIn;
+  private final JobWalk partitions;
   private final long sinceMicros;
   private final Runnable then;
 
@@ -46,6 +50,7 @@ final class Backfill {
   private long scanFrom = Long.MAX_VALUE;
 
   /**
+   * @param cursorIn gives the group's cursor, or null where the group does not read
    * @param sinceMicros older messages are left out
    * @param then runs at the end, also when the cursors are gone
    */
@@ -54,20 +59,88 @@ final class Backfill {
       ColdReader reader,
       OpenBudget budget,
       MessageTimeouts timeouts,
-      List<MessageCursor> targets,
+      JobWalk partitions,
+      Function<Partition, GroupCursor> cursorIn,
       long sinceMicros,
       Runnable then) {
     this.commit = commit;
     this.reader = reader;
     this.budget = budget;
     this.timeouts = timeouts;
-    this.targets = new ArrayDeque<>(targets);
+    this.cursorIn = cursorIn;
+    this.partitions = partitions;
     this.sinceMicros = sinceMicros;
     this.then = then;
   }
 
+  /** Whether other groups hold messages of a partition whose segments are gone. */
+  static boolean isNeeded(Group group, Partition partition) {
+    return group.queue.hasCopies() && sources(group, partition).findAny().isPresent();
+  }
+
+  /** The partitions to backfill after a cursor has moved: in one partition, or for null in all. */
+  static JobWalk afterSeek(
+      MessageTimeouts timeouts, Group group, String partition, long sinceMicros) {
+    var queue = group.queue;
+    var moved =
+        partition == null
+            ? queue.partitions.values().stream()
+            : Stream.ofNullable(queue.partitions.get(partition));
+    Predicate<Partition> isWanted =
+        one -> one.newestAtMicros >= sinceMicros && isNeeded(group, one);
+    var walk = new JobWalk(group, timeouts, moved.filter(isWanted), isWanted);
+    if (partition == null && mayHavePagedSources(group, sinceMicros)) {
+      walk.addPagedOut(_ -> true);
+    }
+    return walk;
+  }
+
+  /**
+   * The partitions to backfill for a group that is about to be placed by its subscription.
+   *
+   * @param isFirstTry leaves out the cursors of earlier seeks and of pops on one partition, which
+   *     have had their own backfill
+   */
+  static JobWalk beforeSubscription(
+      OpenCommit commit,
+      MessageTimeouts timeouts,
+      Group group,
+      long sinceMicros,
+      boolean isFirstTry) {
+    var queue = group.queue;
+    var unplaced =
+        queue.partitions.values().stream().filter(one -> !isFirstTry || one.cursor(group) == null);
+    var walk =
+        new JobWalk(
+            group,
+            timeouts,
+            queue.options.leasesSpans() ? Stream.empty() : unplaced,
+            one -> isNeeded(group, one) || inherits(one.cursor(group)));
+    if (mayHavePagedSources(group, sinceMicros) || (group.inherits() && queue.defersJobs())) {
+      long placedEpoch = queue.pagedOut.lastPlacedEpoch(group);
+      Predicate<Partition> wasPlaced =
+          one ->
+              one.pagedRow.epoch() < placedEpoch
+                  || (one.cursor(group) != null && one.cursor(group).revision > 0);
+      walk.addPagedOut(
+          one ->
+              !(isFirstTry && wasPlaced.test(one))
+                  && ((one.newestAtMicros >= sinceMicros && isNeeded(group, one))
+                      || new DueTimes(one).hasOrphanedJobs(commit.timeline())));
+    }
+    return walk;
+  }
+
+  private static boolean mayHavePagedSources(Group group, long sinceMicros) {
+    var paged = group.queue.pagedOut;
+    return paged.sums.outliving() > 0
+        && sinceMicros <= paged.newestMicros
+        && group.queue.groups.values().stream()
+            .anyMatch(other -> other != group && paged.mayHaveDeferred(other));
+  }
+
   /** The cursors of other groups that hold messages whose segments are gone. */
-  static Stream<MessageCursor> sources(Group group, Partition partition) {
+  private static Stream<MessageCursor> sources(Group group, Partition partition) {
     return Stream.of(partition.cursors())
         .filter(cursor -> cursor.group != group && cursor instanceof MessageCursor)
         .map(MessageCursor.class::cast)
@@ -75,7 +148,7 @@ final class Backfill {
   }
 
   /** Whether a cursor, which may be null, skips segments with jobs that its group inherits. */
-  static boolean inherits(GroupCursor cursor) {
+  private static boolean inherits(GroupCursor cursor) {
     return cursor instanceof MessageCursor messages
         && messages.defers()
         && cursor.group.isInheriting()
@@ -86,16 +159,8 @@ final class Backfill {
     while (!(isScanning() || (walk != null && walk.hasNext())) || isCancelled()) {
       if (!sources.isEmpty()) {
         walk = new CopyWalk(sources.remove());
-      } else if (targets.isEmpty()) {
-        then.run();
+      } else if (!nextTarget()) {
         return;
-      } else {
-        target = targets.remove();
-        targetMoves = target.moves;
-        given.clear();
-        walk = null;
-        scanFrom = inherits(target) ? target.partition.firstOffset : Long.MAX_VALUE;
-        sources(target.group, target.partition).forEach(sources::add);
       }
     }
     if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER) {
@@ -105,6 +170,34 @@ final class Backfill {
     } else {
       walk.next(reader, this::isMissing, this::give);
     }
+  }
+
+  /** Turns to the next cursor; false when the backfill has ended, or waits for a page. */
+  private boolean nextTarget() {
+    var group = partitions.group;
+    boolean goesOn = !group.isBeingDeleted();
+    var partition = goesOn ? partitions.next() : null;
+    target = null;
+    walk = null;
+    if (partition == null) {
+      if (!goesOn || !partitions.readPage(this::step)) {
+        finish();
+      }
+      return false;
+    }
+    if (cursorIn.apply(partition) instanceof MessageCursor cursor) {
+      target = cursor;
+      targetMoves = target.moves;
+      given.clear();
+      scanFrom = inherits(target) ? partition.firstOffset : Long.MAX_VALUE;
+      sources(group, partition).forEach(sources::add);
+    }
+    return true;
+  }
+
+  private void finish() {
+    partitions.close();
+    then.run();
   }
 
   private boolean isScanning() {
@@ -148,6 +241,9 @@ final class Backfill {
   }
 
   private void add(OpenMessage message, Segment alone) {
+    if (target.dueMicros(alone) < partitions.skippedUntilMicros()) {
+      return;
+    }
     budget.chargeDeferral(target.group, alone.frames().length);
     message.dueMicros = Math.max(target.dueMicros(alone), commit.nowMicros());
     target.addBackfilled(message, alone);
@@ -194,6 +290,6 @@ final class Backfill {
       commit.rows().groups.add(group.toRow());
     }
     target.settle();
-    then.run();
+    finish();
   }
 }

@@ -58,6 +58,20 @@ record CursorSchedule(MessageCursor cursor) {
         : Math.min(cursor.shelvesAtMicros, cursor.shelved.dueMicros());
   }
 
+  /** When the cursor next needs its tenant in memory, given the time of its alarm. */
+  long wakeMicros(long alarmMicros) {
+    if (cursor.starved) {
+      return 0;
+    }
+    if (cursor.isDeferralRefused() && cursor.openCount() == cursor.offloaded().deferredCount()) {
+      // The look-ahead's retries are no reason to keep the tenant in memory.
+      return Math.min(
+          cursor.lookAhead.refusedDueMicros(),
+          cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.dueMicros(cursor.nowMicros()));
+    }
+    return alarmMicros;
+  }
+
   /** Does all that is due; the caller settles the cursor. */
   void runDue(MessageTimeouts timeouts, ColdReader reader) {
     cursor.headDueMicros = cursor.headDueMicros <= cursor.nowMicros() ? 0 : cursor.headDueMicros;

@@ -18,7 +18,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -178,36 +177,29 @@ public record Cursors(
     if (fresh) {
       subscribe(group, request);
     }
-    boolean inherits = group.inherits();
-    // A cursor of a seek or of a pop on one partition has had its own backfill.
-    var own =
-        fresh && (inherits || group.queue.copyBytes > 0)
-            ? Set.copyOf(group.cursors())
-            : Set.<GroupCursor>of();
+    long sinceMicros = group.mode.equals(ALL) ? 0 : group.subscribedFromMicros;
+    boolean skipsAll = fresh && group.mode.equals(NEW) && !group.inherits();
+    var toBackfill =
+        skipsAll ? null : Backfill.beforeSubscription(commit, timeouts, group, sinceMicros, fresh);
     group.seeded = true;
     group.queue.size.readersChanged();
     group.queue.filled.subscribe(group);
-    new PagedChanges(group.queue.pagedOut)
-        .place(
-            group,
-            Placement.Kind.SUBSCRIPTION,
-            group.mode.equals(ALL) ? 0 : group.subscribedFromMicros);
+    new PagedChanges(group.queue.pagedOut).place(group, Placement.Kind.SUBSCRIPTION, sinceMicros);
     if (group.mode.equals(ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
-      var targets = backfillTargets(group, own);
-      if (targets.isEmpty()) {
+      if (toBackfill.isEmpty()) {
+        toBackfill.close();
         place(group, List.of());
       } else {
-        backfillAndWrite(group, begin(group), targets, List.of());
+        writeAndBackfill(group, begin(group), List.of(), toBackfill);
       }
       group.consumers.touch(null);
-    } else if (fresh && group.mode.equals(NEW) && !inherits) {
+    } else if (skipsAll) {
       place(group, addCursorsAtEnds(group));
     } else {
-      placeSince(group, own);
+      placeSince(group, toBackfill);
     }
     group.queue.idle.storeReplayed();
-    group.queue.charge.update();
   }
 
   private void subscribe(Group group, PopRequest request) {
@@ -221,7 +213,10 @@ public record Cursors(
     } else if (request.from() == null) {
       group.mode = NEW;
       // A queue's only group takes over from the deleted one, whose waiting jobs nobody else holds.
-      long orphanedAt = group.queue.groups.size() == 1 ? group.queue.options.orphanedAtMicros() : 0;
+      boolean isOnly =
+          group.queue.groups.values().stream()
+              .allMatch(one -> one == group || (one.isBeingDeleted() && one.hasOrphaned()));
+      long orphanedAt = isOnly ? group.queue.options.orphanedAtMicros() : 0;
       group.subscribedFromMicros = orphanedAt == 0 ? commit.nowMicros() : orphanedAt;
     } else {
       group.mode = TIMESTAMP;
@@ -246,7 +241,8 @@ public record Cursors(
       sortReady(group);
       commit.rows().groups.add(group.toRow());
     } else {
-      writeSome(group, begin(group), placed.iterator());
+      int seeding = begin(group);
+      writeSome(group, seeding, placed.iterator(), () -> end(group, seeding));
     }
   }
 
@@ -255,43 +251,53 @@ public record Cursors(
     new ReplayWindow(this, group).restart();
   }
 
-  /** The cursors of a subscribing group that need a {@link Backfill}, except for some. */
-  private List<MessageCursor> backfillTargets(Group group, Set<GroupCursor> except) {
-    return group.queue.partitions.values().stream()
-        .filter(
-            partition ->
-                needsBackfill(group, partition) || Backfill.inherits(partition.cursor(group)))
-        .map(partition -> (MessageCursor) need(partition, group.name))
-        .filter(cursor -> !except.contains(cursor))
-        .toList();
-  }
-
-  /** Whether other groups hold messages of a partition whose segments are gone. */
-  public static boolean needsBackfill(Group group, Partition partition) {
-    return group.queue.copyBytes > 0 && Backfill.sources(group, partition).findAny().isPresent();
-  }
-
-  /**
-   * Ends a seeding. After a crash the group is not seeded, so its next pop resumes the backfill.
-   */
-  private void backfillAndWrite(
-      Group group, int seeding, List<MessageCursor> targets, List<GroupCursor> placed) {
-    if (!targets.isEmpty()) {
+  /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
+  private void writeAndBackfill(
+      Group group, int seeding, List<GroupCursor> placed, JobWalk toBackfill) {
+    boolean isNeeded = group.seeding && !toBackfill.isEmpty();
+    if (isNeeded) {
       commit.rows().groups.add(group.toRow(false));
     }
     long sinceMicros = group.mode.equals(ALL) ? 0 : group.subscribedFromMicros;
-    Runnable write = () -> writeSome(group, seeding, placed.iterator());
-    new Backfill(commit, reader, budget, timeouts, targets, sinceMicros, write).step();
+    Runnable then =
+        () -> {
+          group.backfilling = false;
+          if (isNeeded && group.seeding) {
+            // No look-ahead has run in the partitions that were paged out during the backfill.
+            new PagedChanges(group.queue.pagedOut).searchJobsToDefer();
+          }
+          end(group, seeding);
+        };
+    writeSome(
+        group,
+        seeding,
+        placed.iterator(),
+        () -> {
+          group.backfilling = true;
+          backfill(toBackfill, sinceMicros, then);
+        });
   }
 
-  /** Gives some cursors of a group the messages since a time that only other groups hold. */
-  public void backfill(List<GroupCursor> moved, long sinceMicros, Runnable then) {
-    var targets =
-        moved.stream()
-            .filter(cursor -> needsBackfill(cursor.group, cursor.partition))
-            .map(MessageCursor.class::cast)
-            .toList();
-    new Backfill(commit, reader, budget, timeouts, targets, sinceMicros, then).step();
+  /**
+   * Gives a group the messages since a time that only other groups hold.
+   *
+   * @param partition null for all
+   */
+  public void backfill(Group group, String partition, long sinceMicros, Runnable then) {
+    backfill(Backfill.afterSeek(timeouts, group, partition, sinceMicros), sinceMicros, then);
+  }
+
+  private void backfill(JobWalk walk, long sinceMicros, Runnable then) {
+    new Backfill(
+            commit,
+            reader,
+            budget,
+            timeouts,
+            walk,
+            one -> need(one, walk.group.name),
+            sinceMicros,
+            then)
+        .step();
   }
 
   /** Blocks delivery to a group until its cursors are placed; returns the seeding's number. */
@@ -301,21 +307,23 @@ public record Cursors(
     return ++group.seedings;
   }
 
-  /**
-   * Writes placed cursors, a bounded number with each commit. The group's row comes last, so a
-   * restart before that finds no subscription.
-   */
-  private void writeSome(Group group, int seeding, Iterator<GroupCursor> placed) {
+  /** Writes placed cursors, a bounded number with each commit. */
+  private void writeSome(Group group, int seeding, Iterator<GroupCursor> placed, Runnable then) {
     boolean goesOn = group.seeding && group.seedings == seeding;
     for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && placed.hasNext(); i++) {
       write(placed.next());
     }
     if (goesOn && placed.hasNext()) {
-      commit.later(() -> writeSome(group, seeding, placed));
-      return;
+      commit.later(() -> writeSome(group, seeding, placed, then));
+    } else {
+      then.run();
     }
+  }
+
+  /** Ends a seeding. Only this stores the group as seeded. */
+  private void end(Group group, int seeding) {
     group.fetching--;
-    if (goesOn) {
+    if (group.seeding && group.seedings == seeding) {
       group.seeding = false;
       group.queue.size.readersChanged();
       commit.rows().groups.add(group.toRow());
@@ -354,9 +362,9 @@ public record Cursors(
   }
 
   /** Places the cursors by the subscription's instant, once that has been read. */
-  private void placeSince(Group group, Set<GroupCursor> own) {
+  private void placeSince(Group group, JobWalk toBackfill) {
     int seeding = begin(group);
-    if (group.inherits()) {
+    if (group.inherits() || !toBackfill.isEmpty()) {
       // A page-in writes the group's cursors, and a crash must not leave them without a backfill.
       commit.rows().groups.add(group.toRow(false));
     }
@@ -384,15 +392,7 @@ public record Cursors(
           if (group.seeding) {
             group.queue.filled.recount(group);
           }
-          new PagedChanges(group.queue.pagedOut)
-              .pageInInherited(
-                  group,
-                  () ->
-                      backfillAndWrite(
-                          group,
-                          seeding,
-                          group.seeding ? backfillTargets(group, own) : List.of(),
-                          placed));
+          writeAndBackfill(group, seeding, placed, toBackfill);
         });
   }
 
@@ -426,7 +426,7 @@ public record Cursors(
 
   private void placePinned(Group group, Partition partition, long sinceMicros) {
     group.queue.size.readersChanged();
-    if (sinceMicros <= 0 && !needsBackfill(group, partition)) {
+    if (sinceMicros <= 0 && !Backfill.isNeeded(group, partition)) {
       write(add(group, partition, partition.firstOffset - 1));
       return;
     }
@@ -442,7 +442,7 @@ public record Cursors(
             group.queue.size.readersChanged();
             cursor.markDirty();
           }
-          backfill(List.of(cursor), sinceMicros, cursor::endFetch);
+          backfill(group, partition.name, sinceMicros, cursor::endFetch);
         });
   }
 

@@ -16,6 +16,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -60,6 +61,15 @@ public final class DeferredMessages {
   private int count;
   private long bytes;
   private int additions;
+
+  /** The {@link #bytes} that queue and budget know of; 0 while the partition is paged out. */
+  private long chargedBytes;
+
+  /** Null unless the partition was built from its paged-out rows, and is not paged in yet. */
+  private PagedOutRows pagedOut;
+
+  /** The rows of a paged-out cursor; {@code ended} by a seek or a purge, but still stored. */
+  public record PagedOutRows(List<OpenRow> kept, List<OpenRow> ended) {}
 
   private DueKey loaded = DueKey.START;
   private DueKey counted = DueKey.START;
@@ -136,6 +146,20 @@ public final class DeferredMessages {
     return count == 0 && reads.isEmpty();
   }
 
+  long bytes() {
+    return bytes;
+  }
+
+  /** Whether no read is under way or needed, so that the counts and first rows are exact. */
+  boolean isSettled() {
+    return reads.isEmpty() && !outdated && !upcomingIsDue;
+  }
+
+  /** When the next waiting message falls due; the largest number if none is known to wait. */
+  long upcomingMicros() {
+    return upcoming == null || upcomingIsDue ? Long.MAX_VALUE : upcoming.dueAtMicros();
+  }
+
   /** The row that falls due first; null without messages. */
   public OpenRow first() {
     return dueCount > 0 ? firstDue : upcoming;
@@ -181,6 +205,15 @@ public final class DeferredMessages {
     upcoming = stored.first;
   }
 
+  /** Takes the rows of a paged-out cursor; those that fall due before a time count as due. */
+  public void restore(PagedOutRows rows, long waitingFromMicros) {
+    var stored = new Stored();
+    rows.kept.forEach(stored::add);
+    restore(stored);
+    pagedOut = rows;
+    countDueBefore(waitingFromMicros);
+  }
+
   void restore(StateInput in) {
     try {
       offsets.deserialize(new DataInputStream(new ByteArrayInputStream(in.bytes())));
@@ -197,6 +230,22 @@ public final class DeferredMessages {
     firstDue = in.optional(in::row);
     upcoming = in.optional(in::row);
     outdated = in.flag();
+  }
+
+  /** Charges the kept rows of a cursor that has been paged in, and deletes the ended ones. */
+  void pagedIn() {
+    charge(0);
+    countDueBefore(commit.nowMicros() + 1);
+    pagedOut.ended.forEach(row -> cursor.deleteRow(row.offset()));
+    pagedOut = null;
+  }
+
+  private void countDueBefore(long micros) {
+    var rows = pagedOut.kept.stream().sorted(Comparator.comparing(DueKey::of)).toList();
+    dueCount = (int) rows.stream().takeWhile(row -> row.dueAtMicros() < micros).count();
+    firstDue = dueCount == 0 ? null : rows.getFirst();
+    counted = dueCount == 0 ? DueKey.START : DueKey.of(rows.get(dueCount - 1));
+    upcoming = dueCount == count ? null : rows.get(dueCount);
   }
 
   void save(StateOutput out) {
@@ -227,8 +276,9 @@ public final class DeferredMessages {
 
   private void charge(long moreBytes) {
     bytes += moreBytes;
-
-    cursor.chargeDeferred(moreBytes);
+    long owed = cursor.partition.isPagedOut ? 0 : bytes;
+    cursor.chargeDeferred(owed - chargedBytes);
+    chargedBytes = owed;
   }
 
   private void remove(OpenRow row) {
@@ -268,7 +318,7 @@ public final class DeferredMessages {
 
   /**
    * Completes the messages above an offset without reading their rows, for the few that a {@code
-   * DeferredSweep} has missed. Their bytes stay counted until the cursor defers nothing.
+   * DeferredSweep} has left. Their bytes stay counted until the cursor defers nothing.
    *
    * @param hasRow false for a message that the open commit has deferred, and now ends
    */
@@ -434,13 +484,13 @@ public final class DeferredMessages {
   long dueMicros(long nowMicros) {
     upcoming = count == dueCount ? null : upcoming;
     upcomingIsDue = upcoming != null && upcoming.dueAtMicros() <= nowMicros;
-    long next = upcoming == null || upcomingIsDue ? Long.MAX_VALUE : upcoming.dueAtMicros();
+    long next = upcomingMicros();
     long review = outdated || upcomingIsDue ? 0 : expiryMicros();
     return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));
   }
 
   /** When the oldest message may expire by age. Retention can't tell: the segment may be gone. */
-  private long expiryMicros() {
+  long expiryMicros() {
     int seconds = cursor.partition.queue.retention.allSeconds();
     return seconds == 0 || count == 0
         ? Long.MAX_VALUE

@@ -34,7 +34,6 @@ final class LookAhead {
   private long refusedAt = -1;
 
   private long refusedDueMicros;
-  private boolean isRefusedForMemory;
   private long nextMicros;
   private boolean reading;
   private int misses;
@@ -54,7 +53,7 @@ final class LookAhead {
         || cursor.nextWanted() == stoppedAt) {
       return Long.MAX_VALUE;
     }
-    return lacksMemory() && cursor.hasMemoryToDefer() ? cursor.nowMicros() : nextMicros;
+    return nextMicros;
   }
 
   /** Whether the head has yet to be looked at, or its deferral is only throttled. */
@@ -67,9 +66,14 @@ final class LookAhead {
     return cursor.nextWanted() == refusedAt ? refusedDueMicros : 0;
   }
 
-  /** Whether the last look has found no memory to defer the head, which is not due yet. */
-  boolean lacksMemory() {
-    return isRefusedForMemory && refusedDueMicros() > cursor.nowMicros();
+  /** Whether the head is a job for which neither a look nor a pop has found room. */
+  boolean isRefused() {
+    return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
+  }
+
+  /** See {@link MessageCursor#delayedUntilMicros}. */
+  long delayedUntilMicros() {
+    return Math.max(cursor.headDueMicros, isRefused() ? refusedDueMicros : headDueMicros());
   }
 
   private boolean isBlocked() {
@@ -90,12 +94,6 @@ final class LookAhead {
   void look(ColdReader reader) {
     long nowMicros = cursor.nowMicros();
     if (dueMicros() > nowMicros) {
-      return;
-    }
-    if (lacksMemory() && !cursor.hasMemoryToDefer()) {
-      // All cursors that wait for memory share the writer's passes, and read nothing.
-      long pauseMicros = OpenBudget.Deferral.NO.pauseMicros;
-      nextMicros = (nowMicros / pauseMicros + 1) * pauseMicros;
       return;
     }
     long head = cursor.nextWanted();
@@ -120,10 +118,18 @@ final class LookAhead {
               stopAt(head, 0);
             } else {
               passDelayed(found.getFirst());
+              keepForReplay(reader, found.getFirst());
             }
           }
           cursor.settle();
         });
+  }
+
+  /** Spares a replay's pop a second read of a segment. */
+  private void keepForReplay(ColdReader reader, Segment segment) {
+    if (cursor.inWindow && !isBlocked() && segment.holds(cursor.nextWanted())) {
+      reader.cache(cursor.partition, segment);
+    }
   }
 
   private void stopAt(long offset, long dueMicros) {
@@ -147,9 +153,7 @@ final class LookAhead {
         stopAt(next, due);
         return;
       }
-      isRefusedForMemory = !cursor.hasMemoryToDefer();
-      var deferral =
-          isRefusedForMemory ? OpenBudget.Deferral.NO : cursor.requestDeferral(frame.sizeBytes());
+      var deferral = cursor.requestDeferral(frame.sizeBytes());
       refusedAt = deferral == OpenBudget.Deferral.NO ? next : -1;
       refusedDueMicros = due;
       if (deferral != OpenBudget.Deferral.NOW) {
@@ -166,7 +170,7 @@ final class LookAhead {
 
   void save(StateOutput out) {
     out.number(stoppedAt).number(stoppedAtDueMicros).number(nextMicros);
-    out.number(refusedAt).number(refusedDueMicros).flag(isRefusedForMemory);
+    out.number(refusedAt).number(refusedDueMicros);
   }
 
   LookAhead restore(StateInput in) {
@@ -174,7 +178,6 @@ final class LookAhead {
     nextMicros = in.number();
     refusedAt = in.number();
     refusedDueMicros = in.number();
-    isRefusedForMemory = in.flag();
     return this;
   }
 }

@@ -208,21 +208,29 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long delayedUntilMicros() {
-    return Math.max(
-        headDueMicros, isDeferralRefused() ? lookAhead.refusedDueMicros() : firstNewDueMicros());
+    return lookAhead == null ? headDueMicros : lookAhead.delayedUntilMicros();
   }
 
   @Override
   protected boolean isDeferralRefused() {
-    // At a full quota, a pop may still set the job aside in memory.
-    return lookAhead != null
-        && lookAhead.refusedDueMicros() > nowMicros()
-        && (headDueMicros != 0 || lookAhead.lacksMemory());
+    return lookAhead != null && lookAhead.isRefused();
   }
 
   @Override
-  protected boolean hasDeferredJob() {
-    return deferred != null && deferred.first() != null && deferred.first().deliveries() == 0;
+  public long nextDeferredMicros() {
+    return deferred == null ? Long.MAX_VALUE : deferred.upcomingMicros();
+  }
+
+  @Override
+  public long deferredUntilMicros() {
+    return deferred == null
+        ? Long.MAX_VALUE
+        : Math.min(deferred.upcomingMicros(), deferred.expiryMicros());
+  }
+
+  @Override
+  protected long deferredBytes() {
+    return deferred == null ? 0 : deferred.bytes();
   }
 
   /** Whether the look-ahead has yet to decide on the first new message. */
@@ -568,16 +576,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long wakeMicros() {
-    if (starved) {
-      return 0;
-    }
-    if (isDeferralRefused() && openCount() == offloaded().deferredCount()) {
-      // The look-ahead's retries are no reason to keep the tenant in memory.
-      return Math.min(
-          lookAhead.refusedDueMicros(),
-          deferred == null ? Long.MAX_VALUE : deferred.dueMicros(nowMicros()));
-    }
-    return alarm == null ? Long.MAX_VALUE : alarmMicros;
+    return new CursorSchedule(this).wakeMicros(alarm == null ? Long.MAX_VALUE : alarmMicros);
   }
 
   private void cancelAlarm() {
@@ -756,7 +755,6 @@ public final class MessageCursor extends GroupCursor {
   /** Whether the bound of open messages holds messages back, also between two tries. */
   private boolean lacksRoom() {
     return starved
-        || (isDeferralRefused() && lookAhead.lacksMemory())
         || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
             && undelivered() + offloaded().dueDeferredCount() > 0
@@ -773,7 +771,9 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public CursorRow toRow() {
-    return new CursorRow(partition.id, group.id, revision, committed, 0, 0, passed(), 0, 0, -1, 0);
+    long unreached = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
+    return new CursorRow(
+        partition.id, group.id, revision, committed, 0, 0, passed(), 0, 0, unreached, 0);
   }
 
   @Override
@@ -789,6 +789,7 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public void load(CursorRow row) {
     handedOut = row.leaseEnd();
+    beforeLookAhead = row.attemptBase() < 0 ? Long.MAX_VALUE : row.attemptBase() - 1;
   }
 
   public void load(OpenRow row, long nowMicros) {

@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.QueueCharge;
+import dev.queencell.broker.writer.state.Seek;
 import java.util.List;
 import java.util.function.Predicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
@@ -15,6 +16,12 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * view is made on demand, so that it costs a cursor no heap.
  */
 public record OffloadedMessages(MessageCursor cursor) {
+  /**
+   * In a partition with up to so many open messages, a cursor's move ends them all by itself. The
+   * bound covers all groups, so that a purge counts no copy twice.
+   */
+  private static final int UNSWEPT_MAX = 100;
+
   public int deferredCount() {
     return cursor.deferred == null ? 0 : cursor.deferred.count();
   }
@@ -32,6 +39,27 @@ public record OffloadedMessages(MessageCursor cursor) {
   OpenMessage firstDeferred() {
     var row = cursor.deferred == null ? null : cursor.deferred.first();
     return row == null ? null : new OpenMessage(row);
+  }
+
+  /** Whether the deferred message that is due first waits for its delay, and not for a retry. */
+  public boolean startsWithJob() {
+    return deferredCount() > 0
+        && cursor.deferred.first() != null
+        && cursor.deferred.first().deliveries() == 0;
+  }
+
+  /** Whether all open messages are deferred, and their rows tell all that memory knows. */
+  public boolean isAllDeferred() {
+    return cursor.openCount() == deferredCount()
+        && !cursor.awaitsRead
+        && (cursor.deferred == null || cursor.deferred.isSettled());
+  }
+
+  /** Follows the page-in of the cursor's partition. */
+  public void pagedIn() {
+    if (cursor.deferred != null) {
+      cursor.deferred.pagedIn();
+    }
   }
 
   public int shelvedCount() {
@@ -118,6 +146,27 @@ public record OffloadedMessages(MessageCursor cursor) {
     }
     // Shelved messages are redelivered even at the plan's limit, so a starved cursor tries again.
     cursor.unstarve();
+  }
+
+  /**
+   * Whether the deferred rows have to be read for a seek, because {@link #close} alone would not be
+   * exact.
+   */
+  public boolean needsSweep(long newCommitted, Seek seek) {
+    int count = deferredCount();
+    if (count == 0) {
+      return false;
+    }
+    var move = CursorSeek.of(cursor, newCommitted, seek);
+    long kept = cursor.deferred.countBelow(move.closesDeferredAbove() + 1);
+    if (kept < count) {
+      return kept > 0 || cursor.partition.openCount() > UNSWEPT_MAX;
+    }
+    boolean isOnlyRowKept =
+        count == 1
+            && cursor.deferred.isSettled()
+            && !seek.ends(cursor.deferred.first(), move.handedOut() + 1, move.skips());
+    return !seek.back() && !isOnlyRowKept;
   }
 
   /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */

@@ -16,6 +16,7 @@ import java.util.SequencedSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by
@@ -52,7 +53,7 @@ public final class OpenBudget {
     NOW(0),
     /** The tenant is ahead of its pace, or a seek is under way. */
     LATER(100_000),
-    /** The tenant's quota, the disk or the memory for a replay's jobs is full. */
+    /** The tenant's quota or the disk is full. */
     NO(10_000_000);
 
     /** The wait before the next try. */
@@ -68,6 +69,9 @@ public final class OpenBudget {
 
   /** Whether a full disk refuses new data of a tenant. */
   private final Predicate<UUID> lacksDisk;
+
+  /** The stored bytes of a tenant's deferred messages in paged-out partitions. */
+  private final ToLongFunction<UUID> pagedBytes;
 
   private final Budget<UUID> open;
   private final Map<UUID, Account> accounts = new HashMap<>();
@@ -96,10 +100,15 @@ public final class OpenBudget {
   }
 
   public OpenBudget(
-      WriterClock clock, OpenCommit commit, Predicate<UUID> lacksDisk, LongSupplier heapBytes) {
+      WriterClock clock,
+      OpenCommit commit,
+      Predicate<UUID> lacksDisk,
+      ToLongFunction<UUID> pagedBytes,
+      LongSupplier heapBytes) {
     this.clock = clock;
     this.commit = commit;
     this.lacksDisk = lacksDisk;
+    this.pagedBytes = pagedBytes;
     this.open = new Budget<>(() -> heapBytes.getAsLong() / Limits.OPEN_MESSAGE_BYTES);
   }
 
@@ -185,7 +194,8 @@ public final class OpenBudget {
     var account = accounts.get(tenant);
     long bytesMax =
         group.terms == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms.deferredBytesMax();
-    return (account == null ? 0 : account.deferredBytes) >= bytesMax || lacksDisk.test(tenant);
+    long bytes = (account == null ? 0 : account.deferredBytes) + pagedBytes.applyAsLong(tenant);
+    return bytes >= bytesMax || lacksDisk.test(tenant);
   }
 
   /** Keeps room for messages that are being read; a negative number gives it back. */

@@ -5,7 +5,6 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * Admits idle partitions to a group's ready list, oldest write first and a bounded number at a
@@ -129,10 +128,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
       return;
     }
     var oldest = new TreeMap<Position, GroupCursor>();
-    var idle = group.queue.idle;
-    var pinned = idle.pinnedBetween(group.replayedUpTo, end).filter(this::awaitsAdmission);
-    var listed = idle.listed().filter(this::awaitsAdmission);
-    for (var partition : Stream.concat(pinned.limit(missing + 1L), listed).toList()) {
+    for (var partition : group.queue.idle.listed().filter(this::awaitsAdmission).toList()) {
       if (!partition.isAfter(end)) {
         oldest.put(partition.position(), partition.cursor(group));
         if (oldest.size() > missing) {

@@ -5,12 +5,16 @@ import dev.queencell.broker.writer.delivery.CopyWalk.Copy;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * Saves the messages that would be lost with a group's rows, before the group is deleted. A message
@@ -30,27 +34,34 @@ public final class Requeue {
   /** How long after a step the groups still count as being deleted. */
   private static final long DELETION_MICROS = 60 * MessageCursor.MICROS;
 
+  /** An unfinished deletion is forgotten if its group still pops so long after it began. */
+  private static final long ABANDONED_MICROS = 3_600 * MessageCursor.MICROS;
+
   private final OpenCommit commit;
   private final ColdReader reader;
+  private final MessageTimeouts timeouts;
   private final Appends appends;
   private final DeadLetterFiling deadLetters;
   private final Group.Deletion deletion = new Group.Deletion();
-  private final ArrayDeque<MessageCursor> cursors = new ArrayDeque<>();
+  private final ArrayDeque<Group> groupsLeft = new ArrayDeque<>();
 
   /** The groups whose deletion began before this one, and which so keep no message. */
   private final Set<Group> earlier = new HashSet<>();
 
   private final Runnable then;
+  private JobWalk partitions;
   private CopyWalk walk;
 
   public Requeue(
       OpenCommit commit,
       ColdReader reader,
+      MessageTimeouts timeouts,
       Appends appends,
       DeadLetterFiling deadLetters,
       Runnable then) {
     this.commit = commit;
     this.reader = reader;
+    this.timeouts = timeouts;
     this.appends = appends;
     this.deadLetters = deadLetters;
     this.then = then;
@@ -59,20 +70,25 @@ public final class Requeue {
   /** Whether a group's deletion has to wait for a requeue. */
   public static boolean isNeeded(Group group) {
     return !(group.isBeingDeleted() && group.deletion.requeued)
-        && withCopies(group).findAny().isPresent();
+        && (withCopies(group).findAny().isPresent() || mayHavePagedCopies(group));
   }
 
-  private static Stream<MessageCursor> withCopies(Group group) {
+  private static Stream<Partition> withCopies(Group group) {
     return group.queue.copyBytes == 0
         ? Stream.empty()
-        : group.cursors().stream()
-            .filter(MessageCursor.class::isInstance)
-            .map(MessageCursor.class::cast)
-            .filter(
-                cursor ->
-                    cursor.outlivesSegments()
-                        || (cursor.offloaded().deferredCount() > 0
-                            && group.queue.groups.size() > 1));
+        : group.queue.partitions.values().stream().filter(one -> hasCopies(group, one));
+  }
+
+  private static boolean hasCopies(Group group, Partition partition) {
+    return partition.cursor(group) instanceof MessageCursor cursor
+        && (cursor.outlivesSegments()
+            || (cursor.offloaded().deferredCount() > 0 && group.queue.groups.size() > 1));
+  }
+
+  private static boolean mayHavePagedCopies(Group group) {
+    var paged = group.queue.pagedOut;
+    return paged.mayHaveDeferred(group)
+        && (paged.sums.outliving() > 0 || group.queue.groups.size() > 1);
   }
 
   /**
@@ -81,25 +97,38 @@ public final class Requeue {
    */
   public static long orphanedAtMicros(Group last, long nowMicros) {
     if (last.isBeingDeleted()) {
-      return last.deletion.startedAtMicros;
+      return firstTryMicros(last, last.deletion.startedAtMicros);
     }
-    return last.queue.defersJobs()
-            && last.queue.options.sqs() == null
-            && (last.unread > 0
-                || !last.queue.pagedOut.backlogAfter(last).isEnd()
-                || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0))
-        ? nowMicros
-        : 0;
+    boolean hasBacklog =
+        last.unread > 0
+            || !last.queue.pagedOut.backlogAfter(last).isEnd()
+            || last.cursors().stream().anyMatch(cursor -> cursor.pending() > 0);
+    boolean mayHaveJobs = last.queue.defersJobs() && last.queue.options.sqs() == null;
+    return hasBacklog ? firstTryMicros(last, mayHaveJobs || isNeeded(last) ? nowMicros : 0) : 0;
   }
 
+  /** When an unfinished deletion of a queue's last group began; without one, the given time. */
+  private static long firstTryMicros(Group last, long otherwiseMicros) {
+    long storedMicros = last.queue.options.orphanedAtMicros();
+    boolean isAbandoned = last.lastPopMicros > storedMicros + ABANDONED_MICROS;
+    return last.hasOrphaned() && !isAbandoned ? storedMicros : otherwiseMicros;
+  }
+
+  /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */
   public void start(List<Group> groups) {
+    var running =
+        groups.stream().filter(one -> one.isBeingDeleted() && !one.deletion.requeued).findAny();
+    running.map(one -> one.deletion).orElse(deletion).waiting.add(then);
+    if (running.isPresent()) {
+      return;
+    }
     deletion.startedAtMicros = commit.nowMicros();
     for (var group : groups) {
       group.deletion = deletion;
       group.queue.groups.values().stream()
           .filter(other -> other != group && other.isBeingDeleted())
           .forEach(earlier::add);
-      withCopies(group).forEach(cursors::add);
+      groupsLeft.add(group);
     }
     step();
   }
@@ -107,37 +136,68 @@ public final class Requeue {
   private void step() {
     deletion.expiresAtMicros = commit.nowMicros() + DELETION_MICROS;
     while (walk == null || !walk.hasNext()) {
-      if (cursors.isEmpty()) {
+      if (partitions == null && groupsLeft.isEmpty()) {
         deletion.requeued = true;
-        then.run();
+        List.copyOf(deletion.waiting).forEach(Runnable::run);
+        deletion.waiting.clear();
         return;
       }
-      walk = new CopyWalk(cursors.remove());
+      partitions = partitions == null ? partitionsOf(groupsLeft.remove()) : partitions;
+      var partition = partitions.next();
+      if (partition != null) {
+        walk = new CopyWalk((MessageCursor) partition.cursor(partitions.group));
+      } else if (partitions.readPage(this::step)) {
+        return;
+      } else {
+        partitions.close();
+        partitions = null;
+      }
     }
-    var others = otherReaders();
-    walk.next(reader, offset -> mayBeLost(offset, others), this::save);
+    var others = otherReaders(walk.cursor);
+    walk.next(reader, offset -> mayBeLost(walk.cursor, offset, others), this::save);
   }
 
-  /** The other groups that read the current partition. */
-  private List<Group> otherReaders() {
-    var partition = walk.cursor.partition;
+  private JobWalk partitionsOf(Group group) {
+    var found = new JobWalk(group, timeouts, withCopies(group), one -> hasCopies(group, one));
+    if (mayHavePagedCopies(group)) {
+      found.addPagedOut(one -> mayLoseAny(one.cursor(group)));
+    }
+    return found;
+  }
+
+  private boolean mayLoseAny(GroupCursor cursor) {
+    var others = otherReaders(cursor);
+    var copied = new Roaring64NavigableMap(false, false);
+    cursor.addCopiedOffsets(copied);
+    return LongStream.of(copied.toArray()).anyMatch(offset -> mayBeLost(cursor, offset, others));
+  }
+
+  /** The other groups that read a cursor's partition. */
+  private static List<Group> otherReaders(GroupCursor cursor) {
+    var partition = cursor.partition;
     return partition.queue.groups.values().stream()
-        .filter(group -> group != walk.cursor.group)
+        .filter(group -> group != cursor.group)
         .filter(group -> group.subscribes() || partition.cursor(group) != null)
         .toList();
   }
 
   /** Retention keeps a segment that no group reads, but not one that all groups have skipped. */
-  private boolean mayBeLost(long offset, List<Group> others) {
-    if (offset >= walk.cursor.partition.firstOffset
-        && others.stream().allMatch(Group::isBeingDeleted)) {
+  private boolean mayBeLost(GroupCursor cursor, long offset, List<Group> others) {
+    var partition = cursor.partition;
+    if (offset >= partition.firstOffset
+        && others.stream().allMatch(other -> isLastDespite(cursor.group, other))) {
       return false;
     }
-    return others.stream().noneMatch(group -> holds(group, offset) && !earlier.contains(group));
+    return others.stream()
+        .noneMatch(group -> holds(group, partition, offset) && !earlier.contains(group));
   }
 
-  private boolean holds(Group group, long offset) {
-    var partition = walk.cursor.partition;
+  /** Whether a group counts as the last one despite another, which goes too or inherits from it. */
+  private static boolean isLastDespite(Group deleted, Group other) {
+    return other.isBeingDeleted() || (other.inherits() && deleted.hasOrphaned());
+  }
+
+  private static boolean holds(Group group, Partition partition, long offset) {
     var cursor = partition.cursor(group);
     return cursor == null ? offset >= partition.firstOffset : cursor.isPending(offset);
   }
@@ -145,7 +205,7 @@ public final class Requeue {
   /** Whether a group has got a message, and holds it no longer. */
   private boolean hasCompleted(Group group, Copy copy) {
     long createdAt = copy.row().createdAtMicros();
-    if (group.seeding || holds(group, copy.offset())) {
+    if (group.seeding || holds(group, walk.cursor.partition, copy.offset())) {
       return false;
     }
     boolean wasBackfilled =
@@ -158,17 +218,17 @@ public final class Requeue {
   /** Saves the messages that are in memory, and loads the others for the next round. */
   private void save(List<Copy> copies) {
     var cursor = walk.cursor;
-    var others = otherReaders();
+    var others = otherReaders(cursor);
     var visibility = Visibility.of(cursor.options(), commit.timeline(), commit.nowMicros());
     var lost =
         copies.stream()
             .filter(copy -> cursor.isOpen(copy.offset()) && !visibility.isExpired(copy.alone(), 0))
-            .filter(copy -> mayBeLost(copy.offset(), others))
+            .filter(copy -> mayBeLost(cursor, copy.offset(), others))
             .filter(copy -> others.stream().noneMatch(group -> hasCompleted(group, copy)))
             .toList();
 
     boolean isLastGroup =
-        others.stream().allMatch(group -> group.seeding || group.isBeingDeleted());
+        others.stream().allMatch(group -> group.seeding || isLastDespite(cursor.group, group));
     int saved = 0;
     for (; saved < lost.size() && !cursor.offloaded().contains(lost.get(saved).offset()); saved++) {
       save(lost.get(saved), isLastGroup);

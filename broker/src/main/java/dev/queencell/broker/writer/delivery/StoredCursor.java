@@ -81,10 +81,7 @@ record StoredCursor(MessageCursor cursor) {
     out.optional(cursor.deferred, _ -> cursor.deferred.save(out))
         .optional(cursor.shelved, _ -> cursor.shelved.save(out))
         .optional(cursor.lookAhead, _ -> cursor.lookAhead.save(out));
-    out.number(cursor.headDueMicros)
-        .number(cursor.defersFromMicros)
-        .number(cursor.shelvesAtMicros)
-        .number(cursor.beforeLookAhead);
+    out.number(cursor.headDueMicros).number(cursor.defersFromMicros).number(cursor.shelvesAtMicros);
   }
 
   void restore(StateInput in) {
@@ -110,6 +107,5 @@ record StoredCursor(MessageCursor cursor) {
     cursor.headDueMicros = in.number();
     cursor.defersFromMicros = in.number();
     cursor.shelvesAtMicros = in.number();
-    cursor.beforeLookAhead = in.number();
   }
 }

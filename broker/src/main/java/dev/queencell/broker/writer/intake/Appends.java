@@ -61,8 +61,9 @@ public record Appends(
   public UUID append(
       Partition partition, UUID id, PushItem item, UUID traceId, TransactionKey key) {
     var messageId = id == null ? commit.mint(item.tag()) : id;
-    appendStored(
-        partition, messageId, encryption.stored(item, partition.queue.options), traceId, key);
+    var stored = encryption.stored(item, partition.queue.options);
+    partition.queue.idle.appended(partition);
+    appendStored(partition, messageId, stored, traceId, key);
     return messageId;
   }
 
@@ -80,6 +81,7 @@ public record Appends(
             frame.headers(),
             frame.isSqs(),
             null);
+    partition.queue.idle.requeued(partition);
     appendStored(partition, frame.id(), item, frame.traceId(), null);
   }
 
@@ -94,7 +96,6 @@ public record Appends(
       partition.open = new OpenSegment(partition.nextOffset);
       commit.opened.add(partition);
     }
-    queue.idle.appended(partition);
     boolean deduplicates = key != null && queue.options.dedupWindowSeconds() > 0;
     if (deduplicates) {
       dedup.add(partition, key, partition.nextOffset, commit.nowMicros());

@@ -5,12 +5,19 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.DueTimes;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.PagedReads;
+import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The {@link Walks} through the paged-out partitions that hold delayed messages. */
 record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn pageIn) {
@@ -22,13 +29,11 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
 
   private static final long READER_CHECK_MICROS = 100_000;
   private static final long ROOM_CHECK_MICROS = 1_000_000;
-  private static final long COUNT_INTERVAL_MICROS = 600_000_000;
-  private static final int COUNT_ROWS = 2_000;
 
   /** When one of these walks is next due; the largest number for never. */
   long dueMicros(Queue queue) {
     var paged = queue.pagedOut;
-    if (paged.delays.undeferredAfter.isEnd()) {
+    if (paged.undeferredAfter.isEnd() && paged.outdatedAfter.isEnd()) {
       return paged.dueMicros();
     }
     long pauseMicros = hasRoomForPage(queue) ? READER_CHECK_MICROS : ROOM_CHECK_MICROS;
@@ -64,89 +69,104 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     }
   }
 
-  /**
-   * Pages in the next partitions in which a group may have got a delayed job back, once the jobs of
-   * a whole page can be deferred.
-   */
+  /** Pages in the next partitions in which a group may have got a delayed job back. */
   boolean pageInUndeferred(Queue queue) {
     var paged = queue.pagedOut;
-    var delays = paged.delays;
     if (paged.groups.values().stream().allMatch(own -> own.backlogAfter().isEnd())) {
-      delays.undeferredAfter = Position.END;
+      paged.undeferredAfter = Position.END;
     }
     // Each partition of a page costs a read, which every round of a pop's reads would queue behind.
-    if (delays.undeferredAfter.isEnd()
+    if (paged.undeferredAfter.isEnd()
         || reader.isReadingFor(queue.key.tenant())
         || !hasRoomForPage(queue)) {
       return false;
     }
-    pageIn.read(
+    search(
         queue,
-        Order.LAST_DUE,
-        delays.undeferredAfter,
-        (_, page) -> {
-          page.partitions().stream().filter(one -> !one.isFinished()).forEach(pageIn::take);
-          delays.undeferredAfter = Objects.requireNonNullElse(page.next(), Position.END);
-          paged.changed();
-        });
+        paged.undeferredAfter,
+        DelayWalks::hasUndelivered,
+        next -> paged.undeferredAfter = next);
     return true;
+  }
+
+  private static boolean hasUndelivered(Partition partition) {
+    return (partition.isUnread() && partition.firstOffset < partition.nextOffset)
+        || Stream.of(partition.cursors()).anyMatch(cursor -> cursor.undelivered() > 0);
   }
 
   private boolean hasRoomForPage(Queue queue) {
     return !queue.idle.isOverfull()
-        && queue.idle.admitsPins(queue.charge.ofDeferringIn(pageIn.pageSize(queue)))
+        && queue.groups.values().stream().noneMatch(group -> group.seeding)
         && !cursors.lacksStorageToDefer(queue);
   }
 
-  /** Pages in the next partitions with jobs that a group inherits. */
-  boolean inherit(Queue queue) {
-    var delays = queue.pagedOut.delays;
-    if (delays.inheritedAfter.isEnd()) {
+  /**
+   * Pages in the next partitions whose deferred messages have ended, which frees their storage, or
+   * expire sooner than their partition's row says.
+   */
+  boolean pageInOutdated(Queue queue) {
+    var paged = queue.pagedOut;
+    if (paged.outdatedAfter.isEnd() || !queue.idle.admitsPage() || queue.idle.hasHeldBacklog()) {
       return false;
     }
-    pageIn.read(
-        queue,
-        Order.LAST_DUE,
-        delays.inheritedAfter,
-        (_, page) -> {
-          var inherited =
-              page.partitions().stream()
-                  .filter(one -> new DueTimes(one).hasOrphanedJobs(commit.timeline()))
-                  .toList();
-          delays.inherited += inherited.size();
-          inherited.forEach(pageIn::take);
-          delays.inheritedAfter = Objects.requireNonNullElse(page.next(), Position.END);
-          if (delays.inheritedAfter.isEnd()) {
-            delays.afterInheritance.forEach(commit::later);
-            delays.afterInheritance.clear();
-          }
-        });
+    search(queue, paged.outdatedAfter, DelayWalks::isOutdated, paged::updatedUpTo);
     return true;
   }
 
-  /** Subtracts the next partitions whose delays have ended from the count of inheritable ones. */
-  boolean subtractEnded(Queue queue) {
+  private static boolean isOutdated(Partition partition) {
+    var row = partition.pagedRow;
+    return partition.openCount() != row.deferred().rows()
+        || Stream.of(partition.cursors())
+            .anyMatch(cursor -> cursor.deferredUntilMicros() < row.wakeMicros());
+  }
+
+  /** Pages in the wanted partitions of one page, in the order of last due times. */
+  private void search(
+      Queue queue, Position after, Predicate<Partition> isWanted, Consumer<Position> reached) {
+    pageIn.read(
+        queue,
+        Order.LAST_DUE,
+        after,
+        (_, page) -> {
+          page.partitions().stream().filter(isWanted).forEach(pageIn::take);
+          reached.accept(Objects.requireNonNullElse(page.next(), Position.END));
+          queue.pagedOut.changed();
+        });
+  }
+
+  /** Searches a page for the partition that a group lacks as its {@link Group#nextDue}. */
+  boolean pageInNextDue(Queue queue) {
     var paged = queue.pagedOut;
-    var delays = paged.delays;
-    long orphanedAt = queue.options.orphanedAtMicros();
-    long lastCount = commit.nowMicros() / COUNT_INTERVAL_MICROS * COUNT_INTERVAL_MICROS;
-    var end = paged.beforeDelaysRunningAt(orphanedAt == 0 ? lastCount : orphanedAt);
-    if (delays.inheritable == 0 || delays.endedUpTo.compareTo(end) >= 0) {
+    if (!paged.hasDeferred() || paged.dueMicros() <= commit.nowMicros()) {
       return false;
     }
-    pageIn.read(
-        new PartitionRead(queue, false),
-        Order.LAST_DUE,
-        delays.endedUpTo,
-        COUNT_ROWS,
-        (_, page) -> {
-          page.partitions().stream()
-              .filter(one -> one.lastDueMicros < end.micros())
-              .forEach(one -> delays.count(one.lastDueMicros, one.name, -1));
-          delays.endedUpTo =
-              page.next() == null || page.next().compareTo(end) > 0 ? end : page.next();
-          paged.changed();
-        });
-    return true;
+    for (var entry : paged.groups.entrySet()) {
+      var group = entry.getKey();
+      var own = entry.getValue();
+      if (group.nextDue() == null
+          && !own.waitingAfter.isEnd()
+          && paged.sums.backlogOf(group).open().waiting() > 0) {
+        pageIn.read(queue, Order.DUE, own.waitingAfter, (_, page) -> takeNextDue(group, own, page));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void takeNextDue(Group group, PagedGroup own, PagedReads.Page page) {
+    var waiting =
+        page.partitions().stream()
+            .map(one -> one.cursor(group))
+            .filter(cursor -> cursor != null && cursor.waitingCount() > 0)
+            .toList();
+    if (waiting.isEmpty()) {
+      own.waitingAfter = Objects.requireNonNullElse(page.next(), Position.END);
+    } else {
+      // The order of the page also follows the due times of other groups.
+      var first =
+          Collections.min(waiting, Comparator.comparingLong(GroupCursor::nextDeferredMicros));
+      group.setNextDue(first);
+      pageIn.take(first.partition);
+    }
   }
 }

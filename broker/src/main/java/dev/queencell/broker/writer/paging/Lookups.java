@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 
 /**
  * Looks up the partitions that works name. The waiting works of a queue share a read, and so do the
- * queues with few names; a queue with many gets reads of its own, in its tenant's turn.
+ * queues with few names; a queue with many, or with deferred messages, gets reads of its own, in
+ * its tenant's turn.
  */
 public final class Lookups {
   // The bounds of a shared read, in partitions, their cursors and their searches by time.
@@ -148,7 +149,9 @@ public final class Lookups {
     }
     var asked = new Asked(new PartitionRead(queue, true), named);
     int rows = named.size() * (1 + queue.groups.size() + asked.read.searchesMax());
-    if (rows > SHARED_ROWS_OF_QUEUE_MAX) {
+    if (rows > SHARED_ROWS_OF_QUEUE_MAX
+        || queue.pagedOut.hasDeferred()
+        || !queue.pagedOut.outdatedAfter.isEnd()) {
       ask(queue.key.tenant(), List.of(asked));
     } else {
       shared.add(asked);
@@ -198,6 +201,10 @@ public final class Lookups {
       return;
     }
     pageIn.takeAll(asked.read);
+    for (var row : asked.read.leftOut) {
+      asked.named.names.remove(row.identity().name());
+      asked.named.ids.remove(row.identity().id());
+    }
     var lookups = asked.read.queue.pagedOut.reads.lookups;
     // A resumed work may add a lookup, which this read does not serve.
     for (int left = lookups.size(); left > 0; left--) {

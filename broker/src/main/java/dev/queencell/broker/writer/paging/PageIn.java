@@ -4,6 +4,7 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -74,7 +75,8 @@ public record PageIn(
                                 ? queue.partitionsById.get(row.identity().id())
                                 : read.build(row, cursors))
                     .filter(Objects::nonNull);
-            var next = read.rows.size() < rowsMax ? null : read.rows.getLast().positionIn(order);
+            boolean isLast = read.rows.size() < rowsMax && read.leftOut.isEmpty();
+            var next = isLast ? null : read.rows.getLast().positionIn(order);
             then.accept(read, new PagedReads.Page(partitions.toList(), next));
           }
         });
@@ -121,6 +123,9 @@ public record PageIn(
       if (cursor.dirty) {
         cursor.dirty = false;
         partition.withoutUse(cursor::markDirty);
+      }
+      if (cursor instanceof MessageCursor messages) {
+        messages.offloaded().pagedIn();
       }
       cursor.reconsider();
     }

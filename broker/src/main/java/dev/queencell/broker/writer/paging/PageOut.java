@@ -79,7 +79,7 @@ public record PageOut(
     int before = idle.count();
     int floor = Math.max(commit.idlePartitionsKept, before - Math.ceilDiv(rowsMax, rowsEach));
     boolean isSettled =
-        queue.groups.values().stream().noneMatch(group -> group.seeding || group.isBeingDeleted());
+        queue.groups.values().stream().noneMatch(group -> group.seeding && !group.backfilling);
     Predicate<Partition> mayLeave = one -> isSettled && !isNamed.test(one) && mayLeave(one);
     if (idle.excess() > 0) {
       trim(queue, floor, mayLeave);
@@ -143,7 +143,7 @@ public record PageOut(
   private void visit(Partition partition, Predicate<Partition> leaves) {
     var idle = partition.queue.idle;
     partition.isListedIdle = false;
-    if (partition.hasWork || !directory.isThere(partition) || idle.updatePin(partition)) {
+    if (partition.hasWork || !directory.isThere(partition)) {
       return;
     }
     if (leaves.test(partition)) {
@@ -161,6 +161,8 @@ public record PageOut(
         || partition.sweepDue
         || partition.windowLoading
         || partition.windowPins > 0
+        || partition.openCount() > PartitionRead.DEFERRED_ROWS_MAX
+        || partition.queue.idle.isHeld(partition)
         || hasDelayedSqsMessages(partition)
         || retention.wakeMicros(partition) <= commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS) {
       return false;
@@ -170,7 +172,7 @@ public record PageOut(
           || cursor.fetching
           || !cursor.fetched.isEmpty()
           || (cursor.suspension != null && !isDelayed(cursor))
-          || cursor.openCount() > 0
+          || (cursor instanceof MessageCursor messages && needsOpenMessages(messages))
           || (cursor instanceof SpanCursor span && span.lease != null)
           || isAboutToDefer(cursor)
           || needsEndedLease(cursor)) {
@@ -180,9 +182,22 @@ public record PageOut(
     return partition.queue.groups.values().stream().noneMatch(group -> needs(group, partition));
   }
 
+  /**
+   * Deferred messages need no memory until the next one falls due or expires. A cursor that waits
+   * for a retry stays unless the queue is overfull, so that its group's status shows the failure.
+   */
+  private boolean needsOpenMessages(MessageCursor cursor) {
+    var offloaded = cursor.offloaded();
+    return cursor.openCount() > 0
+        && (!offloaded.isAllDeferred()
+            || cursor.deferredUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS
+            || !(offloaded.startsWithJob() || cursor.partition.queue.idle.isOverfull()));
+  }
+
   private boolean isAboutToDefer(GroupCursor cursor) {
     return cursor instanceof MessageCursor messages
         && messages.awaitsLookAhead()
+        && !cursor.group.isBeingDeleted()
         && new DueTimes(cursor.partition).isRunningAt(commit.nowMicros(), commit.timeline());
   }
 
@@ -212,10 +227,13 @@ public record PageOut(
       return false;
     }
     var cursor = partition.cursor(group);
-    if (cursor != null && cursor.equals(group.lastPagedIn)) {
+    if (cursor != null && (cursor.equals(group.lastPagedIn) || cursor.equals(group.nextDue()))) {
       return true;
     }
-    if (cursor != null && isDelayed(cursor)) {
+    if (group.seeding || group.isBeingDeleted() || (cursor != null && cursor.isWaiting())) {
+      return false;
+    }
+    if (cursor != null && isDelayed(cursor) && cursor.openCount() == cursor.waitingCount()) {
       return cursor.delayedUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS;
     }
     if (cursor != null && cursor.inReady && keepsPlace(cursor)) {

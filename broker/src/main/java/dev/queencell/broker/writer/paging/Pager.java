@@ -75,14 +75,16 @@ public record Pager(
     // A tenant that is to be unloaded or moved gets only the reads that its requests wait for.
     boolean isLoaded =
         tenants.state(tenant) == Tenant.State.LOADED && tenants.moveRefusal(tenant) == null;
+    // A holder goes on paging in meanwhile, so its partitions must be able to leave.
+    boolean pagesOut = isLoaded || queue.idle.hasHolder();
     int rows = 0;
-    if (isLoaded && rowsMax > 0 && pageOut.dueMicros(queue) <= now) {
+    if (pagesOut && rowsMax > 0 && pageOut.dueMicros(queue) <= now) {
       rows =
           pageOut.step(
               queue, lookups.namedBy(waitingWorks.apply(tenant), queue)::contains, rowsMax);
       walks.scanLoaded(queue);
     }
-    if (isLoaded && rows >= rowsMax && queue.idle.isOverfull()) {
+    if (pagesOut && rows >= rowsMax && queue.idle.isOverfull()) {
       // One read may page in more than one commit pages out, so the next commit pages out first.
       commit.later(() -> commit.pagingDue.add(queue));
     } else if (!startRead(queue, isLoaded)) {
@@ -106,8 +108,8 @@ public record Pager(
         List.of(
             walks::list,
             one -> walks.replay(one, isLoaded),
-            delays::inherit,
-            one -> isLoaded && delays.subtractEnded(one),
+            one -> isLoaded && delays.pageInNextDue(one),
+            one -> isLoaded && delays.pageInOutdated(one),
             one -> isLoaded && delays.pageInUndeferred(one),
             one -> delays.due(one, isLoaded),
             one -> isLoaded && walks.recount(one),

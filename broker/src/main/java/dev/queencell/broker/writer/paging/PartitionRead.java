@@ -4,15 +4,19 @@ import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CursorRow;
+import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
 import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.Seek;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,21 +24,30 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * One read of some partitions of a queue. The writer notes what it will need, the reader adds the
  * rows, and the writer then builds partitions from them.
  */
 final class PartitionRead {
+  /** The deferred messages that one read brings, and so the most that a paged-out partition has. */
+  static final int DEFERRED_ROWS_MAX = MessageTimeouts.COMMIT_MESSAGES_MAX;
+
   final Queue queue;
   final List<PagedRows.Row> rows = new ArrayList<>();
 
+  /** The last rows, which were taken out of {@link #rows} because of too many deferred messages. */
+  final List<PagedRows.Row> leftOut = new ArrayList<>(0);
+
   private final long epoch;
+  private final long[] groupIds;
   private final boolean readsCursors;
   private final boolean countsDeadLetters;
   private final Map<CursorId, CursorRow> cursorRows = new HashMap<>();
   private final Map<CursorId, RateRow> rates = new HashMap<>();
   private final Map<CursorId, RetryRow> retries = new HashMap<>();
+  private final Map<CursorId, List<OpenRow>> deferred = new HashMap<>();
   private Map<Long, Long> deadLetters = Map.of();
 
   /** By the time of a placement and by partition, the first offset written since that time. */
@@ -49,6 +62,7 @@ final class PartitionRead {
   PartitionRead(Queue queue, boolean withCursors) {
     this.queue = queue;
     epoch = queue.pagedOut.epoch;
+    groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
     for (var group : queue.pagedOut.groups.values()) {
@@ -66,23 +80,45 @@ final class PartitionRead {
 
   /**
    * Adds up a range of partitions on the reader's thread, and reads the {@link #rows} that the sum
-   * leaves out. If those are more than a page, the range shrinks to one page.
+   * leaves out. If those are more than a page, the range shrinks.
    */
   PagedRows.Sum sum(Storage.Reader stored, PagedRows.Scan scan, int pageSize) throws SQLException {
     var sum = stored.paged().sum(scan);
     if (sum.otherIds().size() > pageSize) {
-      sum = stored.paged().sum(scan.limit(pageSize));
+      return sum(stored, scan.limit(pageSize), pageSize);
     }
     if (!sum.otherIds().isEmpty()) {
       rows.addAll(
           stored.paged().numbered(sum.otherIds().stream().mapToLong(Long::longValue).toArray()));
+      int fitting = fittingRows();
+      if (fitting < rows.size()) {
+        rows.clear();
+        return sum(stored, scan.limit(fitting), pageSize);
+      }
       complete(stored);
     }
     return sum;
   }
 
+  /**
+   * How many of the first {@link #rows} have few enough deferred messages together; at least one.
+   */
+  private int fittingRows() {
+    int messages = 0;
+    for (int i = 0; i < rows.size() && readsCursors; i++) {
+      messages += rows.get(i).deferred().rows();
+      if (i > 0 && messages > DEFERRED_ROWS_MAX) {
+        return i;
+      }
+    }
+    return rows.size();
+  }
+
   /** Reads what belongs to the {@link #rows}, on the reader's thread. */
   PartitionRead complete(Storage.Reader stored) throws SQLException {
+    var excess = rows.subList(fittingRows(), rows.size());
+    leftOut.addAll(excess);
+    excess.clear();
     var ids = pagedOutIds(_ -> true);
     if (ids.length > 0 && countsDeadLetters) {
       deadLetters = stored.paged().deadLetters(queue.id, ids);
@@ -95,6 +131,10 @@ final class PartitionRead {
               row -> cursorRows.put(new CursorId(row.partitionId(), row.groupId()), row),
               row -> rates.put(new CursorId(row.partitionId(), row.groupId()), row),
               row -> retries.put(new CursorId(row.partitionId(), row.groupId()), row));
+      var withDeferred = pagedOutIds(row -> row.deferred().rows() > 0);
+      if (withDeferred.length > 0) {
+        stored.paged().openMessages(withDeferred, groupIds, this::addDeferred);
+      }
       for (var placed : placedEpochs.entrySet()) {
         long since = placed.getKey();
         var divided =
@@ -111,10 +151,18 @@ final class PartitionRead {
     return this;
   }
 
+  private void addDeferred(OpenRow row) {
+    deferred
+        .computeIfAbsent(new CursorId(row.partitionId(), row.groupId()), _ -> new ArrayList<>(1))
+        .add(row);
+  }
+
   private long[] pagedOutIds(Predicate<PagedRows.Row> wanted) {
     return rows.stream()
         .filter(row -> row.epoch() != 0 && wanted.test(row))
         .mapToLong(row -> row.identity().id())
+        // A lookup finds a partition twice if it has both its name and its id.
+        .distinct()
         .toArray();
   }
 
@@ -136,16 +184,18 @@ final class PartitionRead {
   Partition build(PagedRows.Row row, Cursors cursors) {
     var identity = row.identity();
     var stored = row.contents();
+    boolean isFilled = stored.firstOffset() < stored.nextOffset();
     boolean isPurged =
-        row.epoch() < queue.pagedOut.purgedEpoch && stored.firstOffset() < stored.nextOffset();
+        row.epoch() < queue.pagedOut.purgedEpoch && (isFilled || row.deferred().rows() > 0);
     var contents =
-        isPurged
+        isPurged && isFilled
             ? new Contents(
                 stored.nextOffset(), stored.nextOffset(), 0, 0, 0, stored.newestAtMicros(), true)
             : stored;
     var partition =
         new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
     partition.isPagedOut = true;
+    partition.pagedRow = row;
     partition.lastDueMicros = isPurged ? 0 : row.lastDueMicros();
     partition.usedAtSeconds =
         (int)
@@ -175,9 +225,12 @@ final class PartitionRead {
     var row = cursorRows.get(id);
     boolean isMoved = row != null && isPurged;
     long next = row == null || isMoved ? partition.firstOffset : row.committed() + 1;
+    Predicate<OpenRow> isEnded = _ -> isPurged;
     for (var placement : placements) {
       if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
         long start = startOf(partition, placement.sinceMicros());
+        isEnded =
+            isEnded.or(endedBy(placement, start, start > Math.max(next, partition.firstOffset)));
         next = placement.kind() == Placement.Kind.SEEK_BACK ? Math.min(next, start) : start;
         isMoved = true;
       }
@@ -197,10 +250,24 @@ final class PartitionRead {
     if (cursor instanceof MessageCursor messages && rates.containsKey(id)) {
       messages.load(rates.get(id), messages.nowMicros());
     }
+    if (cursor instanceof MessageCursor messages && deferred.containsKey(id)) {
+      var byEnd = deferred.get(id).stream().collect(Collectors.partitioningBy(isEnded));
+      // The queue's sums count as waiting what waited at the page-out.
+      messages
+          .deferred()
+          .restore(
+              new DeferredMessages.PagedOutRows(byEnd.get(false), byEnd.get(true)),
+              partition.pagedRow.wakeMicros());
+    }
     if (isMoved) {
       cursor.pass(next - 1);
       cursor.dirty = true;
     }
+  }
+
+  private static Predicate<OpenRow> endedBy(Placement placement, long start, boolean skips) {
+    var seek = new Seek(placement.sinceMicros(), placement.kind() == Placement.Kind.SEEK_BACK);
+    return row -> seek.ends(row, start, skips);
   }
 
   private long startOf(Partition partition, long sinceMicros) {

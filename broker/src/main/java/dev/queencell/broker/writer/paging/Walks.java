@@ -98,7 +98,10 @@ public record Walks(
     // Unless a pop has asked, one partition is enough, as a sample of the lag.
     int missing = own.wantedSize - group.windowSize;
     for (var partition : page.partitions()) {
-      if (partition.pendingFor(group) > 0) {
+      var cursor = partition.cursor(group);
+      if (cursor != null && cursor.hasPending() && cursor.isWaiting()) {
+        own.addBacklog(partition.writtenMicros(), true);
+      } else if (partition.pendingFor(group) > 0) {
         pageIn.take(partition);
         group.lastPagedIn = cursors.need(partition, group.name);
         own.foundNothing = false;
@@ -146,7 +149,7 @@ public record Walks(
     }
     paged.expiring.removeIf(
         one -> queue.partitionsById.get(one.id) != one || retention.wakeMicros(one) > now);
-    if (paged.expiring.size() >= EXPIRING_MAX) {
+    if (paged.expiring.size() >= EXPIRING_MAX || queue.idle.hasHeldBacklog()) {
       return false;
     }
     var rule =
@@ -170,7 +173,13 @@ public record Walks(
         after = Position.before(position.micros());
         break;
       }
-      if (rule != Expiry.COMPLETION || RetentionSchedule.isHeadCompleted(partition)) {
+      boolean isDue =
+          switch (rule) {
+            case AGE -> true;
+            case COMPLETION -> RetentionSchedule.isHeadCompleted(partition);
+            case DISUSE -> partition.openCount() == 0;
+          };
+      if (isDue) {
         pageIn.take(partition);
         paged.expiring.add(partition);
         retention.pagedIn.set(true);

@@ -378,9 +378,7 @@ public final class MessageOffer implements PopClaims.Offer {
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();
-    if (cursor.keepsOrder()
-        || !claims.pop.request.terms().passesDelayed()
-        || !cursor.hasMemoryToDefer()) {
+    if (cursor.keepsOrder() || !claims.pop.request.terms().passesDelayed()) {
       headDueMicros = delayed.dueMicros;
       return false;
     }
@@ -396,12 +394,20 @@ public final class MessageOffer implements PopClaims.Offer {
       toDefer.add(new Piece(delayed, alone, true));
     } else if (deferral == OpenBudget.Deferral.LATER) {
       headDueMicros = Math.min(delayed.dueMicros, now + deferral.pauseMicros);
-    } else if (fitsMemory) {
+    } else if (fitsMemory && mayHoldPartition(delayed)) {
       setAside.add(delayed);
     } else {
       headDueMicros = Math.min(delayed.dueMicros, now + NO_ROOM_MICROS);
     }
     return headDueMicros == 0;
+  }
+
+  /** Whether a job may wait in memory, which keeps its partition from being paged out. */
+  private boolean mayHoldPartition(OpenMessage delayed) {
+    var partition = cursor.partition;
+    return partition.hasWork
+        || !MessageCursor.waitsLong(delayed, visible.nowMicros())
+        || !partition.queue.idle.isOverfull();
   }
 
   /** Moves the cursor over the new messages of the offer. */

@@ -128,7 +128,7 @@ public final class PopMatch {
       return growth.isShortOfRoom(request.tenant())
           ? directory.queuesOf(request.tenant()).stream()
               .filter(queue -> queue.matches(request))
-              .mapToLong(queue -> queue.charge.ofRegistering(request))
+              .mapToLong(queue -> queue.charge.ofRegistering(request.group()))
               .min()
               .orElse(0)
           : 0;
@@ -138,7 +138,7 @@ public final class PopMatch {
       return QueueCharge.ofQueue(request.queue());
     }
     if (request.partition() == null || request.conflation()) {
-      return queue.charge.ofRegistering(request);
+      return queue.charge.ofRegistering(request.group());
     }
     var partition = queue.partitions.get(request.partition());
     boolean lacksCursor = partition != null && partition.cursor(request.group()) == null;
@@ -332,7 +332,7 @@ public final class PopMatch {
       if (queue.matches(pop.request)
           && admitsLeases(queue, pop.request)
           && growth.admitsGroup(pop.tenant, queue, pop.request.group(), pop.request.groupsMax())
-          && growth.hasRoom(pop.tenant, queue.charge.ofRegistering(pop.request))) {
+          && growth.hasRoom(pop.tenant, queue.charge.ofRegistering(pop.request.group()))) {
         var group = directory.group(queue, pop.request.group());
         register(group, pop);
         group.popped();

@@ -26,7 +26,7 @@ import java.util.Map;
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
-  private static final int FORMAT = 6;
+  private static final int FORMAT = 7;
 
   /** The entries that set no alarm, so that a load may restore them in steps. */
   private enum Entry {

@@ -54,7 +54,8 @@ public record TenantUnloader(
   public boolean isAtWork(UUID tenant, List<Queue> queues) {
     if (reader.isReadingFor(tenant)
         || isWaitedFor.test(tenant)
-        || queues.stream().anyMatch(queue -> queue.pagedOut.reads.isBusy())) {
+        || queues.stream()
+            .anyMatch(queue -> queue.pagedOut.reads.isBusy() || queue.idle.hasHolder())) {
       return true;
     }
     return queues.stream()
@@ -87,7 +88,7 @@ public record TenantUnloader(
   }
 
   /**
-   * When retention, a cursor, a recount or a move task next needs the tenant; the largest number
+   * When retention, a cursor, the pager or a move task next needs the tenant; the largest number
    * for never.
    */
   long wakeMicros(UUID tenant) {
@@ -97,10 +98,10 @@ public record TenantUnloader(
   private long wakeMicros(Collection<Queue> queues) {
     long micros = Long.MAX_VALUE;
     for (var queue : queues) {
-      if (queue.pagedOut.recount() != null
-          || (queue.options.sqs() != null && queue.options.sqs().runningMove() != null)) {
+      if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
         return 0;
       }
+      micros = Math.min(micros, queue.pagedOut.wakeMicros());
       micros = Math.min(micros, retention.pagedOutDueMicros(queue));
       for (var partition : queue.partitions.values()) {
         micros = Math.min(micros, retention.wakeMicros(partition));

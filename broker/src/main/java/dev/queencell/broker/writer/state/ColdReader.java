@@ -185,6 +185,11 @@ public final class ColdReader {
         });
   }
 
+  /** Caches a segment that was read for another purpose, and that a pop will soon need. */
+  public void cache(Partition partition, Segment segment) {
+    cache.add(partition, segment);
+  }
+
   /** Releases the segments that were fetched for a cursor; they may stay in the tail cache. */
   public void drop(GroupCursor cursor) {
     cursor.fetched = List.of();

@@ -43,6 +43,9 @@ public final class Group {
   /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
   public boolean seeding;
 
+  /** The seeding has written the group's cursors, and waits only for its {@code Backfill}. */
+  public boolean backfilling;
+
   /** When a pop last came or ended, and when an acknowledgement last came; 0 for unknown. */
   public long lastPopMicros;
 
@@ -73,6 +76,14 @@ public final class Group {
    * lags, so that the lag has an age.
    */
   public GroupCursor lastPagedIn;
+
+  /**
+   * The cursor that was last paged in as the one whose deferred message falls due next, or null. It
+   * stays in memory until then, so that the group's status can name that message.
+   */
+  private GroupCursor nextDue;
+
+  private long nextDueMicros;
 
   /** Idle partitions after this position stay out of the ready list; see {@code ReplayWindow}. */
   public Position replayedUpTo = Position.END;
@@ -109,6 +120,9 @@ public final class Group {
     public long startedAtMicros;
     public long expiresAtMicros;
     public boolean requeued;
+
+    /** The requests that go on when the requeue has ended: the first one, and its retries. */
+    public final List<Runnable> waiting = new ArrayList<>(1);
   }
 
   /** The pops that are parked in a group. */
@@ -174,17 +188,9 @@ public final class Group {
     return subscribedFromMicros != 0 && subscribedFromMicros == queue.options.orphanedAtMicros();
   }
 
-  /** Whether a pop would start an inheritance by subscribing its group, which may be new. */
-  static boolean wouldInherit(Queue queue, PopRequest request) {
-    var group = queue.groups.get(request.group());
-    if (group != null && group.registered) {
-      return !group.subscribes() && group.inherits();
-    }
-    return queue.options.orphanedAtMicros() != 0
-        && request.fromNew()
-        && request.from() == null
-        && !request.group().equals(PopRequest.QUEUE_MODE)
-        && queue.groups.size() == (group == null ? 0 : 1);
+  /** Whether a deletion of the group has begun while it was its queue's last one. */
+  public boolean hasOrphaned() {
+    return queue.options.orphanedAtMicros() > createdAtMicros;
   }
 
   /** Whether the group reads every partition, also those on which it has no cursor yet. */
@@ -268,7 +274,24 @@ public final class Group {
   /** Whether the group has a paged-out backlog of which no partition is in memory. */
   public boolean lacksSample() {
     return !queue.pagedOut.replayAfter(this).isEnd()
-        && (lastPagedIn == null || lastPagedIn.gone || !lastPagedIn.hasPending());
+        && (lastPagedIn == null || lastPagedIn.gone || lastPagedIn.isWaiting());
+  }
+
+  /** The cursor that stands for the waiting deferred messages of paged-out partitions, or null. */
+  public GroupCursor nextDue() {
+    return nextDue == null || nextDue.gone || nextDue.nextDeferredMicros() != nextDueMicros
+        ? null
+        : nextDue;
+  }
+
+  public void setNextDue(GroupCursor cursor) {
+    nextDue = cursor;
+    nextDueMicros = cursor.nextDeferredMicros();
+  }
+
+  /** Notes that a deferred message with a due time is paged out. */
+  void pagedOutUntil(long dueMicros) {
+    nextDue = dueMicros < nextDueMicros ? null : nextDue;
   }
 
   public boolean isQueueMode() {

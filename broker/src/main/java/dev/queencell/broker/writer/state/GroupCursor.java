@@ -161,14 +161,19 @@ public abstract class GroupCursor {
         : 0;
   }
 
-  /** Whether memory allows deferring a delayed job, which pins an idle partition. */
-  public boolean hasMemoryToDefer() {
-    return partition.hasWork || hasDeferredJob() || partition.queue.idle.admitsPins(0);
+  /** When the next deferred message falls due; the largest number if none waits. */
+  public long nextDeferredMicros() {
+    return Long.MAX_VALUE;
   }
 
-  /** Whether the deferred message that is due first waits for its delay, and not for a retry. */
-  protected boolean hasDeferredJob() {
-    return false;
+  /** When a deferred message next falls due or expires; the largest number for never. */
+  public long deferredUntilMicros() {
+    return Long.MAX_VALUE;
+  }
+
+  /** What the deferred messages count towards the storage quota. */
+  protected long deferredBytes() {
+    return 0;
   }
 
   /** Whether the next new message is a delayed job for whose deferral there was no room. */
@@ -321,6 +326,11 @@ public abstract class GroupCursor {
 
   public boolean hasPending() {
     return pending() > 0;
+  }
+
+  /** Whether all pending messages, if any, are open and wait for a delay or a retry. */
+  public boolean isWaiting() {
+    return pending() == waitingCount();
   }
 
   /** Whether a pop may find a message here now. */

@@ -1,26 +1,17 @@
 package dev.queencell.broker.writer.state;
 
-import dev.queencell.broker.store.PagedRows.Position;
 import java.util.ArrayDeque;
-import java.util.Collections;
 import java.util.Iterator;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.TreeMap;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
  * Counts the partitions of a queue that have work, and lists the other partitions in memory, which
  * may be paged out.
  *
- * <p>A partition <em>has work</em> from an append until every group that reads it has completed all
- * its messages. A later seek or subscription does not change that: what it replays is paged in and
- * out as it is read, so it takes little heap, and no producer is refused for it.
- *
- * <p>A replay can meet a delayed job. Once a cursor has set the job aside, it <em>pins</em> its
- * idle partition in memory until it is completed. Pinned partitions count against the tenant's
- * memory only.
+ * <p>A partition <em>has work</em> from a new message until every group that reads it has completed
+ * all its messages. A later seek or subscription does not change that: what it replays is paged in
+ * and out as it is read, so it takes little heap, and no producer is refused for it.
  */
 public final class IdlePartitions {
   /** So many idle partitions may wait for their time to leave; further ones leave at once. */
@@ -34,8 +25,22 @@ public final class IdlePartitions {
 
   private static final int STORED_PER_COMMIT = 1_000;
 
-  /** A queue may pin so many partitions, whatever its tenant holds. */
-  static final int PINS_MIN = 300;
+  /** A task in several steps that keeps partitions in memory until it has handled them. */
+  public interface Holder {
+    /** Sees each partition that is about to be paged in, and may begin to hold it. */
+    void beforePageIn(Partition partition);
+
+    boolean holds(Partition partition);
+
+    /** Whether held partitions wait for their turn. */
+    boolean hasBacklog();
+
+    /** Skips all remaining partitions, because the queue is about to be deleted. */
+    void cancel();
+
+    /** Sees a seek in one partition, or for null in all paged-out ones. */
+    void sought(Group group, Partition partition, Seek seek);
+  }
 
   /** Longest idle first. A listed partition may have work again, or be deleted. */
   public final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
@@ -64,9 +69,7 @@ public final class IdlePartitions {
   private final Queue queue;
   private final OpenCommit commit;
   private int withWork;
-
-  /** The pinned partitions in the order of their last writes. */
-  private NavigableMap<Position, Partition> pinned = Collections.emptyNavigableMap();
+  private List<Holder> holders = List.of();
 
   IdlePartitions(Queue queue, OpenCommit commit) {
     this.queue = queue;
@@ -78,9 +81,9 @@ public final class IdlePartitions {
     return withWork;
   }
 
-  /** The idle partitions in memory, without the pinned ones. */
+  /** The idle partitions in memory. */
   public int count() {
-    return queue.partitions.size() - withWork - pinned.size();
+    return queue.partitions.size() - withWork;
   }
 
   /** Counts a partition that gets a message. */
@@ -89,6 +92,13 @@ public final class IdlePartitions {
       partition.recurs = partition.nextOffset > 0;
       addWork(partition);
     }
+  }
+
+  /**
+   * Follows the append of a message that was stored before, which leaves an idle partition idle.
+   */
+  public void requeued(Partition partition) {
+    partition.isStoredIdle = false;
   }
 
   /**
@@ -103,7 +113,6 @@ public final class IdlePartitions {
   }
 
   private void addWork(Partition partition) {
-    unpin(partition);
     partition.isStoredIdle = false;
     partition.hasWork = true;
     withWork++;
@@ -166,7 +175,7 @@ public final class IdlePartitions {
   /** Takes a partition as idle, whatever its backlog. */
   void add(Partition partition) {
     endWork(partition);
-    if (!updatePin(partition) && !partition.isListedIdle && isPageable()) {
+    if (!partition.isListedIdle && isPageable()) {
       partition.isListedIdle = true;
       recent.add(partition);
     }
@@ -177,42 +186,38 @@ public final class IdlePartitions {
     }
   }
 
-  /** Pins or unpins an idle partition; true if it is pinned. */
-  public boolean updatePin(Partition partition) {
-    if (partition.lastDueMicros == 0
-        || partition.open != null
-        || !mayPageOut()
-        || Stream.of(partition.cursors()).allMatch(cursor -> cursor.openCount() == 0)) {
-      unpin(partition);
-    } else if (!partition.isPinned
-        && ((partition.lastDueMicros > commit.nowMicros() && admitsPins(0))
-            || Stream.of(partition.cursors()).anyMatch(GroupCursor::hasDeferredJob))) {
-      partition.isPinned = true;
-      pinned = pinned.isEmpty() ? new TreeMap<>() : pinned;
-      pinned.put(partition.position(), partition);
-    }
-    return partition.isPinned;
+  public void addHolder(Holder holder) {
+    holders = Stream.concat(holders.stream(), Stream.of(holder)).toList();
   }
 
-  private void unpin(Partition partition) {
-    if (partition.isPinned) {
-      partition.isPinned = false;
-      pinned.remove(partition.position());
-    }
+  public void removeHolder(Holder holder) {
+    holders = holders.stream().filter(one -> !one.equals(holder)).toList();
   }
 
-  /** Whether further partitions, which take some bytes, may be pinned. */
-  public boolean admitsPins(long bytes) {
-    return pinned.size() < PINS_MIN || queue.charge.admitsPins(bytes);
+  void beforePageIn(Partition partition) {
+    holders.forEach(holder -> holder.beforePageIn(partition));
   }
 
-  /** The pinned partitions after one position and up to another, oldest write first. */
-  public Stream<Partition> pinnedBetween(Position after, Position last) {
-    // A stream of the range itself would count its entries first.
-    return Stream.iterate(
-            pinned.higherEntry(after), Objects::nonNull, one -> pinned.higherEntry(one.getKey()))
-        .map(Map.Entry::getValue)
-        .takeWhile(one -> !one.isAfter(last));
+  public boolean isHeld(Partition partition) {
+    return hasHolder() && holders.stream().anyMatch(holder -> holder.holds(partition));
+  }
+
+  public void cancelHolders() {
+    holders.forEach(Holder::cancel);
+  }
+
+  public boolean hasHolder() {
+    return !holders.isEmpty();
+  }
+
+  /** Whether partitions wait in memory for their turn with a holder. */
+  public boolean hasHeldBacklog() {
+    return holders.stream().anyMatch(Holder::hasBacklog);
+  }
+
+  /** See {@link Holder#sought}. */
+  public void sought(Group group, Partition partition, Seek seek) {
+    holders.forEach(holder -> holder.sought(group, partition, seek));
   }
 
   /** The listed partitions that still exist. */
@@ -243,7 +248,6 @@ public final class IdlePartitions {
 
   /** Forgets a partition that has left its queue. */
   void remove(Partition partition) {
-    unpin(partition);
     endWork(partition);
     if (partition.isListedIdle && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
       recent.removeIf(one -> queue.partitionsById.get(one.id) != one);

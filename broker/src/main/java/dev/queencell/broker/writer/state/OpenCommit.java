@@ -216,7 +216,8 @@ public final class OpenCommit {
             partition.queue.pagedOut.epoch,
             partition.usedMicros(),
             partition.backlogDueMicros(nowMicros()),
-            partition.lastDueMicros));
+            partition.lastDueMicros,
+            partition.deferredTotals()));
   }
 
   /** Takes the partitions that were paged out off the next checkpoint. */

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
@@ -26,30 +27,57 @@ public record PagedChanges(PagedOut paged) {
     boolean isPlainSeek =
         read == 0 || (kind == Placement.Kind.SEEK_BACK && own.backlogAfter().isEnd());
     boolean changesNoBacklog = skipsAll && isCaughtUp(group) && paged.sums.hasReaderOfAll();
-    long startMicros = skipsAll ? Long.MAX_VALUE : sinceMicros;
+    boolean hasDeferred = paged.mayHaveDeferred(group);
+    // Unlike a seek to the end, a seek to a time behind all messages keeps the scheduled jobs.
+    long startMicros = skipsAll && !hasDeferred ? Long.MAX_VALUE : sinceMicros;
     if (kind == Placement.Kind.SEEK_BACK && read < paged.count()) {
       // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
-      own.add(new Placement(Placement.Kind.SUBSCRIPTION, ++paged.epoch, startMicros));
+      addPlacement(own, Placement.Kind.SUBSCRIPTION, startMicros);
     }
-    own.add(new Placement(isPlainSeek ? Placement.Kind.SEEK : kind, ++paged.epoch, startMicros));
+    var applied = isPlainSeek ? Placement.Kind.SEEK : kind;
+    boolean mayKeepDeferred = hasDeferred && !endsAllDeferred(applied, startMicros);
+    if (applied == Placement.Kind.SEEK && !mayKeepDeferred) {
+      own.clearBacklog();
+    }
+    addPlacement(own, applied, startMicros);
     own.hasConsumed |= skipsAll && !paged.queue.options.leasesSpans();
-    paged.sums.readByGroup.put(group, paged.sums.stored);
+    paged.sums.readAll(group);
+    if (hasDeferred) {
+      searchOutdatedRows();
+    }
+    if (!mayKeepDeferred) {
+      paged.sums.endDeferred(group);
+    }
     if (!skipsAll) {
       searchJobsToDefer();
     }
     readersChanged();
     if (!changesNoBacklog) {
-      updateBacklog(group, startMicros);
+      updateBacklog(group, own.lastSeek() != null && precedesAll(startMicros) && !mayKeepDeferred);
     }
   }
 
+  private void addPlacement(PagedGroup own, Placement.Kind kind, long startMicros) {
+    own.add(new Placement(kind, ++paged.epoch, startMicros), !paged.outdatedAfter.isEnd());
+  }
+
+  /** Whether a placement skips all deferred messages, or has all read again from their segments. */
+  private boolean endsAllDeferred(Placement.Kind kind, long startMicros) {
+    return startMicros == Long.MAX_VALUE
+        ? kind == Placement.Kind.SEEK
+        : kind != Placement.Kind.SUBSCRIPTION
+            && precedesAll(startMicros)
+            && paged.sums.outliving() == 0;
+  }
+
+  /** Whether no stored segment is older than a time. */
+  private boolean precedesAll(long micros) {
+    return micros != Long.MAX_VALUE && micros <= paged.expiresAfter.get(Expiry.AGE).micros();
+  }
+
   /** Follows a placement: the group's backlog is now all messages, none, or has to be counted. */
-  private void updateBacklog(Group group, long startMicros) {
+  private void updateBacklog(Group group, boolean readsAll) {
     var own = paged.of(group);
-    boolean readsAll =
-        own.lastSeek() != null
-            && startMicros != Long.MAX_VALUE
-            && startMicros <= paged.expiresAfter.get(Expiry.AGE).micros();
     boolean isKnown = readsAll || own.backlogAfter().isEnd();
     // A seek that may skip messages leaves nothing of the former backlog to build on.
     if (isKnown || own.placements.getLast().kind() == Placement.Kind.SEEK) {
@@ -65,6 +93,10 @@ public record PagedChanges(PagedOut paged) {
 
   void removeGroup(Group group) {
     boolean wasCaughtUp = isCaughtUp(group);
+    if (paged.mayHaveDeferred(group)) {
+      searchOutdatedRows();
+      paged.sums.endDeferred(group);
+    }
     if (paged.groups.remove(group) == null) {
       return;
     }
@@ -80,20 +112,18 @@ public record PagedChanges(PagedOut paged) {
   public void readersChanged() {
     if (paged.hasBegun()) {
       paged.rewind(Expiry.COMPLETION, paged.expiresAfter.get(Expiry.AGE).micros());
-      paged.epoch++;
-      paged.queue.charge.update();
-      paged.changed();
+      discardRead();
     }
   }
 
   /** Empties the partitions; returns the number of their messages. */
   public long purge() {
-    long messages = paged.sums.stored.messages();
+    long messages = paged.sums.retained();
     if (messages > 0) {
+      searchOutdatedRows();
       paged.purgedEpoch = ++paged.epoch;
       paged.purgedAtMicros = paged.nowMicros();
       paged.sums.purge();
-      paged.delays.inheritable = 0;
       paged.groups.values().forEach(PagedGroup::clearBacklog);
       new Recounts(paged).finish();
     }
@@ -111,30 +141,33 @@ public record PagedChanges(PagedOut paged) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.
         searchJobsToDefer();
-        // The new epoch discards a page that would undo the rewind.
-        paged.epoch++;
+        discardRead();
+      }
+      if (paged.queue.retention.allSeconds() != RetentionPolicy.of(before).allSeconds()) {
+        searchOutdatedRows();
       }
       paged.touchLaggingGroups();
       paged.changed();
     }
   }
 
-  private void searchJobsToDefer() {
-    if (paged.queue.defersJobs()) {
-      paged.delays.undeferredAfter = paged.beforeDelaysRunningAt(paged.nowMicros());
+  /** Has the pager look for delayed jobs that a group has got back. */
+  public void searchJobsToDefer() {
+    if (paged.count() > 0 && paged.queue.defersJobs()) {
+      paged.undeferredAfter = paged.beforeDelaysRunningAt(paged.nowMicros());
+      discardRead();
     }
   }
 
-  /** Pages in the partitions with the jobs that a group inherits, and then runs a task. */
-  public void pageInInherited(Group group, Runnable then) {
-    if (!group.inherits() || !group.queue.defersJobs() || paged.count() == 0) {
-      then.run();
-      return;
+  private void searchOutdatedRows() {
+    if (paged.hasDeferred()) {
+      paged.outdatedAfter = Position.START;
+      discardRead();
     }
-    paged.delays.inheritedAfter = paged.beforeDelaysRunningAt(group.subscribedFromMicros);
-    paged.delays.inherited = 0;
-    paged.delays.afterInheritance.add(then);
-    // The new epoch discards a read that began at another position.
+  }
+
+  /** Discards the read under way, whose page would undo a rewind. */
+  private void discardRead() {
     paged.epoch++;
     paged.changed();
   }

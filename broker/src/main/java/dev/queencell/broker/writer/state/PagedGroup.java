@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Where a consumer group stands in the {@link PagedOut} partitions of its queue. */
 public final class PagedGroup {
-  /** Beyond so many, the two newest seeks back are merged, which may repeat more messages. */
+  /** Beyond so many, placements are merged or dropped, which may repeat messages and loses none. */
   private static final int PLACEMENTS_MAX = 16;
 
   /**
@@ -38,6 +38,12 @@ public final class PagedGroup {
   /** Up to here, the replay has paged out no partition whose next message was not due. */
   Position delayedAfter = Position.END;
 
+  /**
+   * Up to here, in the order of due times, no partition has a waiting deferred message of the
+   * group.
+   */
+  public Position waitingAfter = Position.START;
+
   /** The group has passed no message that was written at this time or later. */
   long passedBeforeMicros;
 
@@ -65,7 +71,7 @@ public final class PagedGroup {
   }
 
   /** Notes a partition that is paged out with a backlog. The replay skips a delayed one. */
-  void addBacklog(long writtenMicros, boolean isDelayed) {
+  public void addBacklog(long writtenMicros, boolean isDelayed) {
     if (isDelayed) {
       delayedAfter = delayedAfter.rewoundTo(writtenMicros);
     } else {
@@ -88,11 +94,21 @@ public final class PagedGroup {
     delayedAfter = Position.END;
   }
 
-  void add(Placement next) {
+  /**
+   * Adds a placement.
+   *
+   * @param hasOutdatedRows earlier placements may have ended deferred messages whose rows are still
+   *     stored, so a seek by time does not replace these placements
+   */
+  void add(Placement next, boolean hasOutdatedRows) {
     long sinceMicros = next.sinceMicros;
     if (next.kind == Placement.Kind.SEEK) {
-      placements.clear();
-      clearBacklog();
+      if (!hasOutdatedRows || sinceMicros == Long.MAX_VALUE) {
+        placements.clear();
+      } else if (placements.size() >= PLACEMENTS_MAX) {
+        // Only the first one can be a seek to the end.
+        placements.subList(1, placements.size()).clear();
+      }
     } else if (placements.size() >= PLACEMENTS_MAX && placements.getLast().kind == next.kind) {
       sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
     }

@@ -44,7 +44,6 @@ public final class PagedOut {
 
   public final PagedSums sums = new PagedSums();
   public final PagedReads reads = new PagedReads();
-  public final PagedDelays delays = new PagedDelays();
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
   /** For each rule, the position up to which no partition needs it. */
@@ -58,6 +57,18 @@ public final class PagedOut {
 
   /** A pop waits for the page after {@link #dueAfter}. */
   public boolean isDuePageAwaited;
+
+  /**
+   * After this position, by last due times, a group's next message may be a job that has yet to be
+   * deferred.
+   */
+  public Position undeferredAfter = Position.END;
+
+  /**
+   * After this position, by last due times, the rows of deferred messages may have yet to follow a
+   * change of the whole queue.
+   */
+  public Position outdatedAfter = Position.END;
 
   public long epoch = 1;
 
@@ -124,6 +135,22 @@ public final class PagedOut {
     return sums.stored.partitions();
   }
 
+  /** Whether some of the partitions have rows of deferred messages. */
+  public boolean hasDeferred() {
+    return sums.deferred.partitions() > 0;
+  }
+
+  /** Whether some of those messages may belong to a group. */
+  public boolean mayHaveDeferred(Group group) {
+    return hasDeferred() && (isRecounting(group) || sums.backlogOf(group).open().messages() > 0);
+  }
+
+  /** Moves {@link #outdatedAfter} on. */
+  public void updatedUpTo(Position position) {
+    outdatedAfter = position;
+    sums.endedBytes = position.isEnd() ? 0 : sums.endedBytes;
+  }
+
   /** Whether only a lookup can tell if the queue has a partition. PostgreSQL stores no NUL. */
   public boolean mayHold(String name) {
     return count() > 0
@@ -157,7 +184,9 @@ public final class PagedOut {
 
   /** Has the open commit store this state, and the pager review the queue. */
   public void changed() {
-    commit.pagingChanged.add(queue);
+    if (!queue.charge.isReleased()) {
+      commit.pagingChanged.add(queue);
+    }
     commit.pagingDue.add(queue);
   }
 
@@ -186,6 +215,12 @@ public final class PagedOut {
   public Position replayAfter(Group group) {
     var own = groups.get(group);
     return own == null ? Position.END : own.replayAfter;
+  }
+
+  /** The epoch of a group's last subscription or seek; 0 for none. */
+  public long lastPlacedEpoch(Group group) {
+    var own = groups.get(group);
+    return own == null || own.placements.isEmpty() ? 0 : own.placements.getLast().epoch();
   }
 
   /** Whether a group may have passed a message that was written since a time. */
@@ -243,7 +278,6 @@ public final class PagedOut {
   }
 
   private void addToSums(Partition partition, int sign) {
-    delays.count(partition.lastDueMicros, partition.name, sign);
     sums.count(partition, sign);
     if (recount != null && !partition.isAfter(recount.after)) {
       recount.sums.count(partition, sign);
@@ -258,21 +292,38 @@ public final class PagedOut {
   }
 
   private void notePositions(Partition partition) {
+    long dueMicros = partition.backlogDueMicros(nowMicros());
+    dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
     for (var group : queue.groups.values()) {
       var paged = of(group);
       var cursor = partition.cursor(group);
       if (cursor != null && cursor.passed() >= partition.firstOffset) {
         paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
       }
-      if (partition.pendingFor(group) > 0) {
-        long dueMicros = cursor == null ? 0 : cursor.delayedUntilMicros();
-        boolean isDelayed = dueMicros > nowMicros();
-        paged.addBacklog(partition.writtenMicros(), isDelayed);
-        dueAfter = isDelayed ? dueAfter.rewoundTo(dueMicros) : dueAfter;
-        if (isDelayed && cursor.isDeferralRefused()) {
-          delays.undeferredAfter = delays.undeferredAfter.rewoundTo(partition.lastDueMicros);
-        }
+      if (cursor == null && partition.pendingFor(group) > 0) {
+        paged.addBacklog(partition.writtenMicros(), false);
+      } else if (cursor != null && cursor.hasPending()) {
+        noteBacklog(cursor, dueMicros);
       }
+    }
+  }
+
+  private void noteBacklog(GroupCursor cursor, long partitionDueMicros) {
+    var own = of(cursor.group);
+    long writtenMicros = cursor.partition.writtenMicros();
+    if (cursor.undelivered() > 0) {
+      own.addBacklog(writtenMicros, cursor.delayedUntilMicros() > nowMicros());
+    }
+    if (cursor.isDeferralRefused()) {
+      undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros);
+    }
+    if (cursor.openCount() > cursor.waitingCount()) {
+      own.addBacklog(writtenMicros, false);
+    }
+    if (cursor.waitingCount() > 0) {
+      own.addBacklog(writtenMicros, true);
+      own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
+      cursor.group.pagedOutUntil(cursor.nextDeferredMicros());
     }
   }
 
@@ -313,9 +364,20 @@ public final class PagedOut {
 
   /** When the next delayed backlog falls due; the largest number for never. */
   public long dueMicros() {
-    return groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
+    return hasDeferred() || groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
         ? dueAfter.micros()
         : Long.MAX_VALUE;
+  }
+
+  /**
+   * When the partitions next need their tenant in memory, retention aside; the largest number for
+   * never.
+   */
+  public long wakeMicros() {
+    if (recount != null || !outdatedAfter.isEnd()) {
+      return 0;
+    }
+    return hasDeferred() ? dueMicros() : Long.MAX_VALUE;
   }
 
   /** Marks the groups with a paged-out backlog for the next match. */

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  * stay readable.
  */
 final class PagingState {
-  private static final int FORMAT = 4;
+  private static final int FORMAT = 5;
 
   /** Stands for the end of time, which a move must not shift. */
   private static final long NEVER = -1;
@@ -33,9 +33,9 @@ final class PagingState {
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
     out.number(paged.spanMicrosMax)
         .optional(paged.recount(), recount -> out.flag(recount.countsBytes));
-    out.number(paged.delays.inheritable).text(paged.delays.endedUpTo.name());
+    out.optional(paged.hasDeferred() ? paged : null, _ -> saveDeferred(paged, out));
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
-    times.add(paged.delays.endedUpTo.micros()).add(paged.delays.undeferredAfter.micros());
+    times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
     return new PagingRow(
         queue.id,
@@ -60,6 +60,17 @@ final class PagingState {
               out.number(placement.epoch());
               times.accept(placement.sinceMicros());
             });
+  }
+
+  private static void saveDeferred(PagedOut paged, StateOutput out) {
+    var sums = paged.sums;
+    sums.deferred.save(out);
+    out.number(sums.endedBytes);
+    sums.backlog.open().save(out);
+    for (var group : paged.groups.keySet()) {
+      sums.deferredReadBy(group).save(out);
+      sums.backlogOf(group).open().save(out);
+    }
   }
 
   /** Fills the empty state of a queue that has its groups. A recount begins anew. */
@@ -98,18 +109,53 @@ final class PagingState {
     paged.spanMicrosMax = format == 1 ? Long.MAX_VALUE : in.number();
     boolean wasRecounting = in.flag();
     boolean wasCountingBytes = wasRecounting && in.flag();
-    paged.delays.inheritable = format < 3 ? 0 : in.number();
-    if (format >= 4) {
-      restoreDelays(paged, in, times);
+    // Formats 3 and 4 end with unused values.
+    if (format >= 5 && in.flag()) {
+      restoreDeferred(paged, in);
     }
+    if (format >= 4) {
+      restoreDelays(paged, format, times);
+    }
+    paged.groups.keySet().forEach(group -> keepReading(paged, group));
     if (wasRecounting || format < 3) {
       new Recounts(paged).updateSums(paged.groups.keySet(), wasCountingBytes);
     }
   }
 
-  private static void restoreDelays(PagedOut paged, StateInput in, LongSupplier times) {
-    paged.delays.endedUpTo = new Position(times.getAsLong(), in.text());
-    paged.delays.undeferredAfter = Position.before(times.getAsLong());
+  /**
+   * A crash during a backfill leaves a group without its subscription. The sums still count it as
+   * the reader of the partitions that were paged out meanwhile, also where it has no cursor.
+   */
+  private static void keepReading(PagedOut paged, Group group) {
+    if (group.registered
+        && !group.seeded
+        && paged.sums.readBy(group).partitions() == paged.count()) {
+      var placements = paged.of(group).placements;
+      if (!placements.isEmpty()
+          && !placements.getLast().isSeek()
+          && placements.getLast().sinceMicros() == 0) {
+        placements.removeLast();
+      }
+      placements.add(new Placement(Placement.Kind.SUBSCRIPTION, ++paged.epoch, 0));
+    }
+  }
+
+  private static void restoreDeferred(PagedOut paged, StateInput in) {
+    var sums = paged.sums;
+    sums.deferred = Tally.restore(in);
+    sums.endedBytes = in.number();
+    sums.backlog = sums.backlog.with(PagedSums.Open.restore(in));
+    for (var group : paged.groups.keySet()) {
+      sums.deferredReadByGroup.put(group, Tally.restore(in));
+      sums.backlogByGroup.put(group, sums.backlogOf(group).with(PagedSums.Open.restore(in)));
+    }
+  }
+
+  private static void restoreDelays(PagedOut paged, long format, LongSupplier times) {
+    // Format 4 has an unused time here.
+    long outdatedMicros = times.getAsLong();
+    paged.outdatedAfter = format == 4 ? Position.END : Position.before(outdatedMicros);
+    paged.undeferredAfter = Position.before(times.getAsLong());
     paged.groups.values().forEach(own -> own.delayedAfter = Position.before(times.getAsLong()));
     paged.dueAfter = Position.START;
   }

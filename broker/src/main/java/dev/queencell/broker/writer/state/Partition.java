@@ -2,8 +2,10 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.rule.DedupWindow;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.Contents;
+import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
 import java.util.ArrayList;
@@ -57,8 +59,8 @@ public final class Partition {
   public boolean isListedIdle;
   public byte idleReviews;
 
-  /** A delayed job that a cursor has set aside keeps the idle partition in memory. */
-  boolean isPinned;
+  /** The row from which the object was built, until it is paged in; else null. */
+  public PagedRows.Row pagedRow;
 
   /** The object has left memory, or is a copy of stored rows that is only looked at. */
   public boolean isPagedOut;
@@ -145,12 +147,13 @@ public final class Partition {
     queue.filled.follow(this);
   }
 
-  /** When the first cursor that waits for a delayed message can go on; 0 if none waits. */
+  /** When a delayed message is next due, or a deferred one expires; 0 for never. */
   long backlogDueMicros(long nowMicros) {
     long first = Long.MAX_VALUE;
     for (var cursor : cursors) {
       long due = cursor.delayedUntilMicros();
       first = due > nowMicros ? Math.min(first, due) : first;
+      first = Math.min(first, cursor.deferredUntilMicros());
     }
     return first == Long.MAX_VALUE ? 0 : first;
   }
@@ -202,6 +205,15 @@ public final class Partition {
       pending = Math.max(pending, cursor.pending());
     }
     return pending;
+  }
+
+  /** The part of {@link #pending} that waits for a delay or a retry. */
+  public long waiting() {
+    long notWaiting = cursors.length == 0 || isUnread() ? nextOffset - firstOffset : 0;
+    for (var cursor : cursors) {
+      notWaiting = Math.max(notWaiting, cursor.pending() - cursor.waitingCount());
+    }
+    return pending() - notWaiting;
   }
 
   /** The messages that a group has yet to complete; 0 if it does not read the partition. */
@@ -418,13 +430,52 @@ public final class Partition {
 
   /** The messages that are stored: in segments, or only as the copies of stragglers. */
   public long retained() {
+    return nextOffset
+        - firstOffset
+        + (pagedRow == null ? outliving() : deferredTotals().outliving());
+  }
+
+  /** The open messages whose segments are gone. */
+  private long outliving() {
     if (queue.copyBytes == 0 || firstOffset == 0) {
-      return nextOffset - firstOffset;
+      return 0;
     }
     var copied = new Roaring64NavigableMap(false, false);
     for (var cursor : cursors) {
       cursor.addCopiedOffsets(copied);
     }
-    return nextOffset - firstOffset + copied.rankLong(firstOffset - 1);
+    return copied.rankLong(firstOffset - 1);
+  }
+
+  long deferredBytes() {
+    long bytes = 0;
+    for (var cursor : cursors) {
+      bytes += cursor.deferredBytes();
+    }
+    return bytes;
+  }
+
+  /** The open messages of all groups. */
+  public long openCount() {
+    long count = 0;
+    for (var cursor : cursors) {
+      count += cursor.openCount();
+    }
+    return count;
+  }
+
+  /**
+   * The deferred messages of a partition that is paged out, or about to be, including the rows that
+   * a later seek or a group's deletion has ended.
+   */
+  DeferredTotals deferredTotals() {
+    if (pagedRow != null) {
+      return pagedRow.epoch() < queue.pagedOut.purgedEpoch
+          ? DeferredTotals.NONE
+          : pagedRow.deferred();
+    }
+    return openCount() == 0
+        ? DeferredTotals.NONE
+        : new DeferredTotals((int) openCount(), deferredBytes(), (int) outliving());
   }
 }

@@ -82,7 +82,7 @@ public final class Queue {
   /** Stored bytes of its dead letters, see {@link QueueDirectory#addDeadLetterBytes}. */
   public long deadLetterBytes;
 
-  /** Stored bytes of its stragglers' copies, see {@code MessageTimeouts}. */
+  /** Stored bytes of the copies in its partitions in memory, see {@code MessageTimeouts}. */
   public long copyBytes;
 
   /** What happened since the last minute was written, see {@link QueueMinutes}; null: nothing. */
@@ -191,7 +191,10 @@ public final class Queue {
 
   /** The part of {@link #retainedBytes} that no partition in memory has. */
   public long bytesBesidePartitions() {
-    return copyBytes + pagedOut.sums.stored.bytes() + partitionRowBytes();
+    return copyBytes
+        + pagedOut.sums.stored.bytes()
+        + pagedOut.sums.deferredBytes()
+        + partitionRowBytes();
   }
 
   /** The rows of the partitions beyond the plan's cap, which only the storage quota bounds. */
@@ -222,6 +225,11 @@ public final class Queue {
   /** Whether this is a FIFO queue of SQS. */
   public boolean isFifo() {
     return options.sqs() != null && SqsCommands.isFifo(key.name());
+  }
+
+  /** Whether some open message has a copy, in a partition in memory or in a paged-out one. */
+  public boolean hasCopies() {
+    return copyBytes > 0 || pagedOut.hasDeferred();
   }
 
   /** Whether the queue has had delayed jobs, and lets later messages overtake them. */

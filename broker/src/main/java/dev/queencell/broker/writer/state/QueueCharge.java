@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.state;
 
-import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
@@ -103,13 +102,10 @@ public final class QueueCharge {
   }
 
   /** What it adds that a group, which may be new, reads all partitions. */
-  public long ofRegistering(PopRequest request) {
-    var groupName = request.group();
+  public long ofRegistering(String groupName) {
     var group = queue.groups.get(groupName);
     boolean isPaid = (group != null && group.registered) || registeredGroups == 0;
-    return (Group.wouldInherit(queue, request) ? inheritanceBytes() : 0)
-        + ofGroup(groupName)
-        + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
+    return ofGroup(groupName) + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
   }
 
   /** What it adds that a group, which may be new, gets some cursors. */
@@ -190,11 +186,6 @@ public final class QueueCharge {
     return accounting.admitsReplay(queue.key.tenant());
   }
 
-  /** See {@link MemoryAccounting#admitsPins}. */
-  boolean admitsPins(long bytes) {
-    return accounting.admitsPins(queue.key.tenant(), bytes);
-  }
-
   /** See {@link MemoryAccounting#isShort}. */
   public boolean isMemoryShort() {
     return accounting.isShort(queue.key.tenant());
@@ -206,7 +197,8 @@ public final class QueueCharge {
     update();
   }
 
-  boolean isReleased() {
+  /** Whether the queue has left memory. */
+  public boolean isReleased() {
     return released;
   }
 
@@ -233,7 +225,7 @@ public final class QueueCharge {
   public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);
-    long potential = released ? 0 : spareCursors * cursorBytes + reservedForInheritance();
+    long potential = released ? 0 : spareCursors * cursorBytes;
     if (potential != potentialBytes) {
       accounting.addPotential(queue.key.tenant(), potential - potentialBytes);
       potentialBytes = potential;
@@ -255,31 +247,6 @@ public final class QueueCharge {
       accounting.prepaidBytes.addAndGet(prepaid - prepaidBytes);
       prepaidBytes = prepaid;
     }
-  }
-
-  /**
-   * The heap of the paged-out partitions that an inheriting group would page in together, beyond
-   * the pins that every queue is granted.
-   */
-  private long inheritanceBytes() {
-    long partitions = queue.pagedOut.delays.inheritable - IdlePartitions.PINS_MIN;
-    return partitions > 0 && queue.defersJobs() ? ofDeferringIn(partitions) : 0;
-  }
-
-  /** The heap of some paged-out partitions once every group has deferred a job in each. */
-  public long ofDeferringIn(long partitions) {
-    long cursorsBytes = (long) Math.max(1, queue.groups.size()) * (cursorBytes + DEFERRED_BYTES);
-    return partitions * (PARTITION_BYTES + bytesOf(queue.pagedOut.lastName) + cursorsBytes);
-  }
-
-  /** The heap that an inheritance under way may yet take. */
-  private long reservedForInheritance() {
-    if (!queue.pagedOut.hasBegun()
-        || queue.options.orphanedAtMicros() == 0
-        || queue.groups.values().stream().noneMatch(group -> group.seeding && group.inherits())) {
-      return 0;
-    }
-    return inheritanceBytes() + queue.pagedOut.delays.inherited * DEFERRED_BYTES;
   }
 
   private long possibleCursors(long morePinned) {

@@ -58,6 +58,9 @@ public final class QueueDirectory {
    */
   private final TenantQueues awaited = new TenantQueues();
 
+  /** The queues that have paged out deferred messages since they were loaded, or before. */
+  private final TenantQueues withPagedDeferred = new TenantQueues();
+
   private long partitionCount;
   private long pagedOutCount;
   private long queueId;
@@ -401,6 +404,7 @@ public final class QueueDirectory {
     new DueTimes(partition).forgetIfEnded(commit);
     commit.pageOut(partition);
     queue.pagedOut.add(partition);
+    noteDeferred(queue);
     partition.isPagedOut = true;
     for (var cursor : partition.cursors()) {
       cursor.group.pagedOutInReady += cursor.inReady ? 1 : 0;
@@ -414,7 +418,9 @@ public final class QueueDirectory {
 
   /** Takes a partition into memory that was built from its paged-out rows. */
   public void pageIn(Partition partition) {
+    partition.queue.idle.beforePageIn(partition);
     partition.queue.pagedOut.remove(partition);
+    partition.pagedRow = null;
     commit.rows().paging.pagedIn.add(partition.id);
     partition.isPagedOut = false;
     partition.isStoredIdle = true;
@@ -428,9 +434,25 @@ public final class QueueDirectory {
     queue.pagedOut = new PagedOut(queue, commit);
     try {
       PagingState.restore(queue, row);
+      noteDeferred(queue);
     } finally {
       pagedOutCount += queue.pagedOut.count();
     }
+  }
+
+  private void noteDeferred(Queue queue) {
+    if (queue.pagedOut.hasDeferred()) {
+      withPagedDeferred.add(queue);
+    }
+  }
+
+  /** The stored bytes of a tenant's deferred messages in paged-out partitions. */
+  public long pagedDeferredBytes(UUID tenant) {
+    long bytes = 0;
+    for (var queue : withPagedDeferred.of(tenant)) {
+      bytes += queue.pagedOut.sums.deferredBytes();
+    }
+    return bytes;
   }
 
   /** Adds the changed {@link PagedOut} of each queue to a commit that closes. */
@@ -442,7 +464,7 @@ public final class QueueDirectory {
 
   /** Has the pager look at a queue that has been loaded. */
   public void loaded(Queue queue) {
-    if (queue.pagedOut.count() > 0 || queue.idle.isWorthReview()) {
+    if (queue.pagedOut.hasBegun() || queue.idle.isWorthReview()) {
       commit.pagingDue.add(queue);
     }
   }
@@ -515,6 +537,7 @@ public final class QueueDirectory {
   }
 
   private void uncount(Queue queue) {
+    withPagedDeferred.remove(queue);
     tenants.addGroups(queue.key.tenant(), -queue.namedGroups());
     addDeadLetterBytes(queue, -queue.deadLetterBytes);
   }

@@ -1,5 +1,7 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.store.Rows.OpenRow;
+
 /**
  * What a seek or a purge does to the open messages of a {@code MessageCursor}. Those behind the new
  * place are read from their segments again. Those in front of it are completed, unless the seek
@@ -22,5 +24,15 @@ public record Seek(long sinceMicros, boolean back) {
    */
   public boolean keeps(boolean scheduled, boolean skips) {
     return back || (scheduled && !skips);
+  }
+
+  /**
+   * Whether the row of a deferred message goes, because the message is completed or read anew.
+   *
+   * @param start the next offset to deliver after the seek
+   */
+  public boolean ends(OpenRow row, long start, boolean skips) {
+    return row.offset() >= start
+        || !keeps(row.deliveries() == 0 && row.dueAtMicros() >= sinceMicros, skips);
   }
 }

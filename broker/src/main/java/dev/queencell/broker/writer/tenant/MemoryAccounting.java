@@ -106,16 +106,6 @@ public final class MemoryAccounting {
         < budget.free() / (isCapped.test(tenant) ? REPLAY_PARTS : 1);
   }
 
-  /**
-   * Whether a tenant's replays may keep some more bytes in memory for delayed jobs. They leave a
-   * third of the tenant's share to its producers.
-   */
-  public boolean admitsPins(UUID tenant, long bytes) {
-    long held = budget.held(tenant) + potentialBytes(tenant) + bytes;
-    long free = budget.free() - bytes;
-    return held < (isCapped.test(tenant) ? free / 2 : free * 2);
-  }
-
   private boolean noted(boolean admitted) {
     lacked |= !admitted;
     return admitted;

@@ -1,0 +1,176 @@
+package dev.queencell.broker.writer.delivery;
+
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.IdlePartitions;
+import dev.queencell.broker.writer.state.PagedReads;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.Seek;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.SequencedMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Gives a {@link Backfill} or a {@link Requeue} its partitions one by one: first those in memory,
+ * then the paged-out ones with delayed jobs, a page at a time. A partition stays in memory until
+ * its turn has ended, whichever request has paged it in. So the walk misses none and repeats none.
+ */
+final class JobWalk implements IdlePartitions.Holder {
+  private static final int PAGE_MAX = 256;
+  private static final int SPARE_PARTITIONS = 4 * PAGE_MAX;
+  private static final long RETRY_MICROS = 100_000;
+
+  final Group group;
+  private final Queue queue;
+  private final MessageTimeouts timeouts;
+  private final Predicate<Partition> isWanted;
+
+  /** The partitions that wait for their turn, each with its {@link #skippedUntilMicros}. */
+  private final SequencedMap<Partition, Long> waiting = new LinkedHashMap<>();
+
+  private boolean isCancelled;
+  private Partition current;
+  private long currentSkippedUntilMicros;
+  private long pagedOutSkippedUntilMicros;
+
+  /** No page is read while the queue has more idle partitions in memory. */
+  private int idleMax = Integer.MAX_VALUE;
+
+  private Predicate<Partition> isWantedIfPagedOut = _ -> false;
+
+  /** The position after which the next page begins; null when no page is left. */
+  private Position after;
+
+  /**
+   * Begins a walk over some partitions in memory, which must be {@linkplain #close closed}.
+   *
+   * @param isWanted tested at a partition's turn
+   */
+  JobWalk(
+      Group group,
+      MessageTimeouts timeouts,
+      Stream<Partition> inMemory,
+      Predicate<Partition> isWanted) {
+    this.group = group;
+    this.queue = group.queue;
+    this.timeouts = timeouts;
+    this.isWanted = isWanted;
+    inMemory.forEach(one -> waiting.put(one, 0L));
+    queue.idle.addHolder(this);
+  }
+
+  /** Extends a new walk to those of the partitions that are paged out now which pass a filter. */
+  void addPagedOut(Predicate<Partition> filter) {
+    if (queue.pagedOut.count() > 0) {
+      long epoch = ++queue.pagedOut.epoch;
+      queue.pagedOut.changed();
+      isWantedIfPagedOut =
+          one -> one.pagedRow.epoch() < epoch && isWanted.test(one) && filter.test(one);
+      after = Position.START;
+    }
+  }
+
+  boolean isEmpty() {
+    return after == null && waiting.keySet().stream().noneMatch(isWanted);
+  }
+
+  /** Ends the last partition's turn; returns the next partition in memory, or null. */
+  Partition next() {
+    current = null;
+    while (current == null && !waiting.isEmpty() && !isGroupGone()) {
+      var entry = waiting.pollFirstEntry();
+      var first = entry.getKey();
+      currentSkippedUntilMicros = entry.getValue();
+      current = queue.partitionsById.get(first.id) == first && isWanted.test(first) ? first : null;
+    }
+    return current;
+  }
+
+  /**
+   * The latest time to which the group has sought forward in the current partition during the walk;
+   * else 0.
+   */
+  long skippedUntilMicros() {
+    return currentSkippedUntilMicros;
+  }
+
+  /** Tries to page in further partitions, and then runs a task; false at the walk's end. */
+  boolean readPage(Runnable then) {
+    if (after == null || isGroupGone() || pagedOutSkippedUntilMicros == Long.MAX_VALUE) {
+      return false;
+    }
+    // A replay may never give up its idle partitions, so the walk has some room beyond theirs.
+    if (queue.idle.admitsPage()) {
+      idleMax = Integer.MAX_VALUE;
+    } else {
+      idleMax = Math.min(idleMax, queue.idle.count() + SPARE_PARTITIONS);
+    }
+    if (queue.idle.count() > idleMax) {
+      // The walk creeps on even if its own partitions have too many rows to be paged out.
+      idleMax++;
+      timeouts.alarmAt(queue.pagedOut.nowMicros() + RETRY_MICROS, then);
+    } else {
+      queue.pagedOut.list(
+          new PagedReads.Listing(
+              Order.LAST_DUE, after, PAGE_MAX, true, page -> pageIn(page, then)));
+    }
+    return true;
+  }
+
+  private void pageIn(PagedReads.Page page, Runnable then) {
+    after = page.next();
+    var ids = page.partitions().stream().filter(isWantedIfPagedOut).map(one -> one.id).toList();
+    if (ids.isEmpty()) {
+      then.run();
+    } else {
+      queue.pagedOut.lookUp(List.of(), ids, then);
+    }
+  }
+
+  private boolean isGroupGone() {
+    return isCancelled || queue.charge.isReleased() || queue.groups.get(group.name) != group;
+  }
+
+  /** Lets all partitions of the walk leave memory. */
+  void close() {
+    queue.idle.removeHolder(this);
+  }
+
+  @Override
+  public void beforePageIn(Partition partition) {
+    if (isWantedIfPagedOut.test(partition)) {
+      waiting.put(partition, pagedOutSkippedUntilMicros);
+    }
+  }
+
+  @Override
+  public boolean holds(Partition partition) {
+    return partition == current || waiting.containsKey(partition);
+  }
+
+  @Override
+  public void sought(Group moved, Partition partition, Seek seek) {
+    if (moved != group || seek.back()) {
+      return;
+    }
+    if (partition == null) {
+      pagedOutSkippedUntilMicros = Math.max(pagedOutSkippedUntilMicros, seek.sinceMicros());
+    } else {
+      waiting.computeIfPresent(partition, (_, micros) -> Math.max(micros, seek.sinceMicros()));
+    }
+  }
+
+  @Override
+  public void cancel() {
+    isCancelled = true;
+  }
+
+  @Override
+  public boolean hasBacklog() {
+    return !waiting.isEmpty();
+  }
+}
