@@ -267,7 +267,7 @@ final class Move implements AutoCloseable {
   /** Takes the tenant out of memory first, so that the writer changes no row that is deleted. */
   private void delete() throws SQLException {
     become(GONE);
-    writer.unload(tenant);
+    writer.discard(tenant);
     do {
       storedRows.delete(_ -> true, () -> false);
       writer.deleteQueues(tenant);

@@ -49,6 +49,11 @@ public record MoveCalls(Term term) {
     repeat(writer -> writer.removals.unload(tenant));
   }
 
+  /** The same for a tenant whose rows are about to be deleted. */
+  public void discard(UUID tenant) {
+    repeat(writer -> writer.removals.discard(tenant));
+  }
+
   /**
    * Reads anew what memory keeps of a shut tenant beside its queues, after its rows came or went.
    */
@@ -74,11 +79,7 @@ public record MoveCalls(Term term) {
 
   /** Deletes the queues of a tenant that is shut. */
   public void deleteQueues(UUID tenant) {
-    repeat(
-        writer -> {
-          writer.directory.queuesOf(tenant).forEach(queue -> queue.idle.cancelHolders());
-          return writer.removals.unload(tenant) && writer.removals.deleteStoredQueues(tenant);
-        });
+    repeat(writer -> writer.removals.discard(tenant) && writer.removals.deleteStoredQueues(tenant));
   }
 
   /** Repeats a step until the reads that are under way for its tenant let it succeed. */

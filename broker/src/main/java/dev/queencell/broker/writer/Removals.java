@@ -77,6 +77,15 @@ final class Removals {
     return true;
   }
 
+  /**
+   * The same for a tenant whose rows are about to be deleted; cancels its backfills and requeues.
+   */
+  boolean discard(UUID tenant) throws SQLException {
+    parts.directory.queuesOf(tenant).forEach(queue -> queue.idle.cancelHolders());
+    parts.directory.groupsOf(tenant, null).forEach(group -> group.deletion = null);
+    return unload(tenant);
+  }
+
   /** Deletes the queues of an absent tenant by their rows; false while it is in transit. */
   boolean deleteStoredQueues(UUID tenant) throws SQLException {
     if (parts.residency.isInTransit(tenant)) {
