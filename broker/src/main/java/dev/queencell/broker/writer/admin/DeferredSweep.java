@@ -67,6 +67,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     if (queue.copyBytes == 0) {
       return targets;
     }
+    boolean sweepsShelved = seek == null || seek.isByTime();
     for (var partition : queue.partitions.values()) {
       var place = committed.apply(partition);
       for (var cursor : partition.cursors()) {
@@ -74,7 +75,8 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
             && (group == null || group.equals(cursor.group.name))
             && cursor instanceof MessageCursor messages
             && ((seek != null && messages.offloaded().needsSweep(place, seek))
-                || messages.offloaded().shelvedFrom(0) < partition.firstOffset)) {
+                || (sweepsShelved
+                    && messages.offloaded().shelvedFrom(0) < partition.firstOffset))) {
           targets.add(
               new Target(cursor.group.name, new PartitionId(queue.id, partition.id), place));
         }

@@ -159,13 +159,15 @@ public record OffloadedMessages(MessageCursor cursor) {
     }
     var move = CursorSeek.of(cursor, newCommitted, seek);
     long kept = cursor.deferred.countBelow(move.closesDeferredAbove() + 1);
-    if (kept < count) {
+    // A pop before the move can leave the seek nothing to skip, and the move then keeps the rows.
+    boolean dependsOnPops = seek.isByTime() && !seek.back() && move.skips();
+    if (kept < count && !dependsOnPops) {
       return kept > 0 || cursor.partition.openCount() > UNSWEPT_MAX;
     }
     boolean isOnlyRowKept =
         count == 1
             && cursor.deferred.isSettled()
-            && !seek.ends(cursor.deferred.first(), move.handedOut() + 1, move.skips());
+            && !seek.ends(cursor.deferred.first(), move.handedOut() + 1, false);
     return !seek.back() && !isOnlyRowKept;
   }
 
