@@ -206,7 +206,7 @@ public record GroupCalls(WriterCalls calls) {
               (writer, work) ->
                   writer
                       .newRequeue(() -> work.finish(true))
-                      .start(writer.groupAdmin.named(tenant, name, queue)));
+                      .start(writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata)));
     }
   }
 }

@@ -23,6 +23,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deferred jobs follow every change of their queue while their partitions are paged out. */
@@ -224,16 +225,21 @@ class PagedDeferredTest extends PagingFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aGroupThatBeginsDuringTheDeletionOfTheLastOneInheritsEachJobOnce(boolean areDue) {
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void aGroupThatBeginsDuringTheDeletionOfTheLastOneInheritsEachJobOnce(
+      boolean areDue, boolean crashes) {
     deferJobs(true);
     simulation.pass(Duration.ofMinutes(areDue ? 60 : 1));
     queue.configure("'completedRetentionSeconds':86400");
-    queue.pushTo("with-segment", 600, "-1");
+    queue.pushTo("order-0", 600, "-1");
     simulation.pass(Duration.ofSeconds(1));
     simulation.holdReads(true);
     beginDeletion(() -> {});
     runReads(20);
+    if (crashes) {
+      simulation.kill();
+      simulation.holdReads(false);
+    }
     var request = request("successor", 1, PopRequest.Width.SENT, true, 0, true);
     simulation
         .engine()
@@ -252,14 +258,71 @@ class PagedDeferredTest extends PagingFixture {
   }
 
   @Test
+  void anHeirWaitsForTheQuotaThatTheDeletionFrees() {
+    deferJobs(true);
+    queue.configure("'completedRetentionSeconds':86400");
+    range(-5, 0).forEach(n -> queue.pushTo("order-0", 600, "" + n));
+    simulation.pass(Duration.ofSeconds(1));
+    beginDeletion(() -> {});
+    var request = request("successor", 1, PopRequest.Width.SENT, true, 0, true);
+    simulation
+        .engine()
+        .calls()
+        .tell(
+            TENANT,
+            writer -> {
+              var heir =
+                  writer.directory.group(writer.directory.find(TENANT, "orders"), "successor");
+              heir.terms = SimulatedQueue.ORDINARY.deferring(7 * 350);
+              writer.cursors.register(heir, request);
+            });
+    simulation.pass(Duration.ofSeconds(1));
+    groups().delete(TENANT, "billing", "orders", true);
+    simulation.pass(Duration.ofHours(1));
+
+    assertEquals(range(-5, JOBS), drainByLongPolls("successor"));
+  }
+
+  @Test
+  void aSeekToNowDuringAnInheritanceKeepsItsJobs() {
+    beginInheritanceInMemory(1);
+    simulation.seek(all("successor"), simulation.engine().calls().term().nowMicros() + 1_000);
+    simulation.holdReads(false);
+
+    assertEquals(JOBS, lag("successor"));
+  }
+
+  @Test
+  void theBackfillsOfSmallPartitionsShareCommits() {
+    beginInheritanceInMemory(2);
+
+    assertEquals(JOBS, lag("successor"));
+  }
+
+  private void beginInheritanceInMemory(int roundsOfReads) {
+    queue.configure("'delivery':'shared'");
+    drain("billing");
+    range(0, JOBS).forEach(n -> queue.pushTo("order-" + n, 3_600, "" + n));
+    groups().delete(TENANT, "billing", "orders", true);
+    simulation.holdReads(true);
+    var _ = simulation.engine().pop(request("successor", 1, PopRequest.Width.SENT, true, 0, true));
+    for (int round = 0; round < roundsOfReads; round++) {
+      simulation.hold();
+      simulation.runReads();
+      simulation.release();
+    }
+  }
+
+  @Test
   void anAbandonedDeletionHandsNoCompletedJobToALaterGroup() {
     deferJobs(true);
     queue.configure("'completedRetentionSeconds':86400");
     beginDeletion(() -> {});
     simulation.pass(Duration.ofHours(2));
     assertEquals(range(0, JOBS), drainByLongPolls("billing"));
-    queue.pushTo("later", 600, "-1");
+    queue.pushTo("order-0", 600, "-1");
     simulation.pass(Duration.ofSeconds(1));
+    simulation.kill();
     groups().delete(TENANT, "billing", "orders", true);
     simulation.pass(Duration.ofHours(1));
 

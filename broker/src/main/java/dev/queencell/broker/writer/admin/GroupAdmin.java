@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
-import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -115,16 +114,27 @@ public record GroupAdmin(
    * @return how many partitions it read; empty when a {@link Requeue} has to come first
    */
   public OptionalInt delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
+    var groups = beginDeletion(tenant, name, queue, deleteMetadata);
+    return groups.stream().anyMatch(Requeue::isNeeded)
+        ? OptionalInt.empty()
+        : OptionalInt.of(groups.stream().mapToInt(group -> delete(group, deleteMetadata)).sum());
+  }
+
+  /**
+   * Returns the groups of a deletion, and records which of them leave jobs to their queue's next
+   * group.
+   */
+  public List<Group> beginDeletion(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = named(tenant, name, queue);
     if (deleteMetadata) {
       // This comes before a requeue, so that the next group gets its messages also after a crash.
       groups.stream()
           .filter(group -> group.queue.groups.size() == 1 && !group.isInheriting())
-          .forEach(this::orphan);
+          .forEach(
+              last ->
+                  directory.orphan(last.queue, Requeue.orphanedAtMicros(last, commit.nowMicros())));
     }
-    return groups.stream().anyMatch(Requeue::isNeeded)
-        ? OptionalInt.empty()
-        : OptionalInt.of(groups.stream().mapToInt(group -> delete(group, deleteMetadata)).sum());
+    return groups;
   }
 
   /** After a seek by time: gives a group the messages since then that only other groups hold. */
@@ -216,16 +226,6 @@ public record GroupAdmin(
       }
     }
     return new Moved(taken, moved);
-  }
-
-  /** Records whether a queue's last group leaves waiting jobs, which the next group inherits. */
-  private void orphan(Group last) {
-    var queue = last.queue;
-    long atMicros = Requeue.orphanedAtMicros(last, commit.nowMicros());
-    if (atMicros != queue.options.orphanedAtMicros()) {
-      queue.options = OptionsJson.orphaned(queue.options, atMicros);
-      directory.write(queue);
-    }
   }
 
   private int delete(Group group, boolean deleteMetadata) {

@@ -11,13 +11,13 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.function.Function;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Gives cursors of a {@code shared} queue that start in the past the messages whose segments are
+ * Gives a cursor of a {@code shared} queue that starts in the past the messages whose segments are
  * gone, and that other groups have yet to complete. Each message becomes a deferred message of the
  * new cursor, with a copy of its own and no deliveries. The copies are throttled and bounded like
  * other deferrals, and a repeated backfill skips those that exist.
@@ -32,13 +32,13 @@ final class Backfill {
   private final ColdReader reader;
   private final OpenBudget budget;
   private final MessageTimeouts timeouts;
-  private final Function<Partition, GroupCursor> cursorIn;
-  private final JobWalk partitions;
   private final long sinceMicros;
-  private final Runnable then;
+  private final long skippedUntilMicros;
+  private final Consumer<Boolean> then;
 
-  private MessageCursor target;
-  private int targetMoves;
+  private final MessageCursor target;
+  private final int targetMoves;
+  private final boolean isInheritance;
   private final ArrayDeque<MessageCursor> sources = new ArrayDeque<>();
 
   /** The offsets that the target has got; it may complete them before the next source is read. */
@@ -47,30 +47,34 @@ final class Backfill {
   private CopyWalk walk;
 
   /** The next offset at which the target's skipped segments are searched for scheduled messages. */
-  private long scanFrom = Long.MAX_VALUE;
+  private long scanFrom;
 
   /**
-   * @param cursorIn gives the group's cursor, or null where the group does not read
    * @param sinceMicros older messages are left out
-   * @param then runs at the end, also when the cursors are gone
+   * @param skippedUntilMicros messages that are due earlier are left out
+   * @param then runs at the end, also when the cursor is gone; gets false at a full quota or disk
    */
   Backfill(
       OpenCommit commit,
       ColdReader reader,
       OpenBudget budget,
       MessageTimeouts timeouts,
-      JobWalk partitions,
-      Function<Partition, GroupCursor> cursorIn,
+      MessageCursor target,
       long sinceMicros,
-      Runnable then) {
+      long skippedUntilMicros,
+      Consumer<Boolean> then) {
     this.commit = commit;
     this.reader = reader;
     this.budget = budget;
     this.timeouts = timeouts;
-    this.cursorIn = cursorIn;
-    this.partitions = partitions;
+    this.target = target;
+    this.skippedUntilMicros = skippedUntilMicros;
     this.sinceMicros = sinceMicros;
     this.then = then;
+    targetMoves = target.moves;
+    isInheritance = inherits(target);
+    scanFrom = isInheritance ? target.partition.firstOffset : Long.MAX_VALUE;
+    sources(target.group, target.partition).forEach(sources::add);
   }
 
   /** Whether other groups hold messages of a partition whose segments are gone. */
@@ -157,13 +161,13 @@ final class Backfill {
 
   void step() {
     while (!(isScanning() || (walk != null && walk.hasNext())) || isCancelled()) {
-      if (!sources.isEmpty()) {
-        walk = new CopyWalk(sources.remove());
-      } else if (!nextTarget()) {
+      if (sources.isEmpty()) {
+        then.accept(true);
         return;
       }
+      walk = new CopyWalk(sources.remove());
     }
-    if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER) {
+    if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsDeletion()) {
       timeouts.alarmAt(commit.nowMicros() + OpenBudget.Deferral.LATER.pauseMicros, this::step);
     } else if (isScanning()) {
       scan();
@@ -172,36 +176,18 @@ final class Backfill {
     }
   }
 
-  /** Turns to the next cursor; false when the backfill has ended, or waits for a page. */
-  private boolean nextTarget() {
-    var group = partitions.group;
-    boolean goesOn = !group.isBeingDeleted();
-    var partition = goesOn ? partitions.next() : null;
-    target = null;
-    walk = null;
-    if (partition == null) {
-      if (!goesOn || !partitions.readPage(this::step)) {
-        finish();
-      }
-      return false;
-    }
-    if (cursorIn.apply(partition) instanceof MessageCursor cursor) {
-      target = cursor;
-      targetMoves = target.moves;
-      given.clear();
-      scanFrom = inherits(target) ? partition.firstOffset : Long.MAX_VALUE;
-      sources(group, partition).forEach(sources::add);
-    }
-    return true;
-  }
-
-  private void finish() {
-    partitions.close();
-    then.run();
+  /**
+   * Whether the quota is full while the group that the target inherits from still has its copies.
+   */
+  private boolean awaitsDeletion() {
+    var group = target.group;
+    return budget.isFull(group)
+        && group.isInheriting()
+        && group.queue.groups.values().stream().anyMatch(Group::isBeingDeleted);
   }
 
   private boolean isScanning() {
-    return target != null && scanFrom <= target.passed();
+    return scanFrom <= target.passed();
   }
 
   private void scan() {
@@ -227,6 +213,12 @@ final class Backfill {
         if (frame.delaySeconds() == 0 || dueMicros < sinceMicros || target.isOpen(offset)) {
           continue;
         }
+        if (awaitsDeletion()) {
+          scanFrom = offset;
+          target.settle();
+          step();
+          return;
+        }
         if (budget.isFull(target.group)) {
           giveUp();
           return;
@@ -241,7 +233,7 @@ final class Backfill {
   }
 
   private void add(OpenMessage message, Segment alone) {
-    if (target.dueMicros(alone) < partitions.skippedUntilMicros()) {
+    if (target.dueMicros(alone) < skippedUntilMicros) {
       return;
     }
     budget.chargeDeferral(target.group, alone.frames().length);
@@ -251,7 +243,11 @@ final class Backfill {
   }
 
   private boolean isCancelled() {
-    return target.gone || target.moves != targetMoves || target.group.isBeingDeleted();
+    // A backfill in another partition may have given up the inheritance.
+    return (isInheritance && !target.group.inherits())
+        || target.gone
+        || target.moves != targetMoves
+        || target.group.isBeingDeleted();
   }
 
   private boolean isMissing(long offset) {
@@ -265,6 +261,10 @@ final class Backfill {
       var row = copy.row();
       if (isCancelled() || row.createdAtMicros() < sinceMicros || !isMissing(row.offset())) {
         continue;
+      }
+      if (awaitsDeletion()) {
+        walk = new CopyWalk(walk.cursor);
+        break;
       }
       if (budget.isFull(target.group)) {
         giveUp();
@@ -290,6 +290,6 @@ final class Backfill {
       commit.rows().groups.add(group.toRow());
     }
     target.settle();
-    finish();
+    then.accept(false);
   }
 }

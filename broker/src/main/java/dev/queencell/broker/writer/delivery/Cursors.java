@@ -18,6 +18,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -215,7 +216,7 @@ public record Cursors(
       // A queue's only group takes over from the deleted one, whose waiting jobs nobody else holds.
       boolean isOnly =
           group.queue.groups.values().stream()
-              .allMatch(one -> one == group || (one.isBeingDeleted() && one.hasOrphaned()));
+              .allMatch(one -> one == group || (one.hasOrphaned() && !one.isDeletionAbandoned()));
       long orphanedAt = isOnly ? group.queue.options.orphanedAtMicros() : 0;
       group.subscribedFromMicros = orphanedAt == 0 ? commit.nowMicros() : orphanedAt;
     } else {
@@ -288,16 +289,24 @@ public record Cursors(
   }
 
   private void backfill(JobWalk walk, long sinceMicros, Runnable then) {
-    new Backfill(
-            commit,
-            reader,
-            budget,
-            timeouts,
-            walk,
-            one -> need(one, walk.group.name),
-            sinceMicros,
-            then)
-        .step();
+    JobWalk.Turn turn =
+        (partition, skippedUntilMicros, done) -> {
+          Consumer<Boolean> end =
+              hadRoom -> {
+                if (!hadRoom || walk.group.isBeingDeleted()) {
+                  walk.cancel();
+                }
+                done.run();
+              };
+          if (need(partition, walk.group.name) instanceof MessageCursor target) {
+            new Backfill(
+                    commit, reader, budget, timeouts, target, sinceMicros, skippedUntilMicros, end)
+                .step();
+          } else {
+            done.run();
+          }
+        };
+    walk.run(turn, () -> {}, then);
   }
 
   /** Blocks delivery to a group until its cursors are placed; returns the seeding's number. */

@@ -8,33 +8,52 @@ import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Gives a {@link Backfill} or a {@link Requeue} its partitions one by one: first those in memory,
- * then the paged-out ones with delayed jobs, a page at a time. A partition stays in memory until
- * its turn has ended, whichever request has paged it in. So the walk misses none and repeats none.
+ * Gives a {@link Backfill} or a {@link Requeue} its partitions, a few at a time: first those in
+ * memory, then the paged-out ones with delayed jobs, a page at a time. A partition stays in memory
+ * until its turn has ended, whichever request has paged it in. So the walk misses none.
  */
 final class JobWalk implements IdlePartitions.Holder {
   private static final int PAGE_MAX = 256;
   private static final int SPARE_PARTITIONS = 4 * PAGE_MAX;
+
+  /** Small partitions have their turns together, and so share commits, up to this weight. */
+  private static final int WEIGHT_MAX = 1_024;
+
+  private static final int TURNS_MAX = 32;
   private static final long RETRY_MICROS = 100_000;
+
+  /** What the walk does with each partition. */
+  interface Turn {
+    /**
+     * Handles a partition in any number of steps, and then runs {@code done}.
+     *
+     * @param skippedUntilMicros the latest time to which the group has sought forward in the
+     *     partition since the walk began; else 0
+     */
+    void begin(Partition partition, long skippedUntilMicros, Runnable done);
+  }
 
   final Group group;
   private final Queue queue;
   private final MessageTimeouts timeouts;
   private final Predicate<Partition> isWanted;
 
-  /** The partitions that wait for their turn, each with its {@link #skippedUntilMicros}. */
+  /** The partitions that wait for their turn, each with its {@code skippedUntilMicros}. */
   private final SequencedMap<Partition, Long> waiting = new LinkedHashMap<>();
 
   private boolean isCancelled;
-  private Partition current;
-  private long currentSkippedUntilMicros;
+  private final Map<Partition, Long> current = new HashMap<>();
+  private long currentWeight;
+  private boolean isBeginningTurns;
   private long pagedOutSkippedUntilMicros;
 
   /** No page is read while the queue has more idle partitions in memory. */
@@ -46,7 +65,8 @@ final class JobWalk implements IdlePartitions.Holder {
   private Position after;
 
   /**
-   * Begins a walk over some partitions in memory, which must be {@linkplain #close closed}.
+   * Begins a walk over some partitions in memory, which must be {@linkplain #run run} or
+   * {@linkplain #close closed}.
    *
    * @param isWanted tested at a partition's turn
    */
@@ -78,29 +98,65 @@ final class JobWalk implements IdlePartitions.Holder {
     return after == null && waiting.keySet().stream().noneMatch(isWanted);
   }
 
-  /** Ends the last partition's turn; returns the next partition in memory, or null. */
-  Partition next() {
-    current = null;
-    while (current == null && !waiting.isEmpty() && !isGroupGone()) {
-      var entry = waiting.pollFirstEntry();
-      var first = entry.getKey();
-      currentSkippedUntilMicros = entry.getValue();
-      current = queue.partitionsById.get(first.id) == first && isWanted.test(first) ? first : null;
+  /**
+   * Gives each remaining partition its turn.
+   *
+   * @param onProgress runs after each turn and each page
+   * @param then runs at the end, also if the group is gone
+   */
+  void run(Turn turn, Runnable onProgress, Runnable then) {
+    if (isBeginningTurns) {
+      return;
     }
-    return current;
+    onProgress.run();
+    Runnable goOn = () -> run(turn, onProgress, then);
+    isBeginningTurns = true;
+    while (!waiting.isEmpty() && !isOver() && mayBegin(waiting.firstEntry().getKey())) {
+      beginNext(turn, goOn);
+    }
+    isBeginningTurns = false;
+    if (current.isEmpty() && !readPage(goOn)) {
+      close();
+      then.run();
+    }
   }
 
-  /**
-   * The latest time to which the group has sought forward in the current partition during the walk;
-   * else 0.
-   */
-  long skippedUntilMicros() {
-    return currentSkippedUntilMicros;
+  private boolean mayBegin(Partition partition) {
+    return currentWeight + weight(partition) <= WEIGHT_MAX && !current.containsKey(partition);
+  }
+
+  private void beginNext(Turn turn, Runnable goOn) {
+    var next = waiting.pollFirstEntry();
+    var partition = next.getKey();
+    if (queue.partitionsById.get(partition.id) == partition && isWanted.test(partition)) {
+      long weight = weight(partition);
+      current.put(partition, next.getValue());
+      currentWeight += weight;
+      turn.begin(
+          partition,
+          next.getValue(),
+          () -> {
+            current.remove(partition);
+            currentWeight -= weight;
+            goOn.run();
+          });
+    }
+  }
+
+  /** Counts messages and KiB of copies. Only the copies of deferred messages have a known size. */
+  private static long weight(Partition partition) {
+    long weight = partition.nextOffset - partition.firstOffset + partition.deferredBytes() / 1_024;
+    for (var cursor : partition.cursors()) {
+      int deferred =
+          cursor instanceof MessageCursor messages ? messages.offloaded().deferredCount() : 0;
+      weight += deferred < cursor.openCount() ? WEIGHT_MAX : deferred;
+    }
+    return Math.clamp(weight, WEIGHT_MAX / TURNS_MAX, WEIGHT_MAX);
   }
 
   /** Tries to page in further partitions, and then runs a task; false at the walk's end. */
-  boolean readPage(Runnable then) {
-    if (after == null || isGroupGone() || pagedOutSkippedUntilMicros == Long.MAX_VALUE) {
+  private boolean readPage(Runnable then) {
+    if (after == null || isOver() || pagedOutSkippedUntilMicros == Long.MAX_VALUE) {
       return false;
     }
     // A replay may never give up its idle partitions, so the walk has some room beyond theirs.
@@ -131,7 +187,7 @@ final class JobWalk implements IdlePartitions.Holder {
     }
   }
 
-  private boolean isGroupGone() {
+  private boolean isOver() {
     return isCancelled || queue.charge.isReleased() || queue.groups.get(group.name) != group;
   }
 
@@ -149,11 +205,15 @@ final class JobWalk implements IdlePartitions.Holder {
 
   @Override
   public boolean holds(Partition partition) {
-    return partition == current || waiting.containsKey(partition);
+    return current.containsKey(partition) || waiting.containsKey(partition);
   }
 
   @Override
   public void sought(Group moved, Partition partition, Seek seek) {
+    if (moved == group && current.containsKey(partition)) {
+      // The cursor's move cancels a backfill, so the partition gets another turn.
+      waiting.putIfAbsent(partition, current.get(partition));
+    }
     if (moved != group || seek.back()) {
       return;
     }

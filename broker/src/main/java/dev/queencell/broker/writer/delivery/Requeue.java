@@ -34,9 +34,6 @@ public final class Requeue {
   /** How long after a step the groups still count as being deleted. */
   private static final long DELETION_MICROS = 60 * MessageCursor.MICROS;
 
-  /** An unfinished deletion is forgotten if its group still pops so long after it began. */
-  private static final long ABANDONED_MICROS = 3_600 * MessageCursor.MICROS;
-
   private final OpenCommit commit;
   private final ColdReader reader;
   private final MessageTimeouts timeouts;
@@ -49,8 +46,6 @@ public final class Requeue {
   private final Set<Group> earlier = new HashSet<>();
 
   private final Runnable then;
-  private JobWalk partitions;
-  private CopyWalk walk;
 
   public Requeue(
       OpenCommit commit,
@@ -109,9 +104,7 @@ public final class Requeue {
 
   /** When an unfinished deletion of a queue's last group began; without one, the given time. */
   private static long firstTryMicros(Group last, long otherwiseMicros) {
-    long storedMicros = last.queue.options.orphanedAtMicros();
-    boolean isAbandoned = last.lastPopMicros > storedMicros + ABANDONED_MICROS;
-    return last.hasOrphaned() && !isAbandoned ? storedMicros : otherwiseMicros;
+    return last.hasOrphaned() ? last.queue.options.orphanedAtMicros() : otherwiseMicros;
   }
 
   /** Begins to requeue the messages of some groups, or only waits for a requeue under way. */
@@ -130,31 +123,43 @@ public final class Requeue {
           .forEach(earlier::add);
       groupsLeft.add(group);
     }
-    step();
+    keepAlive();
+    nextGroup();
   }
 
-  private void step() {
+  private void keepAlive() {
     deletion.expiresAtMicros = commit.nowMicros() + DELETION_MICROS;
-    while (walk == null || !walk.hasNext()) {
-      if (partitions == null && groupsLeft.isEmpty()) {
-        deletion.requeued = true;
-        List.copyOf(deletion.waiting).forEach(Runnable::run);
-        deletion.waiting.clear();
+  }
+
+  private void nextGroup() {
+    while (!groupsLeft.isEmpty()) {
+      var group = groupsLeft.remove();
+      if (isNeeded(group)) {
+        partitionsOf(group)
+            .run(
+                (partition, _, done) ->
+                    step(new CopyWalk((MessageCursor) partition.cursor(group)), done),
+                this::keepAlive,
+                this::nextGroup);
         return;
-      }
-      partitions = partitions == null ? partitionsOf(groupsLeft.remove()) : partitions;
-      var partition = partitions.next();
-      if (partition != null) {
-        walk = new CopyWalk((MessageCursor) partition.cursor(partitions.group));
-      } else if (partitions.readPage(this::step)) {
-        return;
-      } else {
-        partitions.close();
-        partitions = null;
       }
     }
-    var others = otherReaders(walk.cursor);
-    walk.next(reader, offset -> mayBeLost(walk.cursor, offset, others), this::save);
+    deletion.requeued = true;
+    List.copyOf(deletion.waiting).forEach(Runnable::run);
+    deletion.waiting.clear();
+  }
+
+  private void step(CopyWalk walk, Runnable done) {
+    keepAlive();
+    if (walk.hasNext()) {
+      var others = otherReaders(walk.cursor);
+      walk.next(
+          reader,
+          offset -> mayBeLost(walk.cursor, offset, others),
+          copies -> save(walk.cursor, copies, () -> step(walk, done)));
+    } else {
+      done.run();
+    }
   }
 
   private JobWalk partitionsOf(Group group) {
@@ -185,16 +190,20 @@ public final class Requeue {
   private boolean mayBeLost(GroupCursor cursor, long offset, List<Group> others) {
     var partition = cursor.partition;
     if (offset >= partition.firstOffset
-        && others.stream().allMatch(other -> isLastDespite(cursor.group, other))) {
+        && (others.stream().allMatch(Group::isBeingDeleted) || hasHeir(cursor.group, others))) {
       return false;
     }
     return others.stream()
         .noneMatch(group -> holds(group, partition, offset) && !earlier.contains(group));
   }
 
-  /** Whether a group counts as the last one despite another, which goes too or inherits from it. */
-  private static boolean isLastDespite(Group deleted, Group other) {
-    return other.isBeingDeleted() || (other.inherits() && deleted.hasOrphaned());
+  /**
+   * Whether another group inherits the jobs of the deleted one, which then still counts as the
+   * last.
+   */
+  private static boolean hasHeir(Group deleted, List<Group> others) {
+    return deleted.hasOrphaned()
+        && others.stream().anyMatch(one -> one.inherits() && !one.isBeingDeleted());
   }
 
   private static boolean holds(Group group, Partition partition, long offset) {
@@ -203,40 +212,40 @@ public final class Requeue {
   }
 
   /** Whether a group has got a message, and holds it no longer. */
-  private boolean hasCompleted(Group group, Copy copy) {
+  private boolean hasCompleted(Group group, MessageCursor cursor, Copy copy) {
     long createdAt = copy.row().createdAtMicros();
-    if (group.seeding || holds(group, walk.cursor.partition, copy.offset())) {
+    if (group.seeding || holds(group, cursor.partition, copy.offset())) {
       return false;
     }
     boolean wasBackfilled =
-        group.subscribes() && group.subscribedFromMicros <= createdAt && walk.cursor.defers();
+        group.subscribes() && group.subscribedFromMicros <= createdAt && cursor.defers();
     // Nobody completes a message before it is due.
     return group.createdAtMicros <= createdAt
-        || (wasBackfilled && walk.cursor.dueMicros(copy.alone()) <= commit.nowMicros());
+        || (wasBackfilled && cursor.dueMicros(copy.alone()) <= commit.nowMicros());
   }
 
   /** Saves the messages that are in memory, and loads the others for the next round. */
-  private void save(List<Copy> copies) {
-    var cursor = walk.cursor;
+  private void save(MessageCursor cursor, List<Copy> copies, Runnable next) {
     var others = otherReaders(cursor);
     var visibility = Visibility.of(cursor.options(), commit.timeline(), commit.nowMicros());
     var lost =
         copies.stream()
             .filter(copy -> cursor.isOpen(copy.offset()) && !visibility.isExpired(copy.alone(), 0))
             .filter(copy -> mayBeLost(cursor, copy.offset(), others))
-            .filter(copy -> others.stream().noneMatch(group -> hasCompleted(group, copy)))
+            .filter(copy -> others.stream().noneMatch(group -> hasCompleted(group, cursor, copy)))
             .toList();
 
     boolean isLastGroup =
-        others.stream().allMatch(group -> group.seeding || isLastDespite(cursor.group, group));
+        others.stream().allMatch(group -> group.seeding || group.isBeingDeleted())
+            || hasHeir(cursor.group, others);
     int saved = 0;
     for (; saved < lost.size() && !cursor.offloaded().contains(lost.get(saved).offset()); saved++) {
-      save(lost.get(saved), isLastGroup);
+      save(cursor, lost.get(saved), isLastGroup);
     }
     cursor.settle();
     var rest = lost.subList(saved, lost.size());
     if (rest.isEmpty()) {
-      step();
+      next.run();
     } else {
       var first = rest.getFirst().offset();
       var alike =
@@ -245,12 +254,11 @@ public final class Requeue {
               .filter(
                   offset ->
                       cursor.offloaded().isShelved(offset) == cursor.offloaded().isShelved(first));
-      cursor.offloaded().loadAt(alike.toList(), () -> save(rest));
+      cursor.offloaded().loadAt(alike.toList(), () -> save(cursor, rest, next));
     }
   }
 
-  private void save(Copy copy, boolean isLastGroup) {
-    var cursor = walk.cursor;
+  private void save(MessageCursor cursor, Copy copy, boolean isLastGroup) {
     var message = cursor.open.at(copy.offset());
     long leftMicros = Math.max(0, cursor.dueMicros(copy.alone()) - commit.nowMicros());
     if (isLastGroup || leftMicros > 0 || message.deliveries > 0) {

@@ -104,17 +104,28 @@ public final class PopMatch {
     if (request.partition() == null || request.conflation()) {
       register(group, pop);
     } else {
+      forgetAbandonedDeletion(group);
       cursors.seedPinned(group, request);
     }
     parked.park(pop, group);
   }
 
   private void register(Group group, PopCommand pop) {
+    forgetAbandonedDeletion(group);
     if (!group.subscribes()) {
       cursors.register(group, pop.request);
       if (group.queue.pagedOut.isRecounting(group) || group.isInheriting()) {
         parked.waitForRecount(pop, group);
       }
+    }
+  }
+
+  /**
+   * A group that goes on popping completes the messages that its unfinished deletion has requeued.
+   */
+  private void forgetAbandonedDeletion(Group group) {
+    if (group.isDeletionAbandoned()) {
+      directory.orphan(group.queue, 0);
     }
   }
 

@@ -16,6 +16,7 @@ import java.util.function.Predicate;
 /** A consumer group on a queue: which partitions are ready for it, and who waits. */
 public final class Group {
   private static final int READY_SWEEP_PARTS = 16;
+  private static final long ABANDONED_MICROS = 3_600_000_000L;
 
   public final Queue queue;
   public final long id;
@@ -191,6 +192,14 @@ public final class Group {
   /** Whether a deletion of the group has begun while it was its queue's last one. */
   public boolean hasOrphaned() {
     return queue.options.orphanedAtMicros() > createdAtMicros;
+  }
+
+  /** Whether that deletion began long ago, and neither it nor an inheritance is under way. */
+  public boolean isDeletionAbandoned() {
+    return hasOrphaned()
+        && commit.nowMicros() > queue.options.orphanedAtMicros() + ABANDONED_MICROS
+        && !isBeingDeleted()
+        && queue.groups.values().stream().noneMatch(Group::isInheriting);
   }
 
   /** Whether the group reads every partition, also those on which it has no cursor yet. */

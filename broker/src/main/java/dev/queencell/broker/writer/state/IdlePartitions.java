@@ -35,7 +35,7 @@ public final class IdlePartitions {
     /** Whether held partitions wait for their turn. */
     boolean hasBacklog();
 
-    /** Skips all remaining partitions, because the queue is about to be deleted. */
+    /** Skips the partitions whose turn has not begun. */
     void cancel();
 
     /** Sees a seek in one partition, or for null in all paged-out ones. */

@@ -447,7 +447,8 @@ public final class Partition {
     return copied.rankLong(firstOffset - 1);
   }
 
-  long deferredBytes() {
+  /** What the deferred messages of all groups count towards the storage quota. */
+  public long deferredBytes() {
     long bytes = 0;
     for (var cursor : cursors) {
       bytes += cursor.deferredBytes();

@@ -259,6 +259,14 @@ public final class QueueDirectory {
     return queue;
   }
 
+  /** Records since when a queue's next group inherits the waiting jobs; 0 for no inheritance. */
+  public void orphan(Queue queue, long atMicros) {
+    if (atMicros != queue.options.orphanedAtMicros()) {
+      queue.options = OptionsJson.orphaned(queue.options, atMicros);
+      write(queue);
+    }
+  }
+
   /** Records that a queue has had a message with a delay of its own. */
   public void delaysMessages(Queue queue) {
     if (!queue.options.delaysMessages()) {
