@@ -95,6 +95,8 @@ class SqsPlanIT extends EdgeFixture {
   /** The bounds hold without the optimising compiler, which saves some more. */
   @Test
   void theFrequentCallsOfBothProtocolsTakeNoThreadAndAllocateLittle() throws IOException {
+    // The selectors of this JVM also serve the meter's flushes, so these must be rare.
+    restart(Map.of("QUEEN_PROXY_ENFORCE", "true"));
     override(
         "{'max_req_per_sec':9000,'max_msgs_per_sec':9000,'max_queues':9,"
             + "'max_partitions_per_queue':9,'max_bytes_per_sec':9000000}");
