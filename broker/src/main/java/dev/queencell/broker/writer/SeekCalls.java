@@ -144,10 +144,7 @@ record SeekCalls(WriterCalls calls) {
     return moved;
   }
 
-  /**
-   * The cursors of a seek by time that may have taken deferred messages out of memory since its
-   * survey.
-   */
+  /** For a seek by time, the sweep targets in partitions that were paged out since its survey. */
   private static Stream<DeferredSweep.Target> pagedOutSince(
       Queue queue, String group, Map<Long, Long> starts, Seek seek) {
     if (!seek.isByTime() || !queue.pagedOut.hasDeferred()) {

@@ -90,8 +90,7 @@ final class Backfill {
         partition == null
             ? queue.partitions.values().stream()
             : Stream.ofNullable(queue.partitions.get(partition));
-    Predicate<Partition> isWanted =
-        one -> one.newestAtMicros >= sinceMicros && isNeeded(group, one);
+    Predicate<Partition> isWanted = one -> isNeededSince(group, one, sinceMicros);
     var walk = new JobWalk(group, timeouts, moved.filter(isWanted), isWanted);
     if (partition == null && mayHavePagedSources(group, sinceMicros)) {
       walk.addPagedOut(_ -> true);
@@ -129,10 +128,14 @@ final class Backfill {
       walk.addPagedOut(
           one ->
               !(isFirstTry && wasPlaced.test(one))
-                  && ((one.newestAtMicros >= sinceMicros && isNeeded(group, one))
+                  && (isNeededSince(group, one, sinceMicros)
                       || new DueTimes(one).hasOrphanedJobs(commit.timeline())));
     }
     return walk;
+  }
+
+  private static boolean isNeededSince(Group group, Partition partition, long sinceMicros) {
+    return partition.newestAtMicros >= sinceMicros && isNeeded(group, partition);
   }
 
   private static boolean mayHavePagedSources(Group group, long sinceMicros) {

@@ -178,7 +178,7 @@ public record Cursors(
     if (fresh) {
       subscribe(group, request);
     }
-    long sinceMicros = group.mode.equals(ALL) ? 0 : group.subscribedFromMicros;
+    long sinceMicros = subscribedSinceMicros(group);
     boolean skipsAll = fresh && group.mode.equals(NEW) && !group.inherits();
     var toBackfill =
         skipsAll ? null : Backfill.beforeSubscription(commit, timeouts, group, sinceMicros, fresh);
@@ -201,6 +201,10 @@ public record Cursors(
       placeSince(group, toBackfill);
     }
     group.queue.idle.storeReplayed();
+  }
+
+  private static long subscribedSinceMicros(Group group) {
+    return group.mode.equals(ALL) ? 0 : group.subscribedFromMicros;
   }
 
   private void subscribe(Group group, PopRequest request) {
@@ -259,7 +263,7 @@ public record Cursors(
     if (isNeeded) {
       commit.rows().groups.add(group.toRow(false));
     }
-    long sinceMicros = group.mode.equals(ALL) ? 0 : group.subscribedFromMicros;
+    long sinceMicros = subscribedSinceMicros(group);
     Runnable then =
         () -> {
           group.backfilling = false;

@@ -166,7 +166,7 @@ final class JobWalk implements IdlePartitions.Holder {
       idleMax = Math.min(idleMax, queue.idle.count() + SPARE_PARTITIONS);
     }
     if (queue.idle.count() > idleMax) {
-      // The walk creeps on even if its own partitions have too many rows to be paged out.
+      // Raise the limit on each retry, or partitions too large to page out would stall the walk.
       idleMax++;
       timeouts.alarmAt(queue.pagedOut.nowMicros() + RETRY_MICROS, then);
     } else {

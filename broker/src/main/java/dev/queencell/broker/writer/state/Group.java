@@ -194,7 +194,10 @@ public final class Group {
     return queue.options.orphanedAtMicros() > createdAtMicros;
   }
 
-  /** Whether that deletion began long ago, and neither it nor an inheritance is under way. */
+  /**
+   * Whether the group's deletion began over an hour ago, and neither that deletion nor an
+   * inheritance is under way.
+   */
   public boolean isDeletionAbandoned() {
     return hasOrphaned()
         && commit.nowMicros() > queue.options.orphanedAtMicros() + ABANDONED_MICROS
