@@ -57,12 +57,11 @@ class Broker:
                 left -= len(popped.get("messages", []))
 
     def seek_back(self, order: int) -> None:
-        """Prints how long the totals take after a new group's seek to the last write of an order."""
+        """Prints how long a new group's seek to the last write of an order takes."""
         since = self.call(f"resources/queues/orders?partitionName=order-{order}")["partitions"][0]["newestMessage"]
         began = time.monotonic()
         self.call("consumer-groups/audit/queues/orders/seek", {"timestamp": since})
-        while (queue := self.call("resources/queues")["queues"][0]).get("recounting"):
-            time.sleep(0.1)
+        queue = self.call("resources/queues")["queues"][0]
         print(f"seek back over {queue['messages']['pending']} messages: {time.monotonic() - began:.1f} s", flush=True)
 
     def live_heap_mb(self) -> float:

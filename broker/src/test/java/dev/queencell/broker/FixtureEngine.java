@@ -35,7 +35,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import tools.jackson.databind.node.ObjectNode;
@@ -219,7 +218,6 @@ public final class FixtureEngine implements Engine {
         1,
         1,
         1,
-        false,
         List.of(partition));
   }
 
@@ -227,11 +225,6 @@ public final class FixtureEngine implements Engine {
   public List<QueueView> queues(UUID tenant) {
     ask(tenant, "queues", "");
     return List.of(view("a"), view("b"));
-  }
-
-  @Override
-  public Optional<Future<Void>> recountEnd(UUID tenant, String queue) {
-    return Optional.empty();
   }
 
   @Override

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -136,9 +135,6 @@ public interface Engine extends AutoCloseable {
 
   /** A tenant's queues by name, without their partitions. */
   List<QueueView> queues(UUID tenant);
-
-  /** Completes when a running recount ends; empty if none runs. A null queue means any queue. */
-  Optional<Future<Void>> recountEnd(UUID tenant, String queue);
 
   /**
    * One queue with those of its partitions that are in memory.

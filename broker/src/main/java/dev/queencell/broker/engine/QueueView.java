@@ -15,7 +15,6 @@ import java.util.UUID;
  * @param deadLetters filed from its partitions
  * @param conflation whether it was read for a group that conflates
  * @param ready pending messages that are not leased, and wait for no retry or delay
- * @param recounting a change of the whole queue is under way, and the totals lack part of it
  * @param partitions those in memory; filled by a detail read only
  */
 public record QueueView(
@@ -36,7 +35,6 @@ public record QueueView(
     long pendingPartitions,
     long readyPartitions,
     long ready,
-    boolean recounting,
     List<PartitionView> partitions) {
 
   /**

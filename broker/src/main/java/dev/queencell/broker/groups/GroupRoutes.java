@@ -105,7 +105,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
                 .put("error", "Queue not found or has no partitions")
                 .putAll(names)
             : Document.success().putAll(names).putAll(target);
-    return request.afterRecount(queue, answer.put("partitionsUpdated", moved));
+    return answer.put("partitionsUpdated", moved);
   }
 
   /**
@@ -141,8 +141,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     if (queue != null) {
       answer.put("queueName", queue);
     }
-    answer.put("deletedPartitions", cursors).put("metadataDeleted", metadata);
-    return request.afterRecount(queue, answer);
+    return answer.put("deletedPartitions", cursors).put("metadataDeleted", metadata);
   }
 
   private static boolean deletesMetadata(String value) {

@@ -2,14 +2,12 @@ package dev.queencell.broker.http;
 
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.RouteClass;
-import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.util.ArrayList;
@@ -91,24 +89,6 @@ public final class ApiRequest {
         .filter(name -> Names.textProblemOf(name) == null)
         .flatMap(name -> api.engine().queue(tenant(), name, group))
         .orElseThrow(() -> Refusals.notFound("Queue"));
-  }
-
-  /**
-   * Returns the response to a change once the totals are exact, or marks it {@code recounting}.
-   *
-   * @param queue null for all of the tenant's queues
-   */
-  public Document afterRecount(String queue, Document response) {
-    var engine = api.engine();
-    boolean isExact;
-    try {
-      isExact =
-          engine.shares().recountWaits.await(tenant(), () -> engine.recountEnd(tenant(), queue));
-    } catch (EngineUnavailableException | HttpProblem _) {
-      // The change is durable, so it succeeds also when the tenant has become unavailable since.
-      isExact = false;
-    }
-    return isExact ? response : response.put("recounting", true);
   }
 
   /** Keeps a share of a budget until the answer is sent. */

@@ -58,8 +58,7 @@ public record ConfigureRoute(Engine engine) {
           engine.configure(
               tenant, queue, namespace, task, options, replace, request.exchange.caps());
       var response = withWarning(new QueueDocuments(view).configured(), expiring);
-      return IgnoredFields.addOptions(
-          view.recounting() ? request.afterRecount(queue, response) : response, ignored.stream());
+      return IgnoredFields.addOptions(response, ignored.stream());
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());
     }

@@ -105,7 +105,6 @@ record QueueDocuments(QueueView queue) {
         .put("conflation", queue.conflation())
         .put("effectivePending", queue.conflation() ? queue.pendingPartitions() : queue.pending())
         .put("effectiveReady", queue.conflation() ? queue.readyPartitions() : queue.ready())
-        .putAll(recounting())
         .put("partitions", partitions.map(Depth::of));
   }
 
@@ -126,12 +125,7 @@ record QueueDocuments(QueueView queue) {
         .put("name", queue.name())
         .put("namespace", queue.namespace())
         .put("task", queue.task())
-        .put("createdAt", queue.createdAt())
-        .putAll(recounting());
-  }
-
-  private Document recounting() {
-    return new Document().putUnlessNull("recounting", queue.recounting() ? true : null);
+        .put("createdAt", queue.createdAt());
   }
 
   private Document row() {

@@ -32,6 +32,11 @@ public record RetentionPolicy(
         Math.max(HASH_SECONDS_MIN, Math.max(options.dedupWindowSeconds(), chosen)));
   }
 
+  /** This policy without its rule for completed messages. */
+  public RetentionPolicy keepingCompleted() {
+    return new RetentionPolicy(ageSeconds, waitSeconds, 0, hashSeconds);
+  }
+
   /** Whole segments older than this go, consumed or not. */
   public int allSeconds() {
     return smallestPositive(ageSeconds, waitSeconds);

@@ -52,7 +52,7 @@ final class Dispatcher implements WriterCommand.Processor {
       work.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
       return;
     }
-    if (parts.lookups.holds(work, this::lookedUp)) {
+    if (parts.lookups.holds(work, this::goOn)) {
       held.add(work);
       return;
     }
@@ -180,10 +180,10 @@ final class Dispatcher implements WriterCommand.Processor {
 
   @Override
   public void resume(WriterCommand<?> work) {
-    processHeld(work);
+    goOn(work);
   }
 
-  private void lookedUp(Command work) {
+  private void goOn(Command work) {
     if (work instanceof WriterTask<?> task && task.flushes) {
       held.remove(work);
       repeated.add(work);

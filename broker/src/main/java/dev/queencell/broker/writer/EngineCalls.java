@@ -28,6 +28,7 @@ import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -39,7 +40,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -271,14 +271,19 @@ public abstract class EngineCalls implements Engine {
       ObjectNode options,
       boolean replace,
       QueueCaps caps) {
-    return calls.inSteps(
-        tenant,
-        (writer, work) -> {
-          if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))) {
+    RecountCalls.Steps<QueueView> steps =
+        (writer, work, gate) -> {
+          if (gate.ticket().isTaken() && writer.directory.find(tenant, queue) == null) {
+            gate.refuse(
+                new HttpProblem(
+                    404, "the queue was deleted while the request waited", "not_found"));
+          } else if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))
+              && writer.queueAdmin.mayConfigure(tenant, queue, options, replace, gate::admits)) {
             work.finish(
                 writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
           }
-        });
+        };
+    return new RecountCalls(calls).run(tenant, steps);
   }
 
   @Override
@@ -298,18 +303,6 @@ public abstract class EngineCalls implements Engine {
             new ExpiryForecast(writer.commit, writer.reader, found, changed).start(work::finish);
           }
         });
-  }
-
-  @Override
-  public Optional<Future<Void>> recountEnd(UUID tenant, String queue) {
-    return calls.onWriter(
-        tenant,
-        writer ->
-            writer.directory.queuesOf(tenant).stream()
-                .filter(one -> queue == null || one.key.name().equals(queue))
-                .map(one -> one.pagedOut.recountEnd())
-                .filter(Objects::nonNull)
-                .findAny());
   }
 
   @Override

@@ -9,16 +9,21 @@ import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.admin.GroupAdmin;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.PartitionNames;
+import dev.queencell.broker.writer.state.PagedChange;
+import dev.queencell.broker.writer.state.Queue;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -189,16 +194,14 @@ public record GroupCalls(WriterCalls calls) {
    */
   public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
     while (true) {
-      var deleted =
-          calls.onWriter(
-              tenant,
-              writer -> {
-                // What was decided before is committed first: a group's row must be there to go.
-                writer.committer.flush();
-                return writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
-              });
-      if (deleted.isPresent()) {
-        return deleted.getAsInt();
+      var attempt = tryToDelete(tenant, name, queue, deleteMetadata);
+      if (attempt.deleted.isPresent()) {
+        return attempt.deleted.getAsInt();
+      }
+      if (!attempt.oneByOne.isEmpty()) {
+        return attempt.oneByOne.stream()
+            .mapToInt(one -> delete(tenant, name, one, deleteMetadata))
+            .sum();
       }
       var _ =
           calls.<Boolean>inSteps(
@@ -208,5 +211,33 @@ public record GroupCalls(WriterCalls calls) {
                       .newRequeue(() -> work.finish(true))
                       .start(writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata)));
     }
+  }
+
+  /**
+   * The result of one attempt at a deletion. With neither part, a requeue has to come first.
+   *
+   * @param oneByOne the queues on which to delete the group separately, since one needs a recount
+   */
+  private record Attempt(OptionalInt deleted, List<String> oneByOne) {}
+
+  private Attempt tryToDelete(UUID tenant, String name, String queue, boolean deleteMetadata) {
+    RecountCalls.Steps<Attempt> steps =
+        (writer, work, gate) -> {
+          // What was decided before is committed first: a group's row must be there to go.
+          writer.committer.flush();
+          var groups = writer.groupAdmin.named(tenant, name, queue);
+          BiPredicate<Queue, PagedChange> admits = queue == null ? (_, _) -> false : gate::admits;
+          if (groups.stream().allMatch(group -> GroupAdmin.mayDelete(group, admits))) {
+            work.finish(
+                new Attempt(
+                    writer.groupAdmin.delete(tenant, name, queue, deleteMetadata), List.of()));
+          } else if (queue == null) {
+            var queues = groups.stream().map(group -> group.queue.key.name()).toList();
+            work.finish(new Attempt(OptionalInt.empty(), queues));
+          } else if (work.isWaiting()) {
+            var _ = writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata);
+          }
+        };
+    return new RecountCalls(calls).run(tenant, steps);
   }
 }

@@ -62,8 +62,7 @@ public record LogCalls(WriterCalls calls) {
     var found =
         calls.onWriter(tenant, writer -> candidates(writer.directory, scope, name, partitionsMax));
     PartitionLists.Copier<List<Written>> copier =
-        (_, _, page) ->
-            page.stream().filter(one -> one.retained() > 0).map(LogCalls::written).toList();
+        (_, _, page) -> page.stream().filter(Partition::mayRetain).map(LogCalls::written).toList();
     boolean complete = found.complete;
     for (var queue : found.pagedQueues) {
       var lists = new PartitionLists(calls, tenant, queue);

@@ -6,6 +6,8 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.admin.DeferredSweep;
+import dev.queencell.broker.writer.state.PagedChange;
+import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -14,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -34,26 +37,58 @@ record SeekCalls(WriterCalls calls) {
         calls.onPartitions(
             tenant, GroupCalls.partitionOf(key), writer -> survey(writer, key, since));
     var starts = starts(found.moves, offsets);
-    var seek =
-        new Seek(
-            since,
-            goesBack(found.moves, starts)
-                || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets)));
-    if (found.pagedOut == 0) {
+    boolean isBack =
+        found.lastWaiting instanceof PagedChange.Place earlier && !earlier.isSubscription()
+            ? goesBackAfter(earlier, since)
+            : goesBack(found.moves, starts)
+                || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets));
+    var seek = new Seek(since, isBack);
+    if (found.pagedOut == 0 && found.lastWaiting == null) {
       return move(key, found.queueId, starts, seek, groupsMax);
     }
-    // Partitions may have come or left since. Those in memory at this instant are moved one by one.
-    var rest =
-        calls.onWriter(
-            tenant,
-            writer ->
-                writer.groupAdmin.movePagedOut(key, seek, groupsMax)
-                    ? survey(writer, key, since)
-                    : null);
-    if (rest == null) {
-      throw GroupCommands.tooManyGroups(groupsMax);
+    var end = new CompletableFuture<Void>();
+    try {
+      // Partitions may have come or left since. Those in memory at this instant are moved one by
+      // one.
+      var rest = movePagedOut(key, seek, groupsMax, end);
+      if (rest == null) {
+        throw GroupCommands.tooManyGroups(groupsMax);
+      }
+      return rest.pagedOut + move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
+    } finally {
+      end.complete(null);
     }
-    return rest.pagedOut + move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
+  }
+
+  /**
+   * Moves the paged-out cursors, and returns the others; null when the plan allows no further
+   * group.
+   */
+  private Survey movePagedOut(
+      CursorKey key, Seek seek, int groupsMax, CompletableFuture<Void> end) {
+    RecountCalls.Steps<Survey> steps =
+        (writer, work, gate) -> {
+          var queue = writer.directory.find(key.tenant(), key.queue());
+          // A seek that may not wait is refused before it creates its group.
+          boolean createsGroup = queue != null && !queue.groups.containsKey(key.group());
+          if (!writer.growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
+            work.finish(null);
+          } else if ((!createsGroup || gate.mayWait())
+              && writer.groupAdmin.movePagedOut(key, seek, gate::admits)) {
+            if (queue != null) {
+              queue.pagedOut.waiting.prolongTurn(key.group(), end);
+            }
+            work.finish(survey(writer, key, seek.sinceMicros()));
+          }
+        };
+    return new RecountCalls(calls).run(key.tenant(), steps);
+  }
+
+  /** The direction of a seek that follows a waiting one. A retry has the same direction. */
+  private static boolean goesBackAfter(PagedChange.Place earlier, long since) {
+    return since == earlier.sinceMicros()
+        ? earlier.kind() == Placement.Kind.SEEK_BACK
+        : since < earlier.sinceMicros();
   }
 
   private static boolean goesBack(List<Move> moves, Map<Long, Long> starts) {
@@ -209,13 +244,19 @@ record SeekCalls(WriterCalls calls) {
    * The partitions of a seek: those in memory, and the number of the others.
    *
    * @param skipped what a search for the seek's direction may skip; null if no search is needed
+   * @param lastWaiting the group's last change that waits for a recount, or null
    */
-  private record Survey(long queueId, List<Move> moves, int pagedOut, PagedRows.Summable skipped) {}
+  private record Survey(
+      long queueId,
+      List<Move> moves,
+      int pagedOut,
+      PagedRows.Summable skipped,
+      PagedChange lastWaiting) {}
 
   private static Survey survey(WriterParts writer, CursorKey key, long since) {
     var queue = writer.directory.find(key.tenant(), key.queue());
     if (queue == null) {
-      return new Survey(0, List.of(), 0, null);
+      return new Survey(0, List.of(), 0, null, null);
     }
     boolean isWhole = key.partition() == null;
     var partitions =
@@ -230,7 +271,10 @@ record SeekCalls(WriterCalls calls) {
         queue.id,
         movesOf(partitions, key.group(), since),
         isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
-        needsSearch ? queue.pagedOut.notPassed(group, since) : null);
+        needsSearch ? queue.pagedOut.notPassed(group, since) : null,
+        isWhole
+            ? queue.pagedOut.waiting.lastWaiting(key.group()).map(turn -> turn.change).orElse(null)
+            : null);
   }
 
   private static List<Move> movesOf(Stream<Partition> partitions, String group, long since) {

@@ -60,6 +60,11 @@ public final class MemoryStorage implements Storage {
     return new Session(epoch);
   }
 
+  /** A reader of the present term. */
+  public Reader reader() {
+    return new Session(currentEpoch);
+  }
+
   @Override
   public Snapshot snapshot() {
     return new MemorySnapshot(tables.copy(), wallMicros.getAsLong());

@@ -1,7 +1,7 @@
 package dev.queencell.broker.queues;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
@@ -11,23 +11,20 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterMemory;
-import dev.queencell.cell.queue.QueueMain;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.function.Supplier;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -37,7 +34,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The routes on a queue of which most partitions are paged out. */
 @Timeout(120)
@@ -175,30 +175,21 @@ class PagedPartitionsIT {
   }
 
   @Test
-  void eightChangesWaitForASlowRecountAndNoReadDoes() throws InterruptedException {
+  void aSeekWaitsForASlowRecountAndNoOtherCallDoes() {
     var since = Instant.now();
     handle(NAMES.stream().map(name -> "later-" + name).toList());
+    var path = "/api/v1/consumer-groups/audit/queues/q/seek";
+    client.post(path, Json.object().put("timestamp", Instant.EPOCH.toString()));
     var seek = Json.object().put("timestamp", since.toString());
-    Supplier<JsonNode> seeking =
-        () -> client.post("/api/v1/consumer-groups/audit/queues/q/seek", seek).json();
-    Supplier<JsonNode> deleting =
-        () -> client.delete("/api/v1/consumer-groups/other/queues/q").json();
-    Supplier<JsonNode> configuring =
-        () -> client.post("/api/v1/configure", Json.object().put("queue", "q")).json();
+    var depth = QUEUE + "/depth?partitionName=longer-than-all-names";
     var releaseReads = HOST.holdReads();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      assertTrue(seeking.get().has("recounting"), "a wait ends at its deadline");
-      var changes = new ArrayList<>(List.of(CompletableFuture.supplyAsync(seeking, threads)));
+      var seeking = CompletableFuture.supplyAsync(() -> client.post(path, seek), threads);
       try {
-        Await.until(
-            "the recount begins",
-            () -> get("/api/v1/resources/queues").at("/queues/0").has("recounting"));
-        Stream.concat(Stream.of(deleting), Collections.nCopies(7, configuring).stream())
-            .forEach(change -> changes.add(CompletableFuture.supplyAsync(change, threads)));
-        Await.until("one change does not wait", () -> changes.stream().anyMatch(Future::isDone));
-        assertTrue(get(QUEUE + "/depth?partitionName=longer-than-all-names").has("recounting"));
-        assertTrue(get(QUEUE + "?partitionName=longer-than-all-names").has("recounting"));
-        assertTrue(listByScript().contains("+ "), "the backlog is marked as a lower bound");
+        awaitWaitingChanges(1);
+        assertEquals(2 * ORDERS, get(depth).get("pending").intValue());
+        assertEquals(200, client.delete("/api/v1/consumer-groups/other/queues/q").status());
+        client.configure("q", "{\"leaseTime\":77}");
         client.push("other", "p", "m");
         assertEquals(1, get("/api/v1/resources/queues/other/depth").get("pending").intValue());
         assertEquals(200, client.delete("/api/v1/resources/queues/other").status());
@@ -208,25 +199,83 @@ class PagedPartitionsIT {
                 "status/queues",
                 "consumer-groups",
                 "metrics")
-            .forEach(path -> assertEquals(200, client.get("/api/v1/" + path).status()));
-        assertEquals(1, changes.stream().filter(Future::isDone).count());
+            .forEach(route -> assertEquals(200, client.get("/api/v1/" + route).status()));
+        assertFalse(seeking.isDone());
       } finally {
         releaseReads.run();
       }
 
-      assertEquals(1, changes.stream().filter(change -> change.join().has("recounting")).count());
-      assertEquals(ORDERS, get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
+      assertEquals(200, seeking.join().status());
+      assertEquals(ORDERS, get(depth).get("pending").intValue());
     }
   }
 
-  private String listByScript() throws InterruptedException {
-    var out = new StringWriter();
-    var args =
-        new String[] {
-          "--url=http://127.0.0.1:" + api.port(), "--tenant=" + client.tenant(), "list"
-        };
-    assertEquals(0, QueueMain.run(new PrintWriter(out), new PrintWriter(out), args));
-    return out.toString();
+  @ParameterizedTest
+  @ValueSource(strings = {"deletion", "toEnd", "timestamp"})
+  void aLaterChangeOfTheGroupOvertakesNoPartOfAWaitingSeek(String change) {
+    client = new WireClient(api, UUID.randomUUID());
+    client.configure("q", "{\"delivery\":\"ordered\"}");
+    handle(NAMES);
+    var since = Json.object().put("timestamp", Instant.now().toString());
+    handle(NAMES.stream().map(name -> "later-" + name).toList());
+    // The seek has to read its offsets in these partitions, which slows its last steps.
+    handle(NAMES.subList(1, 200));
+    var later =
+        change.equals("toEnd")
+            ? Json.object().put("toEnd", true)
+            : Json.object().put("timestamp", Instant.now().toString());
+    handle(List.of("last"));
+    client.pop("q", "consumerGroup=audit&subscriptionMode=new");
+    var path = "/api/v1/consumer-groups/audit/queues/q";
+    var releaseReads = HOST.holdReads();
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      try {
+        threads.execute(() -> client.post(path + "/seek", since));
+        awaitWaitingChanges(1);
+        threads.execute(
+            change.equals("deletion")
+                ? () -> client.delete(path)
+                : () -> client.post(path + "/seek", later));
+        awaitWaitingChanges(2);
+      } finally {
+        releaseReads.run();
+      }
+    }
+
+    assertEquals(
+        change.equals("timestamp") ? 1 : 0,
+        get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
+  }
+
+  private static void awaitWaitingChanges(int count) {
+    Await.until("changes wait", () -> engine.shares().recountWaits.use().used() == count);
+  }
+
+  @Test
+  void changesBesideSeveralReplaysLeaveExactTotals() {
+    var groups = "/api/v1/consumer-groups/";
+    var seeks = new LinkedHashMap<String, ObjectNode>();
+    for (var group : List.of("a", "b", "c")) {
+      var seek = Json.object().put("timestamp", Instant.now().toString());
+      handle(NAMES.stream().map(name -> group + name).toList());
+      seeks.put(group, seek);
+    }
+    handle(NAMES.stream().map(name -> "d" + name).toList());
+    seeks.forEach((group, seek) -> client.post(groups + group + "/queues/q/seek", seek));
+    client.push("other", "p", "m");
+    client.pop("other", "consumerGroup=a");
+    assertEquals(4 * ORDERS, get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
+
+    assertEquals(
+        5 * ORDERS + 1, client.delete(groups + "a").json().get("deletedPartitions").intValue());
+    assertEquals(3 * ORDERS, get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
+
+    LongSupplier bytes =
+        () -> engine.queue(client.tenant(), "q", null).orElseThrow().retainedBytes();
+    long before = bytes.getAsLong();
+    client.configure("q", "{\"dedupWindowSeconds\":0}");
+    assertEquals(
+        before - 5L * ORDERS * (StoredSize.ROW_BYTES + StoredSize.KEY_BYTES), bytes.getAsLong());
   }
 
   @Test

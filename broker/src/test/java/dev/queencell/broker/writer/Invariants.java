@@ -195,6 +195,7 @@ final class Invariants {
               || pop.group.queue.options.paused().pops()
               || pop.group.queue.pagedOut.reads.isUnderWay
               || pop.group.seeding
+              || pop.group.awaitsRecount()
               || isReplayLimited(pop.group, writer.clock.now())
               || pop.group.queue.pagedOut.sums.backlogOf(pop.group).messages() == 0,
           "no pop waits beside a paged-out backlog",

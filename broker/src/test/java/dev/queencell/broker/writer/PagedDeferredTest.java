@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.OpenRow;
+import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -129,13 +131,9 @@ class PagedDeferredTest extends PagingFixture {
     assertEquals(JOBS, storedRows());
     simulation.holdReads(true);
     for (var seek : List.of(Seek.TO_THE_END, new Seek(0, false))) {
-      simulation
-          .engine()
-          .calls()
-          .tell(
-              TENANT,
-              writer -> writer.groupAdmin.movePagedOut(all("billing"), seek, Integer.MAX_VALUE));
+      assertTrue(new PagedSteps(simulation).seek(all("billing"), seek).isDone());
       assertEquals(inMemory, lag("billing"));
+      assertEquals(inMemory, queue.view().retained());
     }
     simulation.kill();
     simulation.holdReads(false);
@@ -380,11 +378,29 @@ class PagedDeferredTest extends PagingFixture {
             writer -> {
               writer.groupAdmin.backfill(all("v2"), 0, () -> {});
               writer.groupAdmin.movePagedOut(
-                  all("v2"), new Seek(writer.commit.nowMicros(), false), Integer.MAX_VALUE);
+                  all("v2"),
+                  new Seek(writer.commit.nowMicros(), false),
+                  (found, change) -> new PagedChanges(found.pagedOut).isReady(change));
             });
     simulation.pass(Duration.ofSeconds(10));
 
     assertEquals(inMemory, lag("v2"));
+  }
+
+  @Test
+  void aSeekWaitsForTheCleanupAfterSixteenOthers() {
+    deferJobs(false);
+    simulation.holdReads(true);
+    var seeks =
+        Stream.generate(() -> new PagedSteps(simulation).seek(all("billing"), new Seek(0, false)))
+            .limit(17)
+            .toList();
+    assertTrue(seeks.getFirst().isDone());
+    assertFalse(seeks.getLast().isDone());
+    simulation.holdReads(false);
+
+    checkAllCome("billing");
+    assertTrue(seeks.getLast().resultNow());
   }
 
   @Test

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.GroupCommands;
@@ -71,7 +70,6 @@ class PagedSeeksTest {
       simulation.seek(
           new GroupCommands.CursorKey(TENANT, PopRequest.QUEUE_MODE, QUEUE, null), sinceMicros);
 
-      assertFalse(queue.view().recounting());
       assertEquals(4, queue.view().pending());
     }
   }
@@ -245,7 +243,7 @@ class PagedSeeksTest {
 
     String backlog(String group) {
       var totals = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow();
-      assertFalse(totals.recounting());
+
       var partitions =
           new QueueCalls(simulation.engine().calls())
               .partitions(TENANT, QUEUE, group, new PartitionFilter(null, PARTITIONS));

@@ -11,14 +11,18 @@ import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
+import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.engine.Seeds;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.writer.admin.Inventories;
+import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.paging.PartitionsInStorage;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.broker.writer.state.StateOutput;
+import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,7 +44,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A queue's totals equal the sum of its partitions, after any change of the whole queue. */
+/**
+ * A queue's totals equal the sum of its partitions, before, during and after any change of the
+ * whole queue.
+ */
 class PagedTotalsTest {
   private static final UUID TENANT = new UUID(1, 1);
   private static final String QUEUE = "orders";
@@ -53,6 +60,9 @@ class PagedTotalsTest {
 
   /** The time just before each push. */
   private final List<Long> times = new ArrayList<>();
+
+  /** The changes that have been started, and may wait for reads. */
+  private final List<Future<Boolean>> changes = new ArrayList<>();
 
   @AfterEach
   void stop() {
@@ -92,16 +102,22 @@ class PagedTotalsTest {
                     from));
   }
 
-  /** Runs the part of a seek that concerns paged-out partitions, which waits for no read. */
   private void seek(String group, long sinceMicros, boolean isBack) {
-    simulation
-        .engine()
-        .calls()
-        .tell(
-            TENANT,
-            writer ->
-                writer.groupAdmin.movePagedOut(
-                    all(group), new Seek(sinceMicros, isBack), Integer.MAX_VALUE));
+    changes.add(new PagedSteps(simulation).seek(all(group), new Seek(sinceMicros, isBack)));
+  }
+
+  private void delete(String group, boolean withSubscription) {
+    changes.add(new PagedSteps(simulation).delete(all(group), withSubscription));
+  }
+
+  private void setDedupWindow(int seconds) {
+    var options = Json.object().put("dedupWindowSeconds", seconds);
+    changes.add(new PagedSteps(simulation).configure(TENANT, QUEUE, options));
+  }
+
+  private void kill() {
+    changes.clear();
+    simulation.kill();
   }
 
   private static GroupCommands.CursorKey all(String group) {
@@ -116,10 +132,57 @@ class PagedTotalsTest {
     simulation.hold();
     simulation.runReads();
     simulation.release();
+    checkAgainstStorage();
+  }
+
+  /** Compares the totals with the partitions at this instant, whatever is under way. */
+  private void checkAgainstStorage() {
+    var writer = simulation.engine().calls().term().parts;
+    var found = writer.directory.find(TENANT, QUEUE);
+    if (found == null) {
+      // The tenant has not been loaded since a crash.
+      return;
+    }
+    var all =
+        assertDoesNotThrow(
+            () -> PartitionsInStorage.of(found, simulation.storage.reader(), writer.cursors));
+    var timeline = writer.directory.timeline();
+    assertFalse(found.pagedOut.areSumsInDoubt);
+    for (var group : Arrays.asList(null, "billing", "audit", "search")) {
+      var views = all.stream().map(one -> QueueViews.of(one, group, timeline)).toList();
+      long pagedCopyBytes =
+          all.stream().filter(one -> one.isPagedOut).mapToLong(Partition::deferredBytes).sum();
+      checkTotals(
+          views,
+          found.copyBytes + pagedCopyBytes,
+          QueueViews.of(found, group, false, timeline),
+          group);
+    }
+    assertEquals(
+        all.stream().mapToLong(Partition::completedBytes).sum(),
+        Inventories.Size.of(found).completedBytes());
+  }
+
+  private static void checkTotals(
+      List<PartitionView> all, long copyBytes, QueueView view, String group) {
+    assertEquals(
+        List.of(
+            all.stream().mapToLong(PartitionView::pending).sum(),
+            all.stream().filter(one -> one.pending() > 0).count(),
+            all.stream().mapToLong(PartitionView::ready).sum(),
+            all.stream().mapToLong(PartitionView::retained).sum(),
+            all.stream().mapToLong(PartitionView::retainedBytes).sum() + copyBytes),
+        List.of(
+            view.pending(),
+            view.pendingPartitions(),
+            view.ready(),
+            view.retained(),
+            view.retainedBytes()),
+        group);
   }
 
   private long backlog() {
-    assertFalse(queue.view().recounting());
+
     return queue.view().pending();
   }
 
@@ -141,35 +204,24 @@ class PagedTotalsTest {
                 .storage
                 .queues()
                 .openMessages(LongStream.rangeClosed(1, ORDERS).toArray(), rows::add));
+
     return rows.stream()
         .filter(row -> groupIds.contains(row.groupId()))
-        .mapToLong(row -> row.copyBytes() + 320)
+        .mapToLong(row -> row.copyBytes() + (row.deferred() ? 320 : 0))
         .sum();
   }
 
   private void checkAgainstPartitions() {
     simulation.holdReads(false);
     simulation.pass(Duration.ofSeconds(1));
+    changes.forEach(change -> assertTrue(change.resultNow()));
+    changes.clear();
     var calls = simulation.engine().calls();
     for (var group : Arrays.asList(null, "billing", "audit", "search")) {
       var all =
           new QueueCalls(calls).partitions(TENANT, QUEUE, group, PartitionFilter.ALL).toList();
       var view = simulation.engine().queue(TENANT, QUEUE, group).orElseThrow();
-      assertFalse(view.recounting());
-      assertEquals(
-          List.of(
-              all.stream().mapToLong(PartitionView::pending).sum(),
-              all.stream().filter(one -> one.pending() > 0).count(),
-              all.stream().mapToLong(PartitionView::ready).sum(),
-              all.stream().mapToLong(PartitionView::retained).sum(),
-              all.stream().mapToLong(PartitionView::retainedBytes).sum() + copyBytes()),
-          List.of(
-              view.pending(),
-              view.pendingPartitions(),
-              view.ready(),
-              view.retained(),
-              view.retainedBytes()),
-          group);
+      checkTotals(all, copyBytes(), view, group);
     }
     var completedBytes =
         new PartitionLists(calls, TENANT, QUEUE)
@@ -207,20 +259,90 @@ class PagedTotalsTest {
   }
 
   @Test
-  void aRecountGoesOnAfterACrash() {
+  void aSeekOutlastsTheDeadlineAndItsRetriesShareItsRecount() {
     start(1, "ordered");
     simulation.holdReads(true);
-    seek("audit", times.get(10), false);
-    simulation.pass(Duration.ofMinutes(1));
-    simulation.kill();
+    for (int tries = 0; tries < 3; tries++) {
+      seek("audit", times.get(10), false);
+      runOneRead();
+      simulation.pass(Duration.ofSeconds(30));
+    }
+    readUntilDone(changes.getFirst());
+
+    changes.forEach(change -> assertTrue(change.resultNow()));
+    assertEquals(30, backlog());
+  }
+
+  /** Returns the number of reads. */
+  private int readUntilDone(Future<?> change) {
+    int reads = 0;
+    for (; !change.isDone(); reads++) {
+      assertTrue(reads < 200, "the change ends");
+      runOneRead();
+    }
+    return reads;
+  }
+
+  @Test
+  void aCrashDuringTheRecountLeavesNothingOfASeek() {
+    start(1, "ordered");
+    simulation.holdReads(true);
+    seek("billing", times.get(10), true);
+    runOneRead();
+    assertFalse(changes.getFirst().isDone());
+    kill();
+
+    checkAgainstPartitions();
+    assertEquals(0, backlog());
+  }
+
+  @Test
+  void aRecountAddsUpAnotherGroupsReplayWithoutItsCursors() {
+    start(1, "ordered");
+    simulation.skipInvariants();
+    IntStream.range(ORDERS, 10 * ORDERS).forEach(this::push);
+    pop("billing", null, 10 * ORDERS, false, null);
+    simulation.seek(all("audit"), times.get(1));
+    simulation.pass(Duration.ofSeconds(1));
+    simulation.holdReads(true);
+    seek("search", times.get(9 * ORDERS), false);
+
+    // A read of cursors covers two partitions here.
+    assertTrue(readUntilDone(changes.getFirst()) < ORDERS);
+    assertEquals(10 * ORDERS - 1, backlog());
+  }
+
+  @Test
+  void aTenantsChangesBeyondTheBoundAreRefused() {
+    start(1, "ordered");
+    simulation.holdReads(true);
+    IntStream.range(0, 65).forEach(n -> seek("audit", times.get(10) + n, false));
+
+    assertEquals(429, ((HttpProblem) changes.removeLast().exceptionNow()).status());
+    checkAgainstPartitions();
+    assertEquals(0, simulation.engine().shares().recountWaits.use().used());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aQueuesDeletionOrAMoveEndsTheWaitingChanges(boolean moves) {
+    start(1, "ordered");
+    simulation.holdReads(true);
+    seek("search", times.get(10), false);
+    var subscribing = subscribeSinceSecondOrder(false, 0);
+    var term = simulation.engine().calls().term();
+    term.call(
+        null,
+        writer -> {
+          if (moves) {
+            writer.removals.shut(TENANT, false);
+          }
+          return moves || writer.removals.deleteQueue(TENANT, QUEUE);
+        });
     runOneRead();
 
-    var recount = simulation.engine().recountEnd(TENANT, QUEUE).orElseThrow();
-    assertFalse(recount.isDone());
-    assertTrue(queue.view().recounting());
-    simulation.holdReads(false);
-    assertTrue(recount.isDone());
-    assertEquals(30, backlog());
+    assertTrue(changes.getFirst().isDone() && subscribing.isDone());
+    assertFalse(term.parts.unloader.isAtWork(TENANT));
   }
 
   private Future<PopResult> subscribeSinceSecondOrder(boolean byNamespace, int waitMs) {
@@ -246,9 +368,8 @@ class PagedTotalsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"false, 0, 0", "true, 0, 0", "false, 5000, 0", "false, 0, 21", "true, 0, 21"})
-  void theSubscribingPopWaitsALimitedTimeForExactTotals(
-      boolean byNamespace, int waitMs, int stallSeconds) {
+  @CsvSource({"false, 0, 0", "true, 0, 0", "false, 5000, 0", "false, 0, 19", "true, 0, 19"})
+  void theSubscribingPopWaitsForItsRecount(boolean byNamespace, int waitMs, int stallSeconds) {
     start(1, "ordered");
     simulation.skipInvariants();
     IntStream.range(ORDERS, 10 * ORDERS).forEach(this::push);
@@ -258,14 +379,77 @@ class PagedTotalsTest {
     simulation.holdReads(true);
     var first = subscribeSinceSecondOrder(byNamespace, waitMs);
     simulation.pass(Duration.ofSeconds(stallSeconds));
-    for (int reads = 0; reads < 100 && !first.isDone(); reads++) {
-      runOneRead();
-    }
+    readUntilDone(first);
 
     assertEquals(1, SimulatedQueue.messages(first.resultNow()).size());
-    assertEquals(stallSeconds > 0, queue.view().recounting());
-    simulation.holdReads(false);
+
     assertEquals(10 * ORDERS - 2, backlog());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSubscriptionWhosePollTimesOutDuringTheRecountMissesNothing(boolean crashes) {
+    start(1, "ordered");
+    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':30");
+    simulation.holdReads(true);
+    var first = subscribeSinceSecondOrder(false, 100);
+    push(100);
+    pop("billing", null, 1, false, null);
+    simulation.pass(Duration.ofSeconds(crashes ? 1 : 60));
+    assertEquals(List.of(), SimulatedQueue.messages(first.resultNow()));
+    if (crashes) {
+      kill();
+    }
+    simulation.holdReads(false);
+    simulation.pass(Duration.ofSeconds(1));
+    assertEquals(ORDERS, backlog());
+    pop("audit", null, 1, true, null);
+
+    IntStream.range(0, 3).forEach(_ -> simulation.pass(Duration.ofSeconds(20)));
+    assertEquals(ORDERS - 1, queue.view().retained(), "retention goes on");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPopWithoutWaitIsToldToRetryDuringALongRecount(boolean byNamespace) {
+    start(1, "ordered");
+    simulation.engine().configure(TENANT, QUEUE, "shop", null, Json.object(), false);
+    simulation.holdReads(true);
+    var first = subscribeSinceSecondOrder(byNamespace, 0);
+    simulation.pass(Duration.ofSeconds(21));
+    assertEquals(429, ((HttpProblem) first.exceptionNow()).status());
+
+    var retry = subscribeSinceSecondOrder(byNamespace, 0);
+    readUntilDone(retry);
+    assertEquals(1, SimulatedQueue.messages(retry.resultNow()).size());
+  }
+
+  @Test
+  void laterOptionsFollowWaitingOnesButAPauseDoesNotWait() {
+    start(1, "ordered");
+    simulation.seek(all("audit"), times.get(10));
+    simulation.holdReads(true);
+    setDedupWindow(0);
+    setDedupWindow(3_600);
+    var pause = Json.object();
+    pause.putObject("paused").put("pops", true);
+    assertTrue(new PagedSteps(simulation).configure(TENANT, QUEUE, pause).resultNow());
+    assertFalse(changes.getFirst().isDone());
+
+    checkAgainstPartitions();
+    assertEquals(3_600, queue.view().options().dedupWindowSeconds());
+  }
+
+  @Test
+  void aDeletionWaitsForAnEarlierSubscription() {
+    start(1, "shared");
+    pop("search", null, 1, true, null);
+    simulation.holdReads(true);
+    var _ = subscribeSinceSecondOrder(false, 0);
+    delete("billing", true);
+    readUntilDone(changes.getFirst());
+
+    assertTrue(backlog() >= ORDERS - 2);
   }
 
   @Test
@@ -275,12 +459,13 @@ class PagedTotalsTest {
     seek("audit", times.get(1), false);
     for (int round = 0; round < 12; round++) {
       pop("tail", null, 1, round % 2 == 0, null);
-      groups().delete(TENANT, "tail", QUEUE, true);
+      delete("tail", true);
       runOneRead();
       runOneRead();
     }
 
-    assertEquals(ORDERS - 1, backlog());
+    assertEquals(
+        ORDERS - 1, simulation.engine().queue(TENANT, QUEUE, "audit").orElseThrow().pending());
   }
 
   @Test
@@ -369,20 +554,21 @@ class PagedTotalsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4})
+  @ValueSource(ints = {1, 2, 3, 4, 5})
   void earlierFormatsOfThePagingStateStillOpen(int format) {
     start(1, "shared");
     simulation.seek(all("billing"), times.get(10));
     simulation.pass(Duration.ofSeconds(1));
-    // Format 4 ends with an empty text, one more byte.
+    // Format 5 lacks the last list, one byte here. Format 4 has an empty text in its place.
     // Format 3 lacks three times.
     // Format 2 lacks the last number, one byte here, and has two more times before the last one.
     // Format 1 lacks another byte, and the last time.
     simulation.storage.changePagingStates(
         row -> {
-          var state = Arrays.copyOf(row.state(), row.state().length + format - 3);
+          var state =
+              Arrays.copyOf(row.state(), row.state().length + (format == 5 ? -1 : format - 4));
           state[0] = new StateOutput().number(format).toBytes()[0];
-          if (format == 4) {
+          if (format >= 4) {
             return new PagingRow(row.queueId(), state, row.times());
           }
           int last = row.times().length - 4;
@@ -403,25 +589,20 @@ class PagedTotalsTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, Long.MAX_VALUE})
-  void theBacklogGrowsWithEachStepOfASeekAndNeverOvershoots(long fromMicros) {
+  void theBacklogChangesOnceDuringASeek(long fromMicros) {
     start(1, "span");
     simulation.seek(all("billing"), fromMicros);
     simulation.holdReads(true);
     seek("billing", times.get(10), false);
     // The helper leaves the sample of the former backlog where it is.
     long expected = fromMicros == 0 ? 31 : 30;
-    var backlogs = new ArrayList<Long>();
-    for (; queue.view().recounting(); runOneRead()) {
-      backlogs.add(queue.view().pending());
-      assertEquals(
-          backlogs.getLast(),
-          simulation.engine().queue(TENANT, QUEUE, "billing").orElseThrow().pending());
+    int reads = 0;
+    for (; !changes.getFirst().isDone(); runOneRead()) {
+      assertEquals(fromMicros == 0 ? ORDERS : 0, backlog());
+      reads++;
     }
-    backlogs.add(backlog());
-
-    assertEquals(expected, backlogs.getLast());
-    assertEquals(backlogs.stream().sorted().toList(), backlogs);
-    assertTrue(backlogs.stream().distinct().count() > 4, backlogs::toString);
+    assertEquals(expected, backlog());
+    assertTrue(reads > 3, reads + " reads");
   }
 
   @Test
@@ -456,13 +637,13 @@ class PagedTotalsTest {
       }
       simulation.pass(Duration.ofSeconds(1));
       simulation.holdReads(true);
-      for (int changes = 1 + random.nextInt(8); changes > 0; changes--) {
+      for (int left = 1 + random.nextInt(8); left > 0; left--) {
         change(random);
-        IntStream.range(0, random.nextInt(5)).forEach(_ -> runOneRead());
+        IntStream.range(0, random.nextInt(12)).forEach(_ -> runOneRead());
         simulation.pass(Duration.ofMillis(250));
       }
       if (random.nextInt(5) == 0) {
-        simulation.kill();
+        kill();
       }
       checkAgainstPartitions();
       backlogs.add(backlog());
@@ -491,13 +672,13 @@ class PagedTotalsTest {
       simulation.seek(all(pick(random, GROUPS)), times.get(times.size() - 13));
       IntStream.range(0, 4).forEach(_ -> simulation.pass(Duration.ofSeconds(10)));
       simulation.holdReads(true);
-      for (int changes = 1 + random.nextInt(12); changes > 0; changes--) {
+      for (int left = 1 + random.nextInt(12); left > 0; left--) {
         change(random);
-        IntStream.range(0, random.nextInt(8)).forEach(_ -> runOneRead());
+        IntStream.range(0, random.nextInt(20)).forEach(_ -> runOneRead());
         simulation.pass(Duration.ofMillis(pick(random, List.of(250, 4_000))));
       }
       if (random.nextInt(3) == 0) {
-        simulation.kill();
+        kill();
       }
       simulation.holdReads(false);
       simulation.pass(Duration.ofSeconds(70));
@@ -507,20 +688,6 @@ class PagedTotalsTest {
     return backlogs;
   }
 
-  /** Deletes a group, or only begins the requeue that has to come first. */
-  private void delete(String group, boolean withSubscription) {
-    simulation
-        .engine()
-        .calls()
-        .tell(
-            TENANT,
-            writer -> {
-              if (writer.groupAdmin.delete(TENANT, group, QUEUE, withSubscription).isEmpty()) {
-                writer.newRequeue(() -> {}).start(writer.groupAdmin.named(TENANT, group, QUEUE));
-              }
-            });
-  }
-
   private void change(RandomGenerator random) {
     var group = pick(random, GROUPS);
     long time = pick(random, times);
@@ -528,12 +695,12 @@ class PagedTotalsTest {
       case 0, 1, 2 -> seek(group, time, random.nextBoolean());
       case 3 -> seek(group, pick(random, List.of(0L, Long.MAX_VALUE)), false);
       case 4 -> delete(group, random.nextBoolean());
-      case 5 ->
-          queue.configure("'dedupWindowSeconds':" + pick(random, List.of(0, 60, 1_000, 7_200)));
+      case 5 -> setDedupWindow(pick(random, List.of(0, 60, 1_000, 7_200)));
       case 6 -> pop(group, "order-" + random.nextInt(ORDERS), 1, random.nextBoolean(), null);
       case 7 -> pop(group, null, 3, false, simulation.engine().timeline().instant(time));
       default -> pop(group, null, 1 + random.nextInt(5), random.nextBoolean(), null);
     }
+    checkAgainstStorage();
   }
 
   private static <T> T pick(RandomGenerator random, List<T> choices) {

@@ -71,9 +71,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
             table.row(
                 queue.path("name"),
                 queue.path("partitions"),
-                queue.has("recounting")
-                    ? queue.at("/messages/pending") + "+"
-                    : queue.at("/messages/pending"),
+                queue.at("/messages/pending"),
                 queue.at("/messages/processing"),
                 queue.at("/messages/deadLetter"),
                 pauses(queue.path("paused"))));

@@ -79,9 +79,7 @@ public final class ExpiryForecast {
   public void start(Consumer<ExpiringMessages> then) {
     if (ageMicros > 0 || visibility.ttlMicros() > 0) {
       queue.partitions.values().forEach(this::plan);
-      boolean mayLag =
-          queue.pagedOut.recount() != null || queue.pagedOut.sums.backlog().messages() > 0;
-      pagedOutAfter = mayLag ? Position.START : null;
+      pagedOutAfter = queue.pagedOut.sums.backlog().messages() > 0 ? Position.START : null;
     }
     step(then);
   }

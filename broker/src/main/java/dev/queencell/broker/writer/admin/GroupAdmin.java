@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedChange;
 import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Queue;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 
 /**
  * What management does to groups: moves and deletes them, and gets them past a message.
@@ -109,6 +111,25 @@ public record GroupAdmin(
   }
 
   /**
+   * Whether a group's deletion may go on; {@code admits} decides if it needs a recount. A {@link
+   * Requeue} comes before the recount, but after the waiting changes, which decide what it has to
+   * save.
+   */
+  public static boolean mayDelete(Group group, BiPredicate<Queue, PagedChange> admits) {
+    var queue = group.queue;
+    var change = new PagedChange.Remove(group.name);
+    if (!group.isBeingDeleted()) {
+      // The wait would revive an expired requeue.
+      group.deletion = null;
+    }
+    return new PagedChanges(queue.pagedOut).isReady(change)
+        || (Requeue.isNeeded(group)
+            && queue.pagedOut.waiting.isEmpty()
+            && !queue.pagedOut.areSumsInDoubt)
+        || admits.test(queue, change);
+  }
+
+  /**
    * Deletes a group on a queue, or for null on all.
    *
    * @return how many partitions it read; empty when a {@link Requeue} has to come first
@@ -146,21 +167,26 @@ public record GroupAdmin(
   }
 
   /**
-   * Applies a seek to a queue's paged-out partitions; false when the plan allows no further group.
+   * Applies a seek to a queue's paged-out partitions; false if {@code admits} holds the change
+   * back. The caller has checked that the plan allows the group.
    */
-  public boolean movePagedOut(CursorKey key, Seek seek, int groupsMax) {
+  public boolean movePagedOut(CursorKey key, Seek seek, BiPredicate<Queue, PagedChange> admits) {
     var queue = directory.find(key.tenant(), key.queue());
-    boolean admits = growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax);
-    if (admits && queue != null) {
-      growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
-      var kind = neverSkips(seek, queue) ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK;
-      var group = directory.group(queue, key.group());
-      new PagedChanges(queue.pagedOut).place(group, kind, seek.sinceMicros());
-      queue.idle.sought(group, null, seek);
-      errors.forgetPagedOut(group);
-      queue.size.readersChanged();
+    if (queue == null) {
+      return true;
     }
-    return admits;
+    growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
+    var group = directory.group(queue, key.group());
+    var kind = neverSkips(seek, queue) ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK;
+    var change = new PagedChange.Place(group.name, kind, seek.sinceMicros());
+    if (!admits.test(queue, change)) {
+      return false;
+    }
+    new PagedChanges(queue.pagedOut).apply(change);
+    queue.idle.sought(group, null, seek);
+    errors.forgetPagedOut(group);
+    queue.size.readersChanged();
+    return true;
   }
 
   /** A seek back moves no cursor forward, except in a queue that leases spans. */

@@ -4,20 +4,25 @@ import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.GrowthLimits;
+import dev.queencell.broker.writer.state.PagedChange;
 import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.BiPredicate;
 import tools.jackson.databind.node.ObjectNode;
 
 /** What management does to queues: creates, configures and empties them. */
@@ -29,6 +34,32 @@ public record QueueAdmin(
     PopDiscovery discovery,
     RetentionSchedule retention) {
   private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
+  private static final Set<String> PAUSE_OPTIONS = Set.of("paused", "pauser");
+
+  /**
+   * Whether new options may be set now. {@code admits} decides if they change the size estimate, or
+   * if earlier options wait. A pause never waits.
+   */
+  public boolean mayConfigure(
+      UUID tenant,
+      String name,
+      ObjectNode changes,
+      boolean replace,
+      BiPredicate<Queue, PagedChange> admits) {
+    var queue = directory.find(tenant, name);
+    boolean onlyPauses =
+        !replace && changes.has("paused") && PAUSE_OPTIONS.containsAll(changes.propertyNames());
+    if (queue == null || !queue.pagedOut.hasBegun() || onlyPauses) {
+      return true;
+    }
+    var size = sizeUnder(OptionsJson.apply(queue.options, changes, replace));
+    return (size.equals(queue.storedSize()) && !queue.pagedOut.waiting.hasAny(null, _ -> true))
+        || admits.test(queue, new PagedChange.Resize(size));
+  }
+
+  private static StoredSize sizeUnder(QueueOptions options) {
+    return RetentionPolicy.of(options).storedSize(options);
+  }
 
   public QueueView configure(
       UUID tenant,
@@ -71,6 +102,7 @@ public record QueueAdmin(
   /** Gives a queue that exists other options. */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
     var before = queue.options;
+    new PagedChanges(queue.pagedOut).apply(new PagedChange.Resize(sizeUnder(options)));
     queue.change(namespace, task, options);
     new PagedChanges(queue.pagedOut).optionsChanged(before);
     directory.write(queue);

@@ -69,7 +69,6 @@ public final class QueueViews {
         pendingPartitions,
         readyPartitions,
         ready,
-        queue.pagedOut.recount() != null,
         partitions);
   }
 

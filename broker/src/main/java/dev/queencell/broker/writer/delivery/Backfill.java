@@ -143,7 +143,7 @@ final class Backfill {
     return paged.sums.outliving() > 0
         && sinceMicros <= paged.newestMicros
         && group.queue.groups.values().stream()
-            .anyMatch(other -> other != group && paged.mayHaveDeferred(other));
+            .anyMatch(other -> other != group && paged.hasDeferred(other));
   }
 
   /** The cursors of other groups that hold messages whose segments are gone. */

@@ -7,7 +7,6 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedChanges;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -147,7 +146,9 @@ public record Cursors(
   public void appended(Partition partition, boolean isFirst) {
     for (var group : partition.queue.groups.values()) {
       var cursor = partition.cursor(group);
-      if (cursor == null && (group.subscribes() || group.consumers.awaits(partition.name))) {
+      if (cursor == null
+          && (group.subscribes()
+              || (group.consumers.awaits(partition.name) && !group.awaitsRecount()))) {
         cursor = placeNew(group, partition, isFirst);
       }
       if (cursor != null) {
@@ -171,21 +172,49 @@ public record Cursors(
   }
 
   public void register(Group group, PopRequest request) {
-    if (group.seeding || group.subscribes()) {
+    if (group.seeding || group.awaitsRecount() || group.subscribes()) {
       return;
     }
-    boolean fresh = !group.registered;
-    if (fresh) {
+    group.isNewSubscription = !group.registered;
+    if (group.isNewSubscription) {
       subscribe(group, request);
     }
-    long sinceMicros = subscribedSinceMicros(group);
-    boolean skipsAll = fresh && group.mode.equals(NEW) && !group.inherits();
+    seedWhenReady(group, group.isNewSubscription && group.mode.equals(NEW) && !group.inherits());
+  }
+
+  /**
+   * Seeds a group after its recount. It starts at its subscription's time, since messages may have
+   * come meanwhile.
+   */
+  public void resumeSubscription(Group group) {
+    if (group.registered && !group.seeded) {
+      seedWhenReady(group, false);
+    }
+    group.consumers.touchAll();
+  }
+
+  private void seedWhenReady(Group group, boolean skipsAll) {
+    var changes = new PagedChanges(group.queue.pagedOut);
+    if (changes.isReady(group.subscription())) {
+      seed(group, skipsAll);
+    } else {
+      group.seeded = false;
+      commit.rows().groups.add(group.toRow());
+      var _ = changes.enqueue(group.subscription());
+    }
+  }
+
+  private void seed(Group group, boolean skipsAll) {
+    long sinceMicros = group.subscription().sinceMicros();
     var toBackfill =
-        skipsAll ? null : Backfill.beforeSubscription(commit, timeouts, group, sinceMicros, fresh);
+        skipsAll
+            ? null
+            : Backfill.beforeSubscription(
+                commit, timeouts, group, sinceMicros, group.isNewSubscription);
     group.seeded = true;
     group.queue.size.readersChanged();
     group.queue.filled.subscribe(group);
-    new PagedChanges(group.queue.pagedOut).place(group, Placement.Kind.SUBSCRIPTION, sinceMicros);
+    new PagedChanges(group.queue.pagedOut).apply(group.subscription());
     if (group.mode.equals(ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       if (toBackfill.isEmpty()) {
@@ -201,10 +230,6 @@ public record Cursors(
       placeSince(group, toBackfill);
     }
     group.queue.idle.storeReplayed();
-  }
-
-  private static long subscribedSinceMicros(Group group) {
-    return group.mode.equals(ALL) ? 0 : group.subscribedFromMicros;
   }
 
   private void subscribe(Group group, PopRequest request) {
@@ -263,7 +288,7 @@ public record Cursors(
     if (isNeeded) {
       commit.rows().groups.add(group.toRow(false));
     }
-    long sinceMicros = subscribedSinceMicros(group);
+    long sinceMicros = group.subscription().sinceMicros();
     Runnable then =
         () -> {
           group.backfilling = false;
@@ -421,7 +446,10 @@ public record Cursors(
   /** Places a cursor for a pop on one partition, if the group does not read it yet. */
   public void seedPinned(Group group, PopRequest request) {
     var partition = group.queue.partitions.get(request.partition());
-    if (partition == null || group.subscribes() || partition.cursor(group) != null) {
+    if (partition == null
+        || group.subscribes()
+        || group.awaitsRecount()
+        || partition.cursor(group) != null) {
       return;
     }
     Instant from = request.from();

@@ -188,7 +188,7 @@ final class JobWalk implements IdlePartitions.Holder {
   }
 
   private boolean isOver() {
-    return isCancelled || queue.charge.isReleased() || queue.groups.get(group.name) != group;
+    return isCancelled || !group.exists();
   }
 
   /** Lets all partitions of the walk leave memory. */

@@ -82,7 +82,7 @@ public final class Requeue {
 
   private static boolean mayHavePagedCopies(Group group) {
     var paged = group.queue.pagedOut;
-    return paged.mayHaveDeferred(group)
+    return paged.hasDeferred(group)
         && (paged.sums.outliving() > 0 || group.queue.groups.size() > 1);
   }
 

@@ -61,7 +61,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         paged.dueAfter = Position.before(dueMicros);
         return;
       }
-      pageIn.take(page.partitions().get(i));
+      pageIn.take(read, page.partitions().get(i));
     }
     paged.dueAfter = Objects.requireNonNullElse(page.next(), Position.END);
     if (paged.dueAfter.isEnd()) {
@@ -109,7 +109,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     if (paged.outdatedAfter.isEnd() || !queue.idle.admitsPage() || queue.idle.hasHeldBacklog()) {
       return false;
     }
-    search(queue, paged.outdatedAfter, DelayWalks::isOutdated, paged::updatedUpTo);
+    search(queue, paged.outdatedAfter, DelayWalks::isOutdated, next -> paged.outdatedAfter = next);
     return true;
   }
 
@@ -127,8 +127,8 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         queue,
         Order.LAST_DUE,
         after,
-        (_, page) -> {
-          page.partitions().stream().filter(isWanted).forEach(pageIn::take);
+        (read, page) -> {
+          page.partitions().stream().filter(isWanted).forEach(one -> pageIn.take(read, one));
           reached.accept(Objects.requireNonNullElse(page.next(), Position.END));
           queue.pagedOut.changed();
         });
@@ -146,14 +146,18 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
       if (group.nextDue() == null
           && !own.waitingAfter.isEnd()
           && paged.sums.backlogOf(group).open().waiting() > 0) {
-        pageIn.read(queue, Order.DUE, own.waitingAfter, (_, page) -> takeNextDue(group, own, page));
+        pageIn.read(
+            queue,
+            Order.DUE,
+            own.waitingAfter,
+            (read, page) -> takeNextDue(group, own, read, page));
         return true;
       }
     }
     return false;
   }
 
-  private void takeNextDue(Group group, PagedGroup own, PagedReads.Page page) {
+  private void takeNextDue(Group group, PagedGroup own, PartitionRead read, PagedReads.Page page) {
     var waiting =
         page.partitions().stream()
             .map(one -> one.cursor(group))
@@ -166,7 +170,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
       var first =
           Collections.min(waiting, Comparator.comparingLong(GroupCursor::nextDeferredMicros));
       group.setNextDue(first);
-      pageIn.take(first.partition);
+      pageIn.take(read, first.partition);
     }
   }
 }

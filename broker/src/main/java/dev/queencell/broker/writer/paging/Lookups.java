@@ -151,7 +151,7 @@ public final class Lookups {
     int rows = named.size() * (1 + queue.groups.size() + asked.read.searchesMax());
     if (rows > SHARED_ROWS_OF_QUEUE_MAX
         || queue.pagedOut.hasDeferred()
-        || !queue.pagedOut.outdatedAfter.isEnd()) {
+        || queue.pagedOut.hasOutdatedRows()) {
       ask(queue.key.tenant(), List.of(asked));
     } else {
       shared.add(asked);

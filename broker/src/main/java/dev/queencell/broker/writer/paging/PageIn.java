@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
@@ -13,9 +14,11 @@ import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.Recounts;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** Reads pages of paged-out partitions, and takes partitions into memory again. */
 public record PageIn(
@@ -82,16 +85,33 @@ public record PageIn(
         });
   }
 
+  /** Reads some paged-out partitions with their cursors. */
+  void read(Queue queue, long[] ids, Consumer<PartitionRead> then) {
+    var read = new PartitionRead(queue, true);
+    reader.ask(
+        queue.key.tenant(),
+        stored -> {
+          read.rows.addAll(stored.paged().numbered(ids));
+          return read.complete(stored);
+        },
+        _ -> {
+          if (end(read)) {
+            then.accept(read);
+          }
+        });
+  }
+
   /** Adds up a range of partitions, and reads at most a page of others with their cursors. */
   void scan(
       Queue queue,
       Position after,
       PagedRows.Summable summable,
-      BiConsumer<PagedRows.Sum, List<Partition>> then) {
+      StoredSize size,
+      BiConsumer<PagedRows.Sum, PartitionRead> then) {
     int pageSize = pageSize(queue);
     var reads = queue.pagedOut.reads;
     int rows = Math.clamp(reads.scanRows, pageSize, SCAN_PAGES_MAX * pageSize);
-    var scan = new PagedRows.Scan(queue.id, after, rows, summable, queue.storedSize());
+    var scan = new PagedRows.Scan(queue.id, after, rows, summable, size);
     var read = new PartitionRead(queue, true);
     reader.ask(
         queue.key.tenant(),
@@ -99,22 +119,30 @@ public record PageIn(
         sum -> {
           reads.scanRows = sum.scanned() * (2 * sum.otherIds().size() <= pageSize ? 2 : 1);
           if (end(read)) {
-            then.accept(sum, read.rows.stream().map(row -> read.build(row, cursors)).toList());
+            then.accept(sum, read);
           }
         });
+  }
+
+  /** The partitions of a read as they would be after the change that is being counted. */
+  List<Partition> previews(PartitionRead read) {
+    return read.rows.stream().map(row -> read.preview(row, cursors)).toList();
   }
 
   /** Pages in all partitions that a read has found. */
   void takeAll(PartitionRead read) {
     for (var row : read.rows) {
       if (row.epoch() != 0 && !read.queue.partitionsById.containsKey(row.identity().id())) {
-        take(read.build(row, cursors));
+        take(read, read.build(row, cursors));
       }
     }
   }
 
   /** Pages in a partition that a read has built. */
-  void take(Partition partition) {
+  void take(PartitionRead read, Partition partition) {
+    if (read.queue.pagedOut.recount() != null) {
+      new Recounts(read.queue.pagedOut).remove(read.preview(partition.pagedRow, cursors));
+    }
     directory.pageIn(partition);
     if (partition.sweepDue) {
       commit.contentsChanged(partition);

@@ -75,8 +75,13 @@ public record Pager(
     // A tenant that is to be unloaded or moved gets only the reads that its requests wait for.
     boolean isLoaded =
         tenants.state(tenant) == Tenant.State.LOADED && tenants.moveRefusal(tenant) == null;
+    if (isLoaded) {
+      walks.recounts().releaseIfKnown(queue);
+    } else {
+      walks.recounts().cancel(queue);
+    }
     // A holder goes on paging in meanwhile, so its partitions must be able to leave.
-    boolean pagesOut = isLoaded || queue.idle.hasHolder();
+    boolean pagesOut = isLoaded ? !RecountWalk.pausesPageOuts(queue) : queue.idle.hasHolder();
     int rows = 0;
     if (pagesOut && rowsMax > 0 && pageOut.dueMicros(queue) <= now) {
       rows =
@@ -112,10 +117,13 @@ public record Pager(
             one -> isLoaded && delays.pageInOutdated(one),
             one -> isLoaded && delays.pageInUndeferred(one),
             one -> delays.due(one, isLoaded),
-            one -> isLoaded && walks.recount(one),
+            one -> isLoaded && walks.recounts().read(one),
             one -> isLoaded && walks.expire(one));
     int turn = queue.pagedOut.reads.turn++;
     if (turn % 2 == 0 && lookups.start(queue)) {
+      return true;
+    }
+    if (isLoaded && RecountWalk.isBehind(queue) && walks.recounts().read(queue)) {
       return true;
     }
     for (int i = 0; i < kinds.size(); i++) {
@@ -150,6 +158,7 @@ public record Pager(
       reads.listings.forEach(
           listing -> commit.later(() -> listing.then().accept(PagedReads.Page.EMPTY)));
       reads.listings.clear();
+      walks.recounts().cancel(queue);
     }
   }
 }

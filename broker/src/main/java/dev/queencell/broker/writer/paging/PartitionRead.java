@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.PagedChange;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -65,11 +66,15 @@ final class PartitionRead {
     groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
-    for (var group : queue.pagedOut.groups.values()) {
-      group.placements.forEach(
-          one -> placedEpochs.merge(one.sinceMicros(), one.epoch(), Math::max));
+    queue.pagedOut.groups.values().forEach(own -> notePlacements(own.placements));
+    if (queue.pagedOut.recount() != null) {
+      notePlacements(queue.pagedOut.recount().preview.placements());
     }
     queue.pagedOut.reads.isUnderWay = true;
+  }
+
+  private void notePlacements(List<Placement> placements) {
+    placements.forEach(one -> placedEpochs.merge(one.sinceMicros(), one.epoch(), Math::max));
   }
 
   /** The most searches by time that one partition of this read needs. */
@@ -182,11 +187,30 @@ final class PartitionRead {
    * that differ from their rows are dirty.
    */
   Partition build(PagedRows.Row row, Cursors cursors) {
+    return buildWithout(null, row, cursors);
+  }
+
+  /** A paged-out partition as it would be after the change that is being counted. */
+  Partition preview(PagedRows.Row row, Cursors cursors) {
+    var preview = queue.pagedOut.recount().preview;
+    var partition = buildWithout(preview.group(), row, cursors);
+    if (preview.change() instanceof PagedChange.Place) {
+      addCursor(cursors, partition, preview.group(), preview.placements());
+    }
+    return partition;
+  }
+
+  private boolean isPurged(PagedRows.Row row) {
+    return row.epoch() < queue.pagedOut.purgedEpoch
+        && (row.contents().firstOffset() < row.contents().nextOffset()
+            || row.deferred().rows() > 0);
+  }
+
+  private Partition buildWithout(Group leftOutGroup, PagedRows.Row row, Cursors cursors) {
     var identity = row.identity();
     var stored = row.contents();
     boolean isFilled = stored.firstOffset() < stored.nextOffset();
-    boolean isPurged =
-        row.epoch() < queue.pagedOut.purgedEpoch && (isFilled || row.deferred().rows() > 0);
+    boolean isPurged = isPurged(row);
     var contents =
         isPurged && isFilled
             ? new Contents(
@@ -202,32 +226,26 @@ final class PartitionRead {
             TimeUnit.MICROSECONDS.toSeconds(
                 Math.max(row.usedMicros(), isPurged ? queue.pagedOut.purgedAtMicros : 0));
     partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
-    if (readsCursors) {
-      queue.pagedOut.groups.forEach(
-          (group, paged) ->
-              addCursor(
-                  cursors,
-                  partition,
-                  isPurged,
-                  group,
-                  paged.placements.stream().filter(one -> one.epoch() > row.epoch()).toList()));
-    }
+    queue.pagedOut.groups.forEach(
+        (group, own) -> {
+          if (readsCursors && group != leftOutGroup) {
+            addCursor(cursors, partition, group, own.placements);
+          }
+        });
     return partition;
   }
 
   private void addCursor(
-      Cursors cursors,
-      Partition partition,
-      boolean isPurged,
-      Group group,
-      List<Placement> placements) {
+      Cursors cursors, Partition partition, Group group, List<Placement> placements) {
+    boolean isPurged = isPurged(partition.pagedRow);
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
     boolean isMoved = row != null && isPurged;
     long next = row == null || isMoved ? partition.firstOffset : row.committed() + 1;
     Predicate<OpenRow> isEnded = _ -> isPurged;
     for (var placement : placements) {
-      if (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved)) {
+      if (placement.epoch() > partition.pagedRow.epoch()
+          && (placement.kind() != Placement.Kind.SUBSCRIPTION || (row == null && !isMoved))) {
         long start = startOf(partition, placement.sinceMicros());
         isEnded =
             isEnded.or(endedBy(placement, start, start > Math.max(next, partition.firstOffset)));

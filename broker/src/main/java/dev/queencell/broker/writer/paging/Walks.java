@@ -51,9 +51,12 @@ public record Walks(
               queue,
               search.after(),
               search.skipped(),
-              (sum, others) ->
+              queue.storedSize(),
+              (sum, read) ->
                   finish.accept(
-                      new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next())));
+                      new PagedReads.Page(
+                          read.rows.stream().map(row -> read.build(row, cursors)).toList(),
+                          sum.next().isEnd() ? null : sum.next())));
       case PagedReads.Listing(var order, var after, int rowsMax, boolean withCursors, _) ->
           pageIn.read(
               new PartitionRead(queue, withCursors),
@@ -74,7 +77,7 @@ public record Walks(
       var group = entry.getKey();
       var own = entry.getValue();
       var before = own.replayAfter;
-      if (!paged.isRecounting(group) && paged.sums.backlogOf(group).messages() == 0) {
+      if (!paged.areSumsInDoubt && paged.sums.backlogOf(group).messages() == 0) {
         own.clearBacklog();
       }
       if (!own.replayAfter.equals(before)) {
@@ -84,14 +87,17 @@ public record Walks(
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
         pageIn.read(
-            queue, Order.LAST_WRITE, own.replayAfter, (_, page) -> takeBacklog(group, own, page));
+            queue,
+            Order.LAST_WRITE,
+            own.replayAfter,
+            (read, page) -> takeBacklog(group, own, read, page));
         return true;
       }
     }
     return false;
   }
 
-  private void takeBacklog(Group group, PagedGroup own, PagedReads.Page page) {
+  private void takeBacklog(Group group, PagedGroup own, PartitionRead read, PagedReads.Page page) {
     var paged = group.queue.pagedOut;
     var reached = Objects.requireNonNullElse(page.next(), Position.END);
     own.foundNothing = true;
@@ -102,7 +108,7 @@ public record Walks(
       if (cursor != null && cursor.hasPending() && cursor.isWaiting()) {
         own.addBacklog(partition.writtenMicros(), true);
       } else if (partition.pendingFor(group) > 0) {
-        pageIn.take(partition);
+        pageIn.take(read, partition);
         group.lastPagedIn = cursors.need(partition, group.name);
         own.foundNothing = false;
         if (--missing <= 0) {
@@ -117,7 +123,7 @@ public record Walks(
     }
     group.consumers.touch(null);
     if (own.backlogAfter().isEnd()
-        && !paged.isRecounting(group)
+        && !paged.areSumsInDoubt
         && paged.sums.backlogOf(group).messages() > 0) {
       // A move can reorder times that lie around a step of the clock.
       new Recounts(paged).rescan(group);
@@ -128,13 +134,8 @@ public record Walks(
     return new DelayWalks(commit, reader, cursors, pageIn);
   }
 
-  boolean recount(Queue queue) {
-    var recount = queue.pagedOut.recount();
-    if (recount == null) {
-      return false;
-    }
-    pageIn.scan(queue, recount.after, recount.summable, new Recounts(queue.pagedOut)::addStep);
-    return true;
+  RecountWalk recounts() {
+    return new RecountWalk(commit, cursors, retention, pageIn);
   }
 
   /**
@@ -180,7 +181,7 @@ public record Walks(
             case DISUSE -> partition.openCount() == 0;
           };
       if (isDue) {
-        pageIn.take(partition);
+        pageIn.take(read, partition);
         paged.expiring.add(partition);
         retention.pagedIn.set(true);
       }

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.broker.share.RecountWaits;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -18,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -34,9 +32,6 @@ public final class ParkedPops {
 
   private static final long ROOM_CHECK_NANOS = 5_000_000;
   private static final long ROOM_WAIT_NANOS_MAX = 10_000_000_000L;
-
-  private static final long RECOUNT_WAIT_NANOS_MAX =
-      TimeUnit.SECONDS.toNanos(RecountWaits.WAIT_SECONDS_MAX);
 
   private final WriterClock clock;
   private final OpenCommit commit;
@@ -91,23 +86,6 @@ public final class ParkedPops {
       endAt(pop, now + Math.max(1, pop.deadlineNanos - now));
     }
     counters.parked.increment();
-  }
-
-  /**
-   * Has a pop wait for the recount of a group that it has subscribed. A long poll keeps half of its
-   * timeout for the delivery.
-   */
-  void waitForRecount(PopCommand pop, Group group) {
-    long waitNanos =
-        pop.waits
-            ? Math.min((pop.deadlineNanos - pop.cameNanos) / 2, RECOUNT_WAIT_NANOS_MAX)
-            : RECOUNT_WAIT_NANOS_MAX;
-    Runnable end =
-        () -> {
-          pop.reads.endRecountWait();
-          markForMatch(pop);
-        };
-    pop.reads.addSubscribed(group, clock.at(pop.cameNanos + waitNanos, end));
   }
 
   void endAt(PopCommand pop, long nanoTime) {
@@ -234,7 +212,7 @@ public final class ParkedPops {
     pop.reject(
         new HttpProblem(
             429,
-            "the broker is still searching the replay for a message that is due; a retry continues the search",
+            "the broker is still searching the stored partitions for a message that is due; a retry continues the search",
             "rate_limited",
             1));
   }

@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
-import dev.queencell.broker.share.RecountWaits;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.state.Group;
@@ -35,9 +34,8 @@ public final class PopMatch {
           .thenComparingLong(group -> group.queue.served)
           .thenComparingLong(group -> group.queue.id);
 
-  /** Ends after a pop's wait for a recount, and before the proxy's deadline. */
-  private static final long SEARCH_NANOS_MAX =
-      TimeUnit.SECONDS.toNanos(RecountWaits.WAIT_SECONDS_MAX + 5);
+  /** Ends before the proxy's deadline. */
+  private static final long SEARCH_NANOS_MAX = TimeUnit.SECONDS.toNanos(20);
 
   /** The groups that got a pop or a ready partition since the last pass. */
   private final Set<GroupPops> touched;
@@ -106,17 +104,20 @@ public final class PopMatch {
     } else {
       forgetAbandonedDeletion(group);
       cursors.seedPinned(group, request);
+      limitRecountWait(group, pop);
     }
     parked.park(pop, group);
   }
 
   private void register(Group group, PopCommand pop) {
     forgetAbandonedDeletion(group);
-    if (!group.subscribes()) {
-      cursors.register(group, pop.request);
-      if (group.queue.pagedOut.isRecounting(group) || group.isInheriting()) {
-        parked.waitForRecount(pop, group);
-      }
+    cursors.register(group, pop.request);
+    limitRecountWait(group, pop);
+  }
+
+  private void limitRecountWait(Group group, PopCommand pop) {
+    if (!pop.waits && pop.alarm == null && group.awaitsRecount()) {
+      pop.alarm = clock.at(pop.cameNanos + SEARCH_NANOS_MAX, () -> parked.refuseDuringSearch(pop));
     }
   }
 
@@ -197,7 +198,11 @@ public final class PopMatch {
         servePinned(pops.pinned.get(name), cursor, nanoTime);
       }
       for (var pop : List.copyOf(pops.impatientPinned.getOrDefault(name, Set.of()))) {
-        parked.endIfImpatient(pop, cursor != null && (cursor.fetching || group.seeding));
+        parked.endIfImpatient(
+            pop,
+            cursor == null
+                ? partition != null && group.awaitsRecount()
+                : cursor.fetching || group.seeding);
       }
     }
   }
@@ -248,7 +253,7 @@ public final class PopMatch {
       if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
       }
-      boolean reads = refills || group.fetching > 0 || pop.reads.awaitsRecount(group);
+      boolean reads = refills || group.fetching > 0 || group.awaitsRecount();
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsRoom(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
@@ -305,7 +310,7 @@ public final class PopMatch {
   }
 
   private void serveParked(GroupPops pops, PopCommand pop, long nanoTime) {
-    if (pop.reads.areUnderWay() || pop.reads.awaitsRecount(pops.group)) {
+    if (pop.reads.areUnderWay()) {
       moveBack(pops, pop);
     } else if (pop.take()) {
       var claims = server.claims(pop, nanoTime);
@@ -348,7 +353,8 @@ public final class PopMatch {
         register(group, pop);
         group.popped();
         pop.asks(group);
-        fetching |= group.queue.pagedOut.pagesInFor(group) || group.fetching > 0;
+        fetching |=
+            group.queue.pagedOut.pagesInFor(group) || group.fetching > 0 || group.awaitsRecount();
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);
@@ -365,8 +371,8 @@ public final class PopMatch {
     boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
     for (var group : candidates) {
       refillWindow(pop, group);
-      // Queues of lower rank wait while this backlog is counted or paged in.
-      if (pop.reads.awaitsRecount(group) || pop.reads.awaitsPage) {
+      // Queues of lower rank wait while this backlog is paged in.
+      if (pop.reads.awaitsPage) {
         fetching = true;
         break;
       }

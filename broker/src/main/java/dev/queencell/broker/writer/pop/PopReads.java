@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -41,11 +40,6 @@ final class PopReads {
   /** The time of the last alarm that was set to end such a wait. */
   long pageAlarmMicros;
 
-  /**
-   * The groups that the pop has subscribed, each with the alarm that ends the wait for its recount.
-   */
-  private Map<Group, Alarms.Alarm<Runnable>> subscribed = Map.of();
-
   private int rounds;
   private boolean over;
 
@@ -57,26 +51,9 @@ final class PopReads {
     return rounds > 0;
   }
 
-  /** Whether the pop has begun reads of segments, or waits for a page or a recount. */
+  /** Whether the pop has begun reads of segments, or waits for a page. */
   boolean areAwaited() {
-    return haveBegun() || awaitsPage || !subscribed.isEmpty();
-  }
-
-  void endRecountWait() {
-    if (!subscribed.isEmpty()) {
-      subscribed.values().forEach(Alarms.Alarm::cancel);
-      subscribed = Map.of();
-    }
-  }
-
-  void addSubscribed(Group group, Alarms.Alarm<Runnable> timeout) {
-    subscribed = new HashMap<>(subscribed);
-    subscribed.put(group, timeout);
-  }
-
-  /** Whether the pop waits until a group that it has subscribed has exact totals. */
-  boolean awaitsRecount(Group group) {
-    return subscribed.containsKey(group) && !over && group.queue.pagedOut.isRecounting(group);
+    return haveBegun() || awaitsPage;
   }
 
   boolean areUnderWay() {
@@ -120,7 +97,7 @@ final class PopReads {
    * Forgets all rounds, and releases the segments that were read; they may stay in the tail cache.
    */
   void end(ColdReader reader) {
-    endRecountWait();
+
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
       cursors = null;

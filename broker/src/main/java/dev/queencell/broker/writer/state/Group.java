@@ -44,6 +44,9 @@ public final class Group {
   /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
   public boolean seeding;
 
+  /** The subscription is new in this term, so no seeding of it has been interrupted. */
+  public boolean isNewSubscription;
+
   /** The seeding has written the group's cursors, and waits only for its {@code Backfill}. */
   public boolean backfilling;
 
@@ -174,9 +177,29 @@ public final class Group {
         createdAtMicros);
   }
 
+  /** Whether the subscription is stored, and its seeding waits for a recount. */
+  public boolean awaitsRecount() {
+    return !seeded && queue.pagedOut.waiting.hasAny(name, PagedChange::isSubscription);
+  }
+
+  /** What the subscription does to the paged-out partitions. */
+  public PagedChange.Place subscription() {
+    return new PagedChange.Place(
+        name,
+        PagedGroup.Placement.Kind.SUBSCRIPTION,
+        mode.equals("all") ? 0 : subscribedFromMicros);
+  }
+
+  /** Whether the group is in memory: neither deleted nor unloaded. */
+  public boolean exists() {
+    return !queue.charge.isReleased() && queue.groups.get(name) == this;
+  }
+
   /** Whether the group's messages are being requeued for its deletion, or just have been. */
   public boolean isBeingDeleted() {
-    return deletion != null && commit.nowMicros() < deletion.expiresAtMicros;
+    return deletion != null
+        && (commit.nowMicros() < deletion.expiresAtMicros
+            || queue.pagedOut.waiting.hasAny(name, PagedChange.Remove.class::isInstance));
   }
 
   /** Whether the group {@link #inherits} jobs, and has not got all of them yet. */

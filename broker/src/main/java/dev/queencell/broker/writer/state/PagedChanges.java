@@ -4,108 +4,101 @@ import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
+import java.util.Optional;
 
 /**
  * Applies a change of a whole queue to its {@link PagedOut} partitions, without writing their rows.
- * The sums follow at once where arithmetic can tell them, and else by {@link Recounts}.
+ * A change is made together with its sums. If arithmetic can't tell them, the change first waits
+ * for one of the {@link Recounts}.
  */
 public record PagedChanges(PagedOut paged) {
 
-  /** Places a group's cursors in front of the first messages written since a time. */
-  public void place(Group group, Placement.Kind kind, long sinceMicros) {
-    long read = paged.sums.readBy(group).partitions();
-    boolean skipsAll = sinceMicros > paged.newestMicros;
-    boolean onlyAddsCursors =
-        kind == Placement.Kind.SUBSCRIPTION || (kind == Placement.Kind.SEEK_BACK && skipsAll);
-    if (paged.count() == 0 || (onlyAddsCursors && read == paged.count())) {
+  /**
+   * Whether a change may be made now. It overtakes the waiting changes of other groups if it leaves
+   * all sums as they are. A deletion overtakes none, since the other groups decide which of its
+   * jobs are saved.
+   */
+  public boolean isReady(PagedChange change) {
+    if (!paged.hasBegun() || isDone(change)) {
+      return true;
+    }
+    if (paged.areSumsInDoubt) {
+      return false;
+    }
+    var outcome = new ChangeOutcome(paged, change);
+    return paged.waiting.isEmpty() || paged.waiting.hasReleased(change)
+        ? outcome.isKnown()
+        : !(change instanceof PagedChange.Remove)
+            && !paged.waiting.hasAny(change.group(), _ -> true)
+            && outcome.isNeutral();
+  }
+
+  /** Whether another request has just made the same change, with no page-out since. */
+  private boolean isDone(PagedChange change) {
+    return paged.waiting.hasReleased(change) && paged.waiting.first().isPlaced;
+  }
+
+  /** Queues a change that is not ready. At its turn, {@link #isReady} has to be asked again. */
+  public WaitingChanges.Turn enqueue(PagedChange change) {
+    paged.changed();
+    return paged.waiting.add(change);
+  }
+
+  /**
+   * Makes a change that {@link #isReady}, before its group is deleted or its options are set. Any
+   * other change leaves the sums in doubt until they are counted again.
+   */
+  public void apply(PagedChange change) {
+    if (!paged.hasBegun() || isDone(change)) {
+      return;
+    }
+    var outcome = new ChangeOutcome(paged, change);
+    boolean isNeutral = outcome.isNeutral();
+    var sums = isNeutral ? Optional.<PagedSums>empty() : outcome.sums();
+    if (change instanceof PagedChange.Place place) {
+      place(outcome.group(), place);
+    } else if (change instanceof PagedChange.Remove) {
+      remove(outcome.group());
+    }
+    if (!isNeutral) {
+      sums.ifPresentOrElse(paged::replaceSums, paged::doubtSums);
+    }
+  }
+
+  private void place(Group group, PagedChange.Place place) {
+    var plan = new PlacementPlan(paged, group, place);
+    if (plan.changesNothing) {
       return;
     }
     var own = paged.of(group);
-    // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
-    boolean isPlainSeek =
-        read == 0 || (kind == Placement.Kind.SEEK_BACK && own.backlogAfter().isEnd());
-    boolean changesNoBacklog = skipsAll && isCaughtUp(group) && paged.sums.hasReaderOfAll();
-    boolean hasDeferred = paged.mayHaveDeferred(group);
-    // Unlike a seek to the end, a seek to a time behind all messages keeps the scheduled jobs.
-    long startMicros = skipsAll && !hasDeferred ? Long.MAX_VALUE : sinceMicros;
-    if (kind == Placement.Kind.SEEK_BACK && read < paged.count()) {
-      // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
-      addPlacement(own, Placement.Kind.SUBSCRIPTION, startMicros);
+    plan.addTo(own, ++paged.epoch);
+    own.hasConsumed |= plan.skipsAll && !paged.queue.options.leasesSpans();
+    if (paged.waiting.hasReleased(place)) {
+      paged.waiting.first().isPlaced = true;
+      own.hasConsumed |= paged.recount != null && paged.recount.hasConsumed;
     }
-    var applied = isPlainSeek ? Placement.Kind.SEEK : kind;
-    boolean mayKeepDeferred = hasDeferred && !endsAllDeferred(applied, startMicros);
-    if (applied == Placement.Kind.SEEK && !mayKeepDeferred) {
-      own.clearBacklog();
-    }
-    addPlacement(own, applied, startMicros);
-    own.hasConsumed |= skipsAll && !paged.queue.options.leasesSpans();
     paged.sums.readAll(group);
-    if (hasDeferred) {
+    if (paged.recount != null && !paged.recount.preview.hasReaderOfAll()) {
+      // That recount takes the partitions without a reader as backlog.
+      paged.dropRecount();
+    }
+    if (paged.hasDeferred(group)) {
       searchOutdatedRows();
     }
-    if (!mayKeepDeferred) {
-      paged.sums.endDeferred(group);
-    }
-    if (!skipsAll) {
+    if (!plan.skipsAll) {
       searchJobsToDefer();
     }
     readersChanged();
-    if (!changesNoBacklog) {
-      updateBacklog(group, own.lastSeek() != null && precedesAll(startMicros) && !mayKeepDeferred);
-    }
   }
 
-  private void addPlacement(PagedGroup own, Placement.Kind kind, long startMicros) {
-    own.add(new Placement(kind, ++paged.epoch, startMicros), !paged.outdatedAfter.isEnd());
-  }
-
-  /** Whether a placement skips all deferred messages, or has all read again from their segments. */
-  private boolean endsAllDeferred(Placement.Kind kind, long startMicros) {
-    return startMicros == Long.MAX_VALUE
-        ? kind == Placement.Kind.SEEK
-        : kind != Placement.Kind.SUBSCRIPTION
-            && precedesAll(startMicros)
-            && paged.sums.outliving() == 0;
-  }
-
-  /** Whether no stored segment is older than a time. */
-  private boolean precedesAll(long micros) {
-    return micros != Long.MAX_VALUE && micros <= paged.expiresAfter.get(Expiry.AGE).micros();
-  }
-
-  /** Follows a placement: the group's backlog is now all messages, none, or has to be counted. */
-  private void updateBacklog(Group group, boolean readsAll) {
-    var own = paged.of(group);
-    boolean isKnown = readsAll || own.backlogAfter().isEnd();
-    // A seek that may skip messages leaves nothing of the former backlog to build on.
-    if (isKnown || own.placements.getLast().kind() == Placement.Kind.SEEK) {
-      paged.sums.backlogByGroup.put(
-          group, readsAll ? paged.sums.stored.unread() : PagedSums.Tally.NONE);
-    }
-    new Recounts(paged).backlogChanged(group, isKnown);
-  }
-
-  private boolean isCaughtUp(Group group) {
-    return paged.backlogAfter(group).isEnd() && !paged.isRecounting(group);
-  }
-
-  void removeGroup(Group group) {
-    boolean wasCaughtUp = isCaughtUp(group);
-    if (paged.mayHaveDeferred(group)) {
+  private void remove(Group group) {
+    if (paged.hasDeferred(group)) {
       searchOutdatedRows();
-      paged.sums.endDeferred(group);
     }
-    if (paged.groups.remove(group) == null) {
-      return;
-    }
+    paged.groups.remove(group);
     paged.sums.remove(group);
     readersChanged();
-    if (!wasCaughtUp || !paged.sums.hasReaderOfAll()) {
-      new Recounts(paged).backlogChanged(group, true);
-    }
-    new Recounts(paged).forget(group);
   }
 
   /** Has retention look again for completed messages, and discards a read that is under way. */
@@ -125,18 +118,16 @@ public record PagedChanges(PagedOut paged) {
       paged.purgedAtMicros = paged.nowMicros();
       paged.sums.purge();
       paged.groups.values().forEach(PagedGroup::clearBacklog);
-      new Recounts(paged).finish();
+      paged.areSumsInDoubt = false;
+      paged.replaceSums(paged.sums);
     }
     return messages;
   }
 
-  /**
-   * Follows the queue's new options: retention may be due, and transaction keys count otherwise.
-   */
+  /** Follows the queue's new options, by which messages may be due or expire sooner. */
   public void optionsChanged(QueueOptions before) {
     if (paged.count() > 0) {
-      new Recounts(paged)
-          .resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
+
       if (Visibility.delayMicros(paged.queue.options) < Visibility.delayMicros(before)) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.

@@ -6,7 +6,7 @@ import java.util.List;
 
 /** Where a consumer group stands in the {@link PagedOut} partitions of its queue. */
 public final class PagedGroup {
-  /** Beyond so many, placements are merged or dropped, which may repeat messages and loses none. */
+  /** Beyond so many, seeks back are merged, which may repeat messages and loses none. */
   private static final int PLACEMENTS_MAX = 16;
 
   /**
@@ -105,17 +105,27 @@ public final class PagedGroup {
     if (next.kind == Placement.Kind.SEEK) {
       if (!hasOutdatedRows || sinceMicros == Long.MAX_VALUE) {
         placements.clear();
-      } else if (placements.size() >= PLACEMENTS_MAX) {
-        // Only the first one can be a seek to the end.
-        placements.subList(1, placements.size()).clear();
       }
-    } else if (placements.size() >= PLACEMENTS_MAX && placements.getLast().kind == next.kind) {
+    } else if (isFull() && placements.getLast().kind == next.kind) {
       sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
     replayAfter = replayAfter.rewoundTo(sinceMicros);
     passedBeforeMicros = Math.max(sinceMicros, next.isSeek() ? 0 : passedBeforeMicros);
     foundNothing = false;
+  }
+
+  boolean isFull() {
+    return placements.size() >= PLACEMENTS_MAX;
+  }
+
+  /** A copy of the placements and of the backlog's position. */
+  PagedGroup copy() {
+    var copy = new PagedGroup();
+    copy.placements.addAll(placements);
+    copy.replayAfter = replayAfter;
+    copy.delayedAfter = delayedAfter;
+    return copy;
   }
 
   /** The last placement if it was a seek, which leaves no cursor beyond its time; else null. */

@@ -8,11 +8,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -42,7 +41,8 @@ public final class PagedOut {
     }
   }
 
-  public final PagedSums sums = new PagedSums();
+  public PagedSums sums = new PagedSums();
+  public final WaitingChanges waiting = new WaitingChanges();
   public final PagedReads reads = new PagedReads();
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
@@ -90,34 +90,57 @@ public final class PagedOut {
   /** The longest {@link Partition#spanMicros} that was ever paged out. */
   long spanMicrosMax;
 
+  /** The sums contradict the rows, or come from an earlier format, and are counted again. */
+  public boolean areSumsInDoubt;
+
   Recount recount;
-  CompletableFuture<Void> recountEnd;
 
   final Queue queue;
   private final OpenCommit commit;
 
-  /** What a recount has to find, and how far it has come; see {@link Recounts}. */
+  /**
+   * The state after a change, as a recount assumes it. The recount starts over if this changes.
+   *
+   * @param group the group that changes, or null
+   * @param placements those of that group
+   * @param hasReaderOfAll some group reads every partition
+   */
+  public record Preview(
+      PagedChange change,
+      Group group,
+      List<PagedGroup.Placement> placements,
+      boolean hasReaderOfAll) {
+    boolean changesBacklogOf(Group one) {
+      return one == group || change instanceof PagedChange.Resize;
+    }
+  }
+
+  /** How far a recount has come; see {@link Recounts}. */
   public static final class Recount {
-    /** The position after which the next step begins. */
-    public Position after;
+    public final Preview preview;
 
-    /** The partitions that PostgreSQL adds up. */
-    public PagedRows.Summable summable;
+    /** The position after which the next scan begins. */
+    public Position after = Position.START;
 
-    /** The groups that have read nothing of those partitions. */
-    Set<Group> replaying;
+    /** The partitions up to {@link #after} that were paged out after the scan had passed them. */
+    public final Set<Long> uncounted = new LinkedHashSet<>();
 
-    /** The groups whose backlog is unknown. */
-    Set<Group> groups;
-
-    boolean countsQueueBacklog;
-    boolean countsBytes;
-
-    /** Another group's backlog has changed since the start, so the queue's must be found anew. */
-    boolean isQueueBacklogOutdated;
-
-    /** The sums of the partitions up to {@link #after}. */
+    /** The sums of the other partitions up to {@link #after}, with the change applied. */
     final PagedSums sums = new PagedSums();
+
+    /** The next scan reaches the backlog of a group that changes. */
+    boolean isNearChanging;
+
+    /** The {@link PagedGroup#hasConsumed} of the group that changes. */
+    boolean hasConsumed;
+
+    Recount(Preview preview) {
+      this.preview = preview;
+    }
+
+    boolean isFinished() {
+      return after.isEnd() && uncounted.isEmpty();
+    }
   }
 
   PagedOut(Queue queue, OpenCommit commit) {
@@ -135,20 +158,19 @@ public final class PagedOut {
     return sums.stored.partitions();
   }
 
-  /** Whether some of the partitions have rows of deferred messages. */
+  /** Whether some of the partitions have deferred messages, or may have. */
   public boolean hasDeferred() {
-    return sums.deferred.partitions() > 0;
+    return areSumsInDoubt || sums.deferredBytes() > 0;
   }
 
-  /** Whether some of those messages may belong to a group. */
-  public boolean mayHaveDeferred(Group group) {
-    return hasDeferred() && (isRecounting(group) || sums.backlogOf(group).open().messages() > 0);
+  /** Whether some of those messages belong to a group. */
+  public boolean hasDeferred(Group group) {
+    return sums.backlogOf(group).open().messages() > 0;
   }
 
-  /** Moves {@link #outdatedAfter} on. */
-  public void updatedUpTo(Position position) {
-    outdatedAfter = position;
-    sums.endedBytes = position.isEnd() ? 0 : sums.endedBytes;
+  /** See {@link #outdatedAfter}. */
+  public boolean hasOutdatedRows() {
+    return !outdatedAfter.isEnd();
   }
 
   /** Whether only a lookup can tell if the queue has a partition. PostgreSQL stores no NUL. */
@@ -206,6 +228,15 @@ public final class PagedOut {
     return groups.computeIfAbsent(group, _ -> new PagedGroup());
   }
 
+  /** See {@link PagedGroup#copy}. */
+  PagedGroup copyOf(Group group) {
+    return groups.containsKey(group) ? of(group).copy() : new PagedGroup();
+  }
+
+  boolean isCaughtUp(Group group) {
+    return backlogAfter(group).isEnd();
+  }
+
   /** See {@link PagedGroup#backlogAfter}; the end for null. */
   public Position backlogAfter(Group group) {
     return groups.containsKey(group) ? of(group).backlogAfter() : Position.END;
@@ -243,21 +274,36 @@ public final class PagedOut {
     return recount;
   }
 
-  /** Completes when all sums are known again; null while they are. */
-  public Future<Void> recountEnd() {
-    return recountEnd;
+  /** Ends the recount, and discards a read that is under way for it. */
+  public void dropRecount() {
+    if (recount != null) {
+      recount = null;
+      epoch++;
+    }
+    changed();
   }
 
-  /** Whether a group's backlog is unknown until the recount ends. */
-  public boolean isRecounting(Group group) {
-    return recount != null && recount.groups.contains(group);
+  void replaceSums(PagedSums exact) {
+    sums = exact;
+    queue.size.readersChanged();
+    dropRecount();
+  }
+
+  void doubtSums() {
+    areSumsInDoubt = true;
+    dropRecount();
   }
 
   // Single partitions.
 
   void add(Partition partition) {
     addToSums(partition, 1);
-    noteConsumed(partition);
+    if (recount != null && !partition.isAfter(recount.after)) {
+      recount.uncounted.add(partition.id);
+    }
+    for (var cursor : partition.cursors()) {
+      of(cursor.group).hasConsumed |= hasConsumed(cursor);
+    }
     notePositions(partition);
     if (partition.firstOffset == partition.nextOffset) {
       rewind(Expiry.DISUSE, partition.usedMicros());
@@ -278,17 +324,12 @@ public final class PagedOut {
   }
 
   private void addToSums(Partition partition, int sign) {
-    sums.count(partition, sign);
-    if (recount != null && !partition.isAfter(recount.after)) {
-      recount.sums.count(partition, sign);
-    }
+    sums.count(partition, sign, queue.storedSize(), null);
     changed();
   }
 
-  void noteConsumed(Partition partition) {
-    for (var cursor : partition.cursors()) {
-      of(cursor.group).hasConsumed |= cursor.wasDelivered() && cursor.passed() >= 0;
-    }
+  static boolean hasConsumed(GroupCursor cursor) {
+    return cursor.wasDelivered() && cursor.passed() >= 0;
   }
 
   private void notePositions(Partition partition) {
@@ -374,7 +415,7 @@ public final class PagedOut {
    * never.
    */
   public long wakeMicros() {
-    if (recount != null || !outdatedAfter.isEnd()) {
+    if (areSumsInDoubt || !waiting.isEmpty() || hasOutdatedRows()) {
       return 0;
     }
     return hasDeferred() ? dueMicros() : Long.MAX_VALUE;

@@ -1,8 +1,9 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.store.StoredSize;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The sums of some paged-out partitions: what they store, and what is still to be completed. */
 public final class PagedSums {
@@ -11,7 +12,7 @@ public final class PagedSums {
    *
    * @param waiting those that were not due when their partition was paged out
    * @param waitingPartitions the partitions whose whole backlog waits
-   * @param bytes of a group's rows; 0 in the backlog of a queue
+   * @param bytes of a group's rows; like {@code messages}, not kept for the backlog of a queue
    */
   public record Open(long messages, long waiting, long waitingPartitions, long bytes) {
     static final Open NONE = new Open(0, 0, 0, 0);
@@ -61,7 +62,7 @@ public final class PagedSums {
       return Math.max(0, partitions - open.waitingPartitions);
     }
 
-    /** During a recount, more may be subtracted from a backlog than was added. */
+    /** A recount also subtracts from tallies that it does not use, which stop at 0. */
     Tally plus(Tally more, int sign) {
       return new Tally(
           Math.max(0, partitions + sign * more.partitions),
@@ -75,10 +76,6 @@ public final class PagedSums {
     /** The backlog of a reader that has completed none of the messages. */
     Tally unread() {
       return new Tally(filled, filled, messages, 0, bytes);
-    }
-
-    Tally max(Tally other) {
-      return other.messages > messages ? other : this;
     }
 
     Tally withBytes(long other) {
@@ -98,6 +95,30 @@ public final class PagedSums {
     }
   }
 
+  /**
+   * Deferred messages whose segments are gone, so that only their copies are stored.
+   *
+   * @param emptyPartitions those of their partitions that have no segment at all
+   */
+  record Outliving(long messages, long emptyPartitions) {
+    static final Outliving NONE = new Outliving(0, 0);
+
+    Outliving plus(Outliving more, int sign) {
+      return more.messages == 0
+          ? this
+          : new Outliving(
+              messages + sign * more.messages, emptyPartitions + sign * more.emptyPartitions);
+    }
+
+    void save(StateOutput out) {
+      out.number(messages).number(emptyPartitions);
+    }
+
+    static Outliving restore(StateInput in) {
+      return new Outliving(in.number(), in.number());
+    }
+  }
+
   Tally stored = Tally.NONE;
 
   /** Of each partition's slowest group; all messages where no group reads. */
@@ -108,32 +129,36 @@ public final class PagedSums {
 
   final Map<Group, Tally> backlogByGroup = new HashMap<>();
 
-  /**
-   * The partitions with rows of deferred messages, and the bytes of these rows. It counts only the
-   * messages whose segments are gone, and as filled only the partitions without any segment.
-   */
-  Tally deferred = Tally.NONE;
+  Outliving outliving = Outliving.NONE;
 
-  /** The part of {@link #deferred} in the partitions that a group reads. */
-  final Map<Group, Tally> deferredReadByGroup = new HashMap<>();
+  /** The part of {@link #outliving} in the partitions that a group reads. */
+  final Map<Group, Outliving> outlivingByGroup = new HashMap<>();
 
-  /** The bytes of {@link #deferred} in rows that are known to await only their deletion. */
-  long endedBytes;
+  PagedSums copy() {
+    var copy = new PagedSums();
+    copy.stored = stored;
+    copy.backlog = backlog;
+    copy.outliving = outliving;
+    copy.readByGroup.putAll(readByGroup);
+    copy.backlogByGroup.putAll(backlogByGroup);
+    copy.outlivingByGroup.putAll(outlivingByGroup);
+    return copy;
+  }
 
   /** What the deferred messages count towards the storage quota. */
   long deferredBytes() {
-    return Math.max(0, deferred.bytes - endedBytes);
-  }
-
-  /** Notes that all deferred messages of a group have ended. */
-  void endDeferred(Group group) {
-    endedBytes += backlogOf(group).open.bytes;
-    backlogByGroup.computeIfPresent(group, (_, tally) -> tally.with(Open.NONE));
+    long bytes = 0;
+    if (backlog.messages > 0) {
+      for (var tally : backlogByGroup.values()) {
+        bytes += tally.open.bytes;
+      }
+    }
+    return bytes;
   }
 
   /** The messages that are stored only as the copies of deferred messages. */
   public long outliving() {
-    return deferred.messages;
+    return outliving.messages;
   }
 
   /** The stored messages, in segments or as copies. */
@@ -141,14 +166,14 @@ public final class PagedSums {
     return stored.messages + outliving();
   }
 
-  Tally deferredReadBy(Group group) {
-    return deferredReadByGroup.getOrDefault(group, Tally.NONE);
+  Outliving outlivingReadBy(Group group) {
+    return outlivingByGroup.getOrDefault(group, Outliving.NONE);
   }
 
   /** Notes that a group reads all partitions. */
   void readAll(Group group) {
     readByGroup.put(group, stored);
-    deferredReadByGroup.put(group, deferred);
+    outlivingByGroup.put(group, outliving);
   }
 
   public Tally stored() {
@@ -170,108 +195,133 @@ public final class PagedSums {
 
   /** A group's backlog, with all messages of the partitions that the group does not read. */
   public Tally depthOf(Group group) {
-    var unreadCopies = deferred.plus(deferredReadBy(group), -1);
+    var unread = outliving.plus(outlivingReadBy(group), -1);
+    var unreadCopies = new Tally(0, unread.emptyPartitions, unread.messages, 0, 0);
     return stored.plus(readBy(group), -1).plus(unreadCopies, 1).unread().plus(backlogOf(group), 1);
   }
 
-  /** Adds (1) or subtracts (-1) a partition. */
-  void count(Partition partition, int sign) {
+  /**
+   * Adds (1) or subtracts (-1) a partition.
+   *
+   * @param removed a group to leave out, or null
+   */
+  void count(Partition partition, int sign, StoredSize size, Group removed) {
     long messages = partition.nextOffset - partition.firstOffset;
     var own =
         new Tally(
-            1, Long.signum(messages), messages, partition.segmentCount, partition.storedBytes());
+            1,
+            Long.signum(messages),
+            messages,
+            partition.segmentCount,
+            partition.storedBytes(size));
+    var copies = new Outliving(partition.retained() - messages, messages == 0 ? 1 : 0);
     stored = stored.plus(own, sign);
-    var totals = partition.deferredTotals();
-    var copies =
-        totals.rows() == 0
-            ? Tally.NONE
-            : new Tally(1, messages == 0 ? 1 : 0, totals.outliving(), 0, totals.bytes());
-    deferred = deferred.plus(copies, sign);
-    endedBytes = Math.max(0, endedBytes - (totals.bytes() - partition.deferredBytes()));
-    backlog =
-        backlog.plus(
-            backlogIn(
-                partition, partition.pending(), partition.openCount(), partition.waiting(), 0),
-            sign);
+    outliving = outliving.plus(copies, sign);
+
+    boolean isRead = false;
+    long pending = 0;
+    long ready = 0;
     for (var group : partition.queue.groups.values()) {
       var cursor = partition.cursor(group);
-      if (group.subscribes() || cursor != null) {
+      if (group != removed && (group.subscribes() || cursor != null)) {
         var ofGroup =
             cursor == null
-                ? backlogIn(partition, messages, 0, 0, 0)
+                ? own.unread()
                 : backlogIn(
-                    partition,
+                    own,
                     cursor.pending(),
                     cursor.openCount(),
                     cursor.waitingCount(),
                     cursor.deferredBytes());
         readByGroup.put(group, readBy(group).plus(own, sign));
         backlogByGroup.put(group, backlogOf(group).plus(ofGroup, sign));
-        if (totals.rows() > 0) {
-          deferredReadByGroup.put(group, deferredReadBy(group).plus(copies, sign));
+        if (copies.messages > 0) {
+          outlivingByGroup.put(group, outlivingReadBy(group).plus(copies, sign));
         }
+        isRead = true;
+        pending = Math.max(pending, ofGroup.messages);
+        ready = Math.max(ready, ofGroup.ready());
       }
     }
+    long waiting = pending - ready;
+    backlog =
+        backlog.plus(isRead ? backlogIn(own, pending, waiting, waiting, 0) : own.unread(), sign);
   }
 
   private static Tally backlogIn(
-      Partition partition, long pending, long open, long waiting, long openBytes) {
+      Tally partition, long pending, long open, long waiting, long openBytes) {
     if (pending == 0) {
       return Tally.NONE;
     }
-    long bytes = partition.storedBytes() - partition.completedBytes(pending);
+    long bytes =
+        partition.bytes - Partition.completedBytes(partition.bytes, partition.messages, pending);
     return new Tally(
         1, 1, pending, 0, bytes, new Open(open, waiting, waiting == pending ? 1 : 0, openBytes));
   }
 
   /**
-   * Adds partitions to the stored totals and to each given group's backlog. The queue's backlog
-   * grows only if a group is given.
+   * Adds partitions to the stored totals, perhaps to the queue's backlog, and to that of some
+   * groups.
    */
-  void addUnread(Tally partitions, Set<Group> groups) {
+  void addSummed(Tally partitions, boolean isBacklog, List<Group> groups) {
     stored = stored.plus(partitions, 1);
-    backlog = groups.isEmpty() ? backlog : backlog.plus(partitions, 1);
+    backlog = isBacklog ? backlog.plus(partitions, 1) : backlog;
     groups.forEach(group -> backlogByGroup.put(group, backlogOf(group).plus(partitions, 1)));
   }
 
   /** Sets the queue's backlog from those of its groups; false if they don't determine it. */
-  boolean deriveBacklog(Set<Group> unknown) {
-    var lagging =
-        backlogByGroup.keySet().stream()
-            .filter(group -> !unknown.contains(group))
-            .map(this::backlogOf)
-            .filter(tally -> tally.messages > 0)
-            .toList();
-    boolean isAllPending =
-        readByGroup.values().stream().allMatch(read -> read.messages == 0)
-            || lagging.stream().anyMatch(tally -> tally.messages == stored.messages);
-    boolean mayHaveOpen =
-        (deferred.partitions > 0 && !unknown.isEmpty())
-            || lagging.stream().anyMatch(tally -> tally.open.messages > 0);
-    if (isAllPending && !mayHaveOpen) {
+  boolean deriveBacklog() {
+    var lagging = backlogByGroup.values().stream().filter(tally -> tally.messages > 0).toList();
+    if (outliving() == 0
+        && (isUnread() || lagging.stream().anyMatch(tally -> tally.ready() == stored.messages))) {
       backlog = stored.unread();
       return true;
     }
-    if (unknown.isEmpty() && lagging.size() <= 1 && hasReaderOfAll()) {
+    if (lagging.size() <= 1 && hasReaderOfAll()) {
       backlog = lagging.isEmpty() ? Tally.NONE : lagging.getFirst();
       return true;
     }
     return false;
   }
 
-  /** Sets the queue's backlog to that of its most lagging group, which is a lower bound. */
-  void resetBacklog() {
-    backlog = backlogByGroup.values().stream().reduce(Tally.NONE, Tally::max);
+  /** Follows the end of one group's deferred messages; false if others may hold the same ones. */
+  boolean deriveOutliving() {
+    if (backlogByGroup.values().stream().allMatch(tally -> tally.open.messages == 0)) {
+      outliving = Outliving.NONE;
+      outlivingByGroup.clear();
+    }
+    return outliving() == 0;
+  }
+
+  /** Takes the outliving messages from a recount, which may lack groups that have joined since. */
+  void takeOutliving(PagedSums counted) {
+    outliving = counted.outliving;
+    for (var group : readByGroup.keySet()) {
+      outlivingByGroup.put(group, readsAll(group) ? outliving : counted.outlivingReadBy(group));
+    }
   }
 
   void remove(Group group) {
     readByGroup.remove(group);
-    deferredReadByGroup.remove(group);
+    outlivingByGroup.remove(group);
     backlogByGroup.remove(group);
   }
 
+  /** Whether no group reads any stored message. */
+  boolean isUnread() {
+    return readByGroup.values().stream().allMatch(read -> read.messages == 0);
+  }
+
+  private boolean readsAll(Group group) {
+    return readBy(group).partitions == stored.partitions;
+  }
+
   boolean hasReaderOfAll() {
-    return readByGroup.values().stream().anyMatch(read -> read.partitions == stored.partitions);
+    return hasReaderOfAllBeside(null);
+  }
+
+  boolean hasReaderOfAllBeside(Group other) {
+    return readByGroup.keySet().stream().anyMatch(group -> group != other && readsAll(group));
   }
 
   void purge() {
@@ -279,8 +329,7 @@ public final class PagedSums {
     readByGroup.replaceAll((_, read) -> new Tally(read.partitions, 0, 0, 0, 0));
     backlog = Tally.NONE;
     backlogByGroup.clear();
-    deferred = Tally.NONE;
-    endedBytes = 0;
-    deferredReadByGroup.clear();
+    outliving = Outliving.NONE;
+    outlivingByGroup.clear();
   }
 }

@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
  * stay readable.
  */
 final class PagingState {
-  private static final int FORMAT = 5;
+  private static final int FORMAT = 6;
 
   /** Stands for the end of time, which a move must not shift. */
   private static final long NEVER = -1;
@@ -31,9 +31,11 @@ final class PagingState {
     paged.sums.stored.save(out);
     paged.sums.backlog.save(out);
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
-    out.number(paged.spanMicrosMax)
-        .optional(paged.recount(), recount -> out.flag(recount.countsBytes));
+    out.number(paged.spanMicrosMax).flag(paged.areSumsInDoubt);
     out.optional(paged.hasDeferred() ? paged : null, _ -> saveDeferred(paged, out));
+    out.each(
+        queue.groups.values().stream().filter(Group::awaitsRecount).toList(),
+        group -> out.text(group.name));
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -64,16 +66,15 @@ final class PagingState {
 
   private static void saveDeferred(PagedOut paged, StateOutput out) {
     var sums = paged.sums;
-    sums.deferred.save(out);
-    out.number(sums.endedBytes);
+    sums.outliving.save(out);
     sums.backlog.open().save(out);
     for (var group : paged.groups.keySet()) {
-      sums.deferredReadBy(group).save(out);
+      sums.outlivingReadBy(group).save(out);
       sums.backlogOf(group).open().save(out);
     }
   }
 
-  /** Fills the empty state of a queue that has its groups. A recount begins anew. */
+  /** Fills the empty state of a queue that has its groups. */
   static void restore(Queue queue, PagingRow row) {
     var paged = queue.pagedOut;
     var in = new StateInput(row.state());
@@ -107,19 +108,24 @@ final class PagingState {
         .values()
         .forEach(own -> own.passedBeforeMicros = format == 1 ? Long.MAX_VALUE : times.getAsLong());
     paged.spanMicrosMax = format == 1 ? Long.MAX_VALUE : in.number();
-    boolean wasRecounting = in.flag();
-    boolean wasCountingBytes = wasRecounting && in.flag();
+    boolean wereInDoubt = in.flag();
+    if (wereInDoubt && format < 6) {
+      // These formats have an unused flag here.
+      var _ = in.flag();
+    }
     // Formats 3 and 4 end with unused values.
     if (format >= 5 && in.flag()) {
-      restoreDeferred(paged, in);
+      restoreDeferred(paged, format, in);
+    }
+    if (format >= 6) {
+      in.each(() -> paged.waiting.add(queue.groups.get(in.text()).subscription()));
     }
     if (format >= 4) {
       restoreDelays(paged, format, times);
     }
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
-    if (wasRecounting || format < 3) {
-      new Recounts(paged).updateSums(paged.groups.keySet(), wasCountingBytes);
-    }
+    // Format 5 counts the copies of ended messages until their rows are deleted.
+    paged.areSumsInDoubt = wereInDoubt || format < 3 || (format == 5 && paged.hasOutdatedRows());
   }
 
   /**
@@ -140,15 +146,26 @@ final class PagingState {
     }
   }
 
-  private static void restoreDeferred(PagedOut paged, StateInput in) {
+  private static void restoreDeferred(PagedOut paged, long format, StateInput in) {
     var sums = paged.sums;
-    sums.deferred = Tally.restore(in);
-    sums.endedBytes = in.number();
+    sums.outliving = restoreOutliving(format, in);
+    if (format == 5) {
+      // Format 5 has an unused number here.
+      var _ = in.number();
+    }
     sums.backlog = sums.backlog.with(PagedSums.Open.restore(in));
     for (var group : paged.groups.keySet()) {
-      sums.deferredReadByGroup.put(group, Tally.restore(in));
+      sums.outlivingByGroup.put(group, restoreOutliving(format, in));
       sums.backlogByGroup.put(group, sums.backlogOf(group).with(PagedSums.Open.restore(in)));
     }
+  }
+
+  private static PagedSums.Outliving restoreOutliving(long format, StateInput in) {
+    if (format > 5) {
+      return PagedSums.Outliving.restore(in);
+    }
+    var tally = Tally.restore(in);
+    return new PagedSums.Outliving(tally.messages(), tally.filled());
   }
 
   private static void restoreDelays(PagedOut paged, long format, LongSupplier times) {

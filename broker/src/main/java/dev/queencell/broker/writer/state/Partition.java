@@ -8,6 +8,7 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredSize;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -189,8 +190,12 @@ public final class Partition {
 
   /** What the partition counts towards its tenant's storage. */
   public long storedBytes() {
+    return storedBytes(queue.storedSize());
+  }
+
+  long storedBytes(StoredSize size) {
     return retainedBytes
-        + queue.storedSize().overheadBytes(segmentCount, sealedEnd() - firstOffset, spanMicros());
+        + size.overheadBytes(segmentCount, sealedEnd() - firstOffset, spanMicros());
   }
 
   /** The time between the oldest and the newest stored message. */
@@ -264,13 +269,12 @@ public final class Partition {
 
   /** The part of {@link #storedBytes} that every group has completed, by the number of messages. */
   public long completedBytes() {
-    return completedBytes(pending());
+    return completedBytes(storedBytes(), nextOffset - firstOffset, pending());
   }
 
-  /** The completed part of {@link #storedBytes} for a reader with so many pending messages. */
-  long completedBytes(long pending) {
-    long stored = nextOffset - firstOffset;
-    return pending >= stored ? 0 : Math.round(storedBytes() * (1 - (double) pending / stored));
+  /** The completed part of the bytes of some stored messages, of which so many are pending. */
+  static long completedBytes(long bytes, long stored, long pending) {
+    return pending >= stored ? 0 : Math.round(bytes * (1 - (double) pending / stored));
   }
 
   /** The offset after the last sealed message; an open segment does not count. */
@@ -430,14 +434,12 @@ public final class Partition {
 
   /** The messages that are stored: in segments, or only as the copies of stragglers. */
   public long retained() {
-    return nextOffset
-        - firstOffset
-        + (pagedRow == null ? outliving() : deferredTotals().outliving());
+    return nextOffset - firstOffset + outliving();
   }
 
   /** The open messages whose segments are gone. */
   private long outliving() {
-    if (queue.copyBytes == 0 || firstOffset == 0) {
+    if (firstOffset == 0 || (pagedRow == null ? queue.copyBytes : openCount()) == 0) {
       return 0;
     }
     var copied = new Roaring64NavigableMap(false, false);
@@ -465,16 +467,16 @@ public final class Partition {
     return count;
   }
 
-  /**
-   * The deferred messages of a partition that is paged out, or about to be, including the rows that
-   * a later seek or a group's deletion has ended.
-   */
+  /** Whether a paged-out partition that was read without its cursors may have stored messages. */
+  public boolean mayRetain() {
+    return retained() > 0
+        || (pagedRow != null
+            && pagedRow.deferred().outliving() > 0
+            && queue.pagedOut.sums.outliving() > 0);
+  }
+
+  /** The deferred messages of a partition that is about to be paged out. */
   DeferredTotals deferredTotals() {
-    if (pagedRow != null) {
-      return pagedRow.epoch() < queue.pagedOut.purgedEpoch
-          ? DeferredTotals.NONE
-          : pagedRow.deferred();
-    }
     return openCount() == 0
         ? DeferredTotals.NONE
         : new DeferredTotals((int) openCount(), deferredBytes(), (int) outliving());

@@ -503,8 +503,8 @@ public final class QueueDirectory {
 
   /** Deletes a group that has no cursors. */
   public void remove(Group group) {
+    new PagedChanges(group.queue.pagedOut).apply(new PagedChange.Remove(group.name));
     group.queue.groups.remove(group.name);
-    new PagedChanges(group.queue.pagedOut).removeGroup(group);
     group.queue.charge.count(group, -1);
     if (group.subscribes()) {
       group.queue.filled.unsubscribe(group);
@@ -556,6 +556,10 @@ public final class QueueDirectory {
     queue.charge.release();
     queue.groups.values().forEach(group -> group.seeding = false);
     commit.rows().deletedQueues.add(queue.id);
+    if (!queue.pagedOut.waiting.isEmpty()) {
+      // The pager cancels the waiting changes.
+      commit.pagingDue.add(queue);
+    }
   }
 
   /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */

@@ -3,193 +3,183 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.StoredSize;
+import dev.queencell.broker.writer.state.PagedChange.Place;
+import dev.queencell.broker.writer.state.PagedChange.Remove;
+import dev.queencell.broker.writer.state.PagedChange.Resize;
 import dev.queencell.broker.writer.state.PagedOut.Recount;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
+import java.util.Map;
+import java.util.stream.Stream;
 
 /**
- * Finds the {@link PagedSums} that a change of the whole queue has left unknown. Some follow from
- * the others. A <em>recount</em> gets the rest, in steps along the order of last writes: PostgreSQL
- * adds up the partitions whose backlog follows from their own row, and only the other partitions
- * are read with their cursors. A backlog grows with each step, and never exceeds its true value.
+ * Counts the {@link PagedSums} that a waiting change will leave, before the change is made. This
+ * <em>recount</em> scans in steps along the order of last writes. PostgreSQL adds up the partitions
+ * whose backlog follows from their own row. The others are read with their cursors, and counted as
+ * <em>previews</em>: copies to which the change is applied.
  */
 public record Recounts(PagedOut paged) {
+  /**
+   * One scan of a recount.
+   *
+   * @param summable selects the partitions that PostgreSQL adds up
+   * @param isBacklog all their messages are in the queue's backlog; otherwise none is
+   * @param replaying groups that have completed none of those messages
+   * @param validUpTo beyond this position, the groups being counted may have other backlogs
+   */
+  public record Step(
+      PagedRows.Summable summable, boolean isBacklog, List<Group> replaying, Position validUpTo) {}
 
-  private Set<Group> unknownGroups() {
-    return paged.recount == null ? new HashSet<>() : new HashSet<>(paged.recount.groups);
+  /** Whether the first waiting change can be made without a further read. */
+  public boolean isFirstChangeKnown() {
+    return !paged.areSumsInDoubt && first().isKnown();
   }
 
-  /** The groups that may have a paged-out backlog. */
-  private Set<Group> laggingGroups() {
-    return paged.groups.keySet().stream()
-        .filter(group -> !paged.backlogAfter(group).isEnd())
-        .collect(Collectors.toSet());
+  /** The change to count next. Sums in doubt are counted like a change of the size estimate. */
+  private ChangeOutcome first() {
+    return new ChangeOutcome(
+        paged,
+        paged.areSumsInDoubt ? new Resize(paged.queue.storedSize()) : paged.waiting.first().change);
   }
 
-  /** Searches all partitions for a group's backlog, and counts that backlog again. */
-  public void rescan(Group group) {
-    paged.of(group).replayAfter = Position.START;
-    backlogChanged(group, false);
-  }
-
-  /** Follows a change of one group's backlog. A recount of other groups keeps its progress. */
-  void backlogChanged(Group group, boolean isKnown) {
-    var unknown = unknownGroups();
-    paged.sums.resetBacklog();
-    if (!isKnown) {
-      unknown.add(group);
-    } else if (!unknown.remove(group) && !unknown.isEmpty() && !paged.recount.countsBytes) {
-      paged.recount.isQueueBacklogOutdated = true;
-      return;
+  /** Begins the recount that is due, unless it is under way; false if none needs a read. */
+  public boolean prepare() {
+    boolean isDue = paged.areSumsInDoubt || paged.waiting.isFirstIn(WaitingChanges.Phase.WAITING);
+    if (!isDue || isFirstChangeKnown()) {
+      return false;
     }
-    updateSums(unknown, false);
-  }
-
-  /** Derives the sums that follow from the known ones, and starts a recount for the others. */
-  void updateSums(Set<Group> unknownBacklogs, boolean areBytesUnknown) {
-    boolean countsBytes = areBytesUnknown || (paged.recount != null && paged.recount.countsBytes);
-    var counted = new HashSet<Group>();
-    for (var group : countsBytes ? paged.groups.keySet() : unknownBacklogs) {
-      if (paged.backlogAfter(group).isEnd()) {
-        paged.sums.backlogByGroup.remove(group);
-      } else {
-        counted.add(group);
+    var outcome = first();
+    if (outcome.awaitsCleanup()) {
+      paged.recount = null;
+      return false;
+    }
+    if (!outcome.isBeingCounted()) {
+      var preview = outcome.preview();
+      paged.recount = new Recount(preview);
+      if (preview.hasReaderOfAll() && !(preview.change() instanceof Resize)) {
+        paged.recount.after = firstBacklog(laggingGroups().values().stream());
       }
     }
-    boolean countsQueueBacklog = countsBytes || !paged.sums.deriveBacklog(counted);
-    // The new epoch discards a read for the former recount.
-    paged.epoch++;
-    if (countsQueueBacklog || !counted.isEmpty()) {
-      wakeSubscribers();
-      paged.recount = begin(counted, countsQueueBacklog, countsBytes);
-      paged.recountEnd = paged.recountEnd == null ? new CompletableFuture<>() : paged.recountEnd;
-      paged.changed();
-    } else {
-      finish();
-    }
+    return true;
   }
 
-  private Recount begin(Set<Group> groups, boolean countsQueueBacklog, boolean countsBytes) {
-    var recount = new Recount();
-    recount.groups = groups;
-    recount.countsQueueBacklog = countsQueueBacklog;
-    recount.countsBytes = countsBytes;
-    recount.replaying = groups.isEmpty() ? laggingGroups() : groups;
-    recount.summable = summable(recount.replaying);
-    var concerned = countsQueueBacklog ? laggingGroups() : groups;
-    recount.after =
-        countsBytes || (countsQueueBacklog && !paged.sums.hasReaderOfAll())
-            ? Position.START
-            : concerned.stream()
-                .map(paged::backlogAfter)
-                .min(Comparator.naturalOrder())
-                .orElse(Position.END);
-    return recount;
+  /** The groups that may have a paged-out backlog after the change, with their state then. */
+  private Map<Group, PagedGroup> laggingGroups() {
+    var preview = paged.recount.preview;
+    var groups = new LinkedHashMap<>(paged.groups);
+    groups.remove(preview.group());
+    if (preview.change() instanceof Place place) {
+      groups.put(preview.group(), new PlacementPlan(paged, preview.group(), place).preview());
+    }
+    groups.values().removeIf(own -> own.backlogAfter().isEnd());
+    return groups;
+  }
+
+  private static Position firstBacklog(Stream<PagedGroup> groups) {
+    return groups.map(PagedGroup::backlogAfter).min(Comparator.naturalOrder()).orElse(Position.END);
   }
 
   /**
-   * Selects the partitions that the last seek of each replaying group has rewound to their
-   * beginning. Without such groups, no partition that is read has a backlog.
+   * Plans the next scan. It adds up what the changing groups replay. In front of their backlogs
+   * only the queue's backlog is unknown, so it adds up what the most lagging other group replays.
    */
-  private PagedRows.Summable summable(Set<Group> replaying) {
-    long beforeEpoch = replaying.isEmpty() && !paged.sums.hasReaderOfAll() ? 0 : paged.epoch;
+  public Step nextStep() {
+    var recount = paged.recount;
+    var lagging = laggingGroups();
+    var changing = lagging.keySet().stream().filter(recount.preview::changesBacklogOf).toList();
+    var changingAfter = firstBacklog(changing.stream().map(lagging::get));
+    if (!changing.isEmpty()
+        && (recount.isNearChanging || recount.after.compareTo(changingAfter) >= 0)) {
+      return new Step(
+          rewound(changing.stream().map(lagging::get).toList()), true, changing, Position.END);
+    }
+    var slowest =
+        lagging.keySet().stream()
+            .filter(group -> !recount.preview.changesBacklogOf(group))
+            .max(Comparator.comparingLong(group -> paged.sums.backlogOf(group).messages()));
+    if (slowest.isPresent()) {
+      return new Step(rewound(List.of(lagging.get(slowest.get()))), true, List.of(), changingAfter);
+    }
+    boolean isRead = recount.preview.hasReaderOfAll();
+    long beforeEpoch = isRead || paged.sums.isUnread() ? Long.MAX_VALUE : 0;
+    return new Step(
+        new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, 0),
+        !isRead,
+        List.of(),
+        changingAfter);
+  }
+
+  /** Selects the partitions that the last seek of each group has rewound to their beginning. */
+  private PagedRows.Summable rewound(List<PagedGroup> groups) {
+    long beforeEpoch = Long.MAX_VALUE;
     long sinceMicros = 0;
-    for (var group : replaying) {
-      var seek = paged.of(group).lastSeek();
+    for (var own : groups) {
+      var seek = own.lastSeek();
       beforeEpoch = Math.min(beforeEpoch, seek == null ? 0 : seek.epoch());
       sinceMicros = Math.max(sinceMicros, seek == null ? 0 : seek.sinceMicros());
     }
     return new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, sinceMicros);
   }
 
-  /** Adds one step of the recount: a sum, and the partitions that the sum has left out. */
-  public void addStep(PagedRows.Sum sum, List<Partition> others) {
+  /** How the stored bytes are estimated after the change. */
+  public StoredSize size() {
+    return paged.recount.preview.change() instanceof Resize(var size)
+        ? size
+        : paged.queue.storedSize();
+  }
+
+  /** Adds the result of a scan: a sum, and previews of the partitions that the sum leaves out. */
+  public void add(Step step, PagedRows.Sum sum, List<Partition> previews) {
     var recount = paged.recount;
-    others.forEach(partition -> recount.sums.count(partition, 1));
-    others.forEach(paged::noteConsumed);
+    if (sum.partitions() > 0 && sum.next().compareTo(step.validUpTo) > 0) {
+      recount.isNearChanging = true;
+      return;
+    }
     var tally =
         new PagedSums.Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
-    recount.sums.addUnread(tally, recount.replaying);
+    recount.sums.addSummed(tally, step.isBacklog, step.replaying);
     recount.after = sum.next();
-    if (sum.next().isEnd()) {
-      publish(recount);
-    } else {
-      publishProgress(recount);
+    add(previews);
+  }
+
+  /** Adds the previews of partitions up to the scan's position. */
+  public void add(List<Partition> previews) {
+    var recount = paged.recount;
+    var group = recount.preview.group();
+    for (var preview : previews) {
+      recount.uncounted.remove(preview.id);
+      count(preview, 1);
+      var cursor = group == null ? null : preview.cursor(group);
+      recount.hasConsumed |= cursor != null && PagedOut.hasConsumed(cursor);
+    }
+    if (paged.areSumsInDoubt) {
+      first().countedSums().ifPresent(this::endDoubt);
     }
   }
 
-  private void publishProgress(Recount recount) {
-    var sums = paged.sums;
-    for (var group : recount.groups) {
-      var backlog =
-          sums.backlogByGroup.merge(group, recount.sums.backlogOf(group), PagedSums.Tally::max);
-      sums.backlog = sums.backlog.max(backlog);
-    }
-    if (!recount.isQueueBacklogOutdated) {
-      sums.backlog = sums.backlog.max(recount.sums.backlog);
-    }
-    paged.queue.size.readersChanged();
+  private void endDoubt(PagedSums counted) {
+    paged.areSumsInDoubt = false;
+    paged.replaceSums(counted);
   }
 
-  /** Wakes the pops that wait for a recount which is about to end or be replaced. */
-  private void wakeSubscribers() {
-    unknownGroups().forEach(group -> group.consumers.touch(null));
-  }
-
-  private void publish(Recount recount) {
-    var sums = paged.sums;
-    recount.groups.forEach(group -> sums.backlogByGroup.put(group, recount.sums.backlogOf(group)));
-    if (recount.countsBytes) {
-      sums.stored = sums.stored.withBytes(recount.sums.stored.bytes());
-    }
-    if (recount.isQueueBacklogOutdated) {
-      updateSums(Set.of(), false);
-    } else {
-      sums.backlog = recount.countsQueueBacklog ? recount.sums.backlog : sums.backlog;
-      finish();
+  /** Takes a partition that is about to be paged in out of the recount. */
+  public void remove(Partition preview) {
+    var recount = paged.recount;
+    if (!recount.uncounted.remove(preview.id) && !preview.isAfter(recount.after)) {
+      count(preview, -1);
     }
   }
 
-  void finish() {
-    if (paged.recountEnd != null) {
-      paged.recountEnd.complete(null);
-    }
-    paged.recountEnd = null;
-    wakeSubscribers();
-    paged.recount = null;
-    paged.queue.size.readersChanged();
-    paged.changed();
+  private void count(Partition preview, int sign) {
+    var assumed = paged.recount.preview;
+    var removed = assumed.change() instanceof Remove ? assumed.group() : null;
+    paged.recount.sums.count(preview, sign, size(), removed);
   }
 
-  /** Follows new options by which the stored bytes are estimated. */
-  void resize(StoredSize before, StoredSize now) {
-    if (now.equals(before)) {
-      return;
-    }
-    if (!before.ignoresSpan(paged.spanMicrosMax) || !now.ignoresSpan(paged.spanMicrosMax)) {
-      updateSums(unknownGroups(), true);
-      return;
-    }
-    var stored = paged.sums.stored;
-    long moreBytes =
-        now.overheadBytes(stored.segments(), stored.messages(), 0)
-            - before.overheadBytes(stored.segments(), stored.messages(), 0);
-    if (moreBytes != 0) {
-      paged.sums.stored = stored.withBytes(stored.bytes() + moreBytes);
-      var unknown = unknownGroups();
-      unknown.addAll(laggingGroups());
-      updateSums(unknown, false);
-    }
-  }
-
-  /** Forgets a deleted group. */
-  void forget(Group group) {
-    if (paged.recount != null) {
-      paged.recount.sums.remove(group);
-    }
+  /** Searches all partitions for a group's backlog, and counts all sums again. */
+  public void rescan(Group group) {
+    paged.of(group).replayAfter = Position.START;
+    paged.doubtSums();
   }
 }

@@ -3,13 +3,12 @@
 // from its cursors, so that polling them scans no messages.
 import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../kit.js";
 import { keepsOrder } from "./delivery.js";
-import { RECOUNTING, severity, standingOf } from "./standing.js";
+import { severity, standingOf } from "./standing.js";
 
 export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
 
-function standingOfQueue({ paused, messages, recounting }, [worst]) {
+function standingOfQueue({ paused, messages }, [worst]) {
   if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
-  if (recounting) return RECOUNTING;
   if (worst && severity(worst.standing) > 1) return worst.standing;
   if (messages.deadLetter > 0) return { tone: "warn", word: "Dead letters" };
   if (worst) return worst.standing;

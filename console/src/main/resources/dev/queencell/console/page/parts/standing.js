@@ -156,19 +156,12 @@ const WITHOUT_QUEUE = {
   advice: "Compare the queue's name in the consumer and in the producer.",
 };
 
-export const RECOUNTING = {
-  word: "Recounting",
-  why: "The broker is recounting the queue's backlog, so its totals may be outdated.",
-  advice: "Pushes and pops go on meanwhile.",
-};
-
 /** A group's row with the facts of the partition that raises its alarm. */
 const atAlarm = (row) => ({ ...row, ...row.alarmAt });
 
 /** { tone, word, why, advice } for a row of /consumer-groups, and its queue if that exists. */
 export function standingOf(row, queue) {
   if (!queue) return WITHOUT_QUEUE;
-  if (queue.recounting) return RECOUNTING;
   const group = atAlarm(row);
   const byReason = BY_REASON[group.reason] ?? consuming;
   const isJob = isWorkQueue(group) && ["leased", "retrying", "delayed"].includes(group.reason);

@@ -54,12 +54,8 @@ function Move({ group, partition }) {
     const place =
       to === "end" ? { toEnd: true } : { timestamp: new Date(to === "time" ? time : 0) };
     const within = partition ? route`/partitions/${partition}` : "";
-    const { partitionsUpdated = 1, recounting } = await post(
-      `${pathOf(group)}${within}/seek`,
-      place,
-    );
-    const rest = recounting ? " The broker is still counting the backlog." : "";
-    return `Reset the group's offset on ${some(partitionsUpdated, "partition")}.${rest}`;
+    const { partitionsUpdated = 1 } = await post(`${pathOf(group)}${within}/seek`, place);
+    return `Reset the group's offset on ${some(partitionsUpdated, "partition")}.`;
   }
   const title = `Reset the offsets of ${groupName(group.name)} on ${partition ? `partition ${partition}` : group.queueName}`;
   return html`

@@ -1,0 +1,94 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.writer.state.PagedGroup.Placement;
+import dev.queencell.broker.writer.state.PagedOut.Expiry;
+import dev.queencell.broker.writer.state.PagedSums.Tally;
+import java.util.Optional;
+
+/** What a subscription or a seek would do to a group's paged-out cursors at this instant. */
+final class PlacementPlan {
+  /** No paged-out message was written since the placement's time. */
+  final boolean skipsAll;
+
+  /** The placement moves no cursor, and adds none. */
+  final boolean changesNothing;
+
+  private final PagedOut paged;
+  private final Group group;
+  private final Placement.Kind kind;
+  private final long startMicros;
+  private final boolean subscribesFirst;
+  private final boolean mayKeepDeferred;
+
+  PlacementPlan(PagedOut paged, Group group, PagedChange.Place place) {
+    this.paged = paged;
+    this.group = group;
+    long read = paged.sums.readBy(group).partitions();
+    boolean isBack = place.kind() == Placement.Kind.SEEK_BACK;
+    skipsAll = place.sinceMicros() > paged.newestMicros;
+    boolean onlyAddsCursors = place.kind() == Placement.Kind.SUBSCRIPTION || (isBack && skipsAll);
+    changesNothing = paged.count() == 0 || (onlyAddsCursors && read == paged.count());
+
+    // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
+    kind = read == 0 || (isBack && paged.isCaughtUp(group)) ? Placement.Kind.SEEK : place.kind();
+    // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
+    subscribesFirst = kind == Placement.Kind.SEEK_BACK && read < paged.count();
+    // Unlike a seek to the end, a seek to a time behind all messages keeps the scheduled jobs.
+    startMicros = skipsAll && !paged.hasDeferred(group) ? Long.MAX_VALUE : place.sinceMicros();
+    mayKeepDeferred = paged.hasDeferred(group) && !endsAllDeferred();
+  }
+
+  /** Whether the placement skips all deferred messages, or has all read again from segments. */
+  private boolean endsAllDeferred() {
+    return startMicros == Long.MAX_VALUE
+        ? kind == Placement.Kind.SEEK
+        : readsAll() && paged.sums.outliving() == 0;
+  }
+
+  /** Whether the placement rewinds every cursor to its partition's first segment. */
+  private boolean readsAll() {
+    return kind != Placement.Kind.SUBSCRIPTION
+        && startMicros != Long.MAX_VALUE
+        && startMicros <= paged.expiresAfter.get(Expiry.AGE).micros();
+  }
+
+  boolean changesBacklog() {
+    return !changesNothing && !(skipsAll && paged.isCaughtUp(group) && paged.sums.hasReaderOfAll());
+  }
+
+  /** Whether the group has no room for the placement until the rows of ended jobs are deleted. */
+  boolean awaitsCleanup() {
+    return !changesNothing
+        && kind == Placement.Kind.SEEK
+        && startMicros != Long.MAX_VALUE
+        && paged.hasOutdatedRows()
+        && paged.copyOf(group).isFull();
+  }
+
+  /** Records the placement in a group's state, for the partitions paged out before an epoch. */
+  void addTo(PagedGroup own, long epoch) {
+    if (subscribesFirst) {
+      own.add(
+          new Placement(Placement.Kind.SUBSCRIPTION, epoch, startMicros), paged.hasOutdatedRows());
+    }
+    if (kind == Placement.Kind.SEEK && !mayKeepDeferred) {
+      own.clearBacklog();
+    }
+    own.add(new Placement(kind, epoch, startMicros), paged.hasOutdatedRows());
+  }
+
+  /** A copy of the group's state in which the placement applies to all partitions. */
+  PagedGroup preview() {
+    var placed = paged.copyOf(group);
+    addTo(placed, Long.MAX_VALUE);
+    return placed;
+  }
+
+  /** The group's backlog after the placement; empty unless it is all messages or none. */
+  Optional<Tally> backlog() {
+    if (readsAll() && !mayKeepDeferred) {
+      return Optional.of(paged.sums.stored.unread());
+    }
+    return preview().backlogAfter().isEnd() ? Optional.of(Tally.NONE) : Optional.empty();
+  }
+}

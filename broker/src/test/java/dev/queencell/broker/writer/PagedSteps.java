@@ -1,0 +1,58 @@
+package dev.queencell.broker.writer;
+
+import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.writer.admin.GroupAdmin;
+import dev.queencell.broker.writer.state.Seek;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * Starts the part of a call that changes paged-out partitions. Unlike the call, it does not block,
+ * so a test can hold the reads of its recount.
+ */
+record PagedSteps(Simulation simulation) {
+  CompletableFuture<Boolean> seek(CursorKey key, Seek seek) {
+    return start(
+        key.tenant(),
+        (writer, work, gate) -> {
+          if (writer.groupAdmin.movePagedOut(key, seek, gate::admits)) {
+            work.finish(true);
+          }
+        });
+  }
+
+  /** Deletes a group, or only begins the requeue that has to come first. */
+  CompletableFuture<Boolean> delete(CursorKey key, boolean withSubscription) {
+    return start(
+        key.tenant(),
+        (writer, work, gate) -> {
+          writer.committer.flush();
+          var groups = writer.groupAdmin.named(key.tenant(), key.group(), key.queue());
+          if (groups.stream().allMatch(group -> GroupAdmin.mayDelete(group, gate::admits))) {
+            if (writer
+                .groupAdmin
+                .delete(key.tenant(), key.group(), key.queue(), withSubscription)
+                .isEmpty()) {
+              writer.newRequeue(() -> {}).start(groups);
+            }
+            work.finish(true);
+          }
+        });
+  }
+
+  CompletableFuture<Boolean> configure(UUID tenant, String queue, ObjectNode options) {
+    return start(
+        tenant,
+        (writer, work, gate) -> {
+          if (writer.queueAdmin.mayConfigure(tenant, queue, options, false, gate::admits)) {
+            writer.queueAdmin.configure(tenant, queue, null, null, options, false);
+            work.finish(true);
+          }
+        });
+  }
+
+  private CompletableFuture<Boolean> start(UUID tenant, RecountCalls.Steps<Boolean> steps) {
+    return new RecountCalls(simulation.engine().calls()).start(tenant, steps);
+  }
+}

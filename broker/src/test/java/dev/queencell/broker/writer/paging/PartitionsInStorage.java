@@ -1,0 +1,31 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.journal.Storage;
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads all partitions of a queue at one instant, also while the pager's reads are held. */
+public final class PartitionsInStorage {
+  private PartitionsInStorage() {}
+
+  /** Call this between two passes of the writer. */
+  public static List<Partition> of(Queue queue, Storage.Reader stored, Cursors cursors)
+      throws SQLException {
+    boolean wasReading = queue.pagedOut.reads.isUnderWay;
+    var read = new PartitionRead(queue, true);
+    queue.pagedOut.reads.isUnderWay = wasReading;
+    read.rows.addAll(
+        stored.paged().page(queue.id, Order.LAST_WRITE, Position.START, Integer.MAX_VALUE));
+    read.complete(stored);
+
+    var all = new ArrayList<>(queue.partitions.values());
+    read.rows.forEach(row -> all.add(read.build(row, cursors)));
+    return all;
+  }
+}
