@@ -58,6 +58,24 @@ class PagedDeferredTest extends PagingFixture {
     checkAllWait("billing");
   }
 
+  /**
+   * Only the group "audit" has a further job in each partition, and those fall due in the opposite
+   * order.
+   */
+  private void deferJobsBehindThoseOfAnotherGroup() {
+    queue.configure("'delivery':'shared'");
+    for (int n = 0; n < JOBS; n++) {
+      queue.pushTo("order-" + n, 1_000 + 20 * n, "earlier");
+    }
+    long between = simulation.engine().calls().term().nowMicros() + 1_000;
+    simulation.pass(Duration.ofSeconds(1));
+    skipJobs();
+    simulation.seek(all("audit"), 0);
+    simulation.seek(all("billing"), between);
+    simulation.pass(Duration.ofSeconds(20));
+    simulation.kill();
+  }
+
   private void checkAllWait(String group) {
     simulation.pass(Duration.ofSeconds(10));
     var view = simulation.engine().queue(TENANT, "orders", group).orElseThrow();
@@ -416,9 +434,14 @@ class PagedDeferredTest extends PagingFixture {
     assertEquals(bytes, queue.view().retainedBytes());
   }
 
-  @Test
-  void aGroupsStatusHasTheJobThatIsDueNext() {
-    deferJobs(false);
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aGroupsStatusHasTheJobThatIsDueNext(boolean othersAreDueEarlier) {
+    if (othersAreDueEarlier) {
+      deferJobsBehindThoseOfAnotherGroup();
+    } else {
+      deferJobs(false);
+    }
     for (int next = JOBS - 1; next > JOBS - 5; next--) {
       var group = groups().list(TENANT, "billing").findFirst().orElseThrow().getFirst();
       var head =

@@ -12,7 +12,6 @@ import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -134,7 +133,10 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         });
   }
 
-  /** Searches a page for the partition that a group lacks as its {@link Group#nextDue}. */
+  /**
+   * Searches a page for a group's {@link Group#nextDue}. Pages are ordered by the first due time of
+   * any group, so the search goes on up to the due time of its best result.
+   */
   boolean pageInNextDue(Queue queue) {
     var paged = queue.pagedOut;
     if (!paged.hasDeferred() || paged.dueMicros() <= commit.nowMicros()) {
@@ -143,34 +145,41 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      if (group.nextDue() == null
-          && !own.waitingAfter.isEnd()
-          && paged.sums.backlogOf(group).open().waiting() > 0) {
+      var best = group.nextDue();
+      var after = best == null ? own.waitingAfter : own.nextDueSearchedUpTo;
+      if (after.micros() < dueMicrosOf(best) && paged.sums.backlogOf(group).open().waiting() > 0) {
         pageIn.read(
             queue,
             Order.DUE,
-            own.waitingAfter,
-            (read, page) -> takeNextDue(group, own, read, page));
+            after,
+            (read, page) -> {
+              if (Objects.equals(best, group.nextDue())) {
+                takeNextDue(group, own, read, page);
+              }
+            });
         return true;
       }
     }
     return false;
   }
 
+  private static long dueMicrosOf(GroupCursor cursor) {
+    return cursor == null ? Long.MAX_VALUE : cursor.nextDeferredMicros();
+  }
+
   private void takeNextDue(Group group, PagedGroup own, PartitionRead read, PagedReads.Page page) {
-    var waiting =
+    own.nextDueSearchedUpTo = Objects.requireNonNullElse(page.next(), Position.END);
+    var first =
         page.partitions().stream()
             .map(one -> one.cursor(group))
             .filter(cursor -> cursor != null && cursor.waitingCount() > 0)
-            .toList();
-    if (waiting.isEmpty()) {
-      own.waitingAfter = Objects.requireNonNullElse(page.next(), Position.END);
-    } else {
-      // The order of the page also follows the due times of other groups.
-      var first =
-          Collections.min(waiting, Comparator.comparingLong(GroupCursor::nextDeferredMicros));
+            .min(Comparator.comparingLong(GroupCursor::nextDeferredMicros))
+            .orElse(null);
+    if (dueMicrosOf(first) < dueMicrosOf(group.nextDue())) {
       group.setNextDue(first);
       pageIn.take(read, first.partition);
+    } else if (group.nextDue() == null) {
+      own.waitingAfter = own.nextDueSearchedUpTo;
     }
   }
 }

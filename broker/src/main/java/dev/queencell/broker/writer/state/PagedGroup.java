@@ -44,6 +44,9 @@ public final class PagedGroup {
    */
   public Position waitingAfter = Position.START;
 
+  /** How far the search for the group's next due message has come, in the same order. */
+  public Position nextDueSearchedUpTo = Position.END;
+
   /** The group has passed no message that was written at this time or later. */
   long passedBeforeMicros;
 
