@@ -30,10 +30,6 @@ public final class RecountWaits {
       return isTaken;
     }
 
-    public synchronized boolean isTaken() {
-      return isTaken;
-    }
-
     public synchronized void close() {
       if (isTaken) {
         leave(tenant);

@@ -273,12 +273,13 @@ public abstract class EngineCalls implements Engine {
       QueueCaps caps) {
     RecountCalls.Steps<QueueView> steps =
         (writer, work, gate) -> {
-          if (gate.ticket().isTaken() && writer.directory.find(tenant, queue) == null) {
+          if (gate.hasWaited() && writer.directory.find(tenant, queue) == null) {
             gate.refuse(
                 new HttpProblem(
                     404, "the queue was deleted while the request waited", "not_found"));
           } else if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))
-              && writer.queueAdmin.mayConfigure(tenant, queue, options, replace, gate::admits)) {
+              && writer.queueAdmin.admitOptions(
+                  tenant, queue, options, replace, gate::admitOrHold)) {
             work.finish(
                 writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
           }

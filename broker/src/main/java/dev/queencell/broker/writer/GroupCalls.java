@@ -226,8 +226,9 @@ public record GroupCalls(WriterCalls calls) {
           // What was decided before is committed first: a group's row must be there to go.
           writer.committer.flush();
           var groups = writer.groupAdmin.named(tenant, name, queue);
-          BiPredicate<Queue, PagedChange> admits = queue == null ? (_, _) -> false : gate::admits;
-          if (groups.stream().allMatch(group -> GroupAdmin.mayDelete(group, admits))) {
+          BiPredicate<Queue, PagedChange> admits =
+              queue == null ? (_, _) -> false : gate::admitOrHold;
+          if (groups.stream().allMatch(group -> GroupAdmin.admitDeletion(group, admits))) {
             work.finish(
                 new Attempt(
                     writer.groupAdmin.delete(tenant, name, queue, deleteMetadata), List.of()));

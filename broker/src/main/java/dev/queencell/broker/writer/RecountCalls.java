@@ -11,6 +11,7 @@ import dev.queencell.platform.HttpProblem;
 import java.sql.SQLException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Runs a command that changes a whole queue, and may have to wait for a recount first. That wait
@@ -23,21 +24,25 @@ record RecountCalls(WriterCalls calls) {
   }
 
   /** Holds one command until its change is ready. Used by the writer's thread. */
-  record Gate(WriterCommand<?> work, RecountWaits.Ticket ticket) {
+  record Gate(WriterCommand<?> work, RecountWaits.Ticket ticket, AtomicBoolean waited) {
+    boolean hasWaited() {
+      return waited.get();
+    }
+
     /** Whether the change may be made now. Otherwise the command waits, or has been refused. */
-    boolean admits(Queue queue, PagedChange change) {
+    boolean admitOrHold(Queue queue, PagedChange change) {
       var changes = new PagedChanges(queue.pagedOut);
       if (changes.isReady(change)) {
         return true;
       }
-      if (mayWait()) {
-        changes.enqueue(change).waiters.add(isCancelled -> resume(queue, isCancelled));
+      if (reserveOrRefuse()) {
+        changes.enqueue(change, waited.getAndSet(true), isCancelled -> resume(queue, isCancelled));
       }
       return false;
     }
 
     /** Whether the bound on waiting commands allows this one. Otherwise the command is refused. */
-    boolean mayWait() {
+    boolean reserveOrRefuse() {
       boolean isAllowed = ticket.tryTake();
       if (!isAllowed) {
         refuse(
@@ -70,9 +75,12 @@ record RecountCalls(WriterCalls calls) {
 
   <T> CompletableFuture<T> start(UUID tenant, Steps<T> steps) {
     var ticket = calls.shares().recountWaits.open(tenant);
-    WriterTask.Steps<T> gated = (writer, work) -> steps.run(writer, work, new Gate(work, ticket));
+    var waited = new AtomicBoolean();
+    WriterTask.Steps<T> gated =
+        (writer, work) -> steps.run(writer, work, new Gate(work, ticket, waited));
+    // A task that may flush the commit is resumed in a pass of its own.
     return calls
-        .submit(tenant, () -> new WriterTask<>(tenant, gated).flushing(), ticket::isTaken)
+        .submit(tenant, () -> new WriterTask<>(tenant, gated).flushing(), waited::get)
         .whenComplete((_, _) -> ticket.close());
   }
 }

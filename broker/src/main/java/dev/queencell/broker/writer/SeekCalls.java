@@ -38,7 +38,7 @@ record SeekCalls(WriterCalls calls) {
             tenant, GroupCalls.partitionOf(key), writer -> survey(writer, key, since));
     var starts = starts(found.moves, offsets);
     boolean isBack =
-        found.lastWaiting instanceof PagedChange.Place earlier && !earlier.isSubscription()
+        found.lastWaiting instanceof PagedChange.Place earlier
             ? goesBackAfter(earlier, since)
             : goesBack(found.moves, starts)
                 || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets));
@@ -73,8 +73,8 @@ record SeekCalls(WriterCalls calls) {
           boolean createsGroup = queue != null && !queue.groups.containsKey(key.group());
           if (!writer.growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
             work.finish(null);
-          } else if ((!createsGroup || gate.mayWait())
-              && writer.groupAdmin.movePagedOut(key, seek, gate::admits)) {
+          } else if ((!createsGroup || gate.reserveOrRefuse())
+              && writer.groupAdmin.movePagedOut(key, seek, gate::admitOrHold)) {
             if (queue != null) {
               queue.pagedOut.waiting.prolongTurn(key.group(), end);
             }

@@ -16,7 +16,7 @@ record PagedSteps(Simulation simulation) {
     return start(
         key.tenant(),
         (writer, work, gate) -> {
-          if (writer.groupAdmin.movePagedOut(key, seek, gate::admits)) {
+          if (writer.groupAdmin.movePagedOut(key, seek, gate::admitOrHold)) {
             work.finish(true);
           }
         });
@@ -29,7 +29,8 @@ record PagedSteps(Simulation simulation) {
         (writer, work, gate) -> {
           writer.committer.flush();
           var groups = writer.groupAdmin.named(key.tenant(), key.group(), key.queue());
-          if (groups.stream().allMatch(group -> GroupAdmin.mayDelete(group, gate::admits))) {
+          if (groups.stream()
+              .allMatch(group -> GroupAdmin.admitDeletion(group, gate::admitOrHold))) {
             if (writer
                 .groupAdmin
                 .delete(key.tenant(), key.group(), key.queue(), withSubscription)
@@ -45,7 +46,7 @@ record PagedSteps(Simulation simulation) {
     return start(
         tenant,
         (writer, work, gate) -> {
-          if (writer.queueAdmin.mayConfigure(tenant, queue, options, false, gate::admits)) {
+          if (writer.queueAdmin.admitOptions(tenant, queue, options, false, gate::admitOrHold)) {
             writer.queueAdmin.configure(tenant, queue, null, null, options, false);
             work.finish(true);
           }

@@ -395,10 +395,33 @@ class PagedTotalsTest {
     var first = subscribeSinceSecondOrder(false, 100);
     push(100);
     pop("billing", null, 1, false, null);
+    // This poll keeps the partition in memory.
+    var _ =
+        simulation
+            .engine()
+            .pop(
+                PopRequests.plain(
+                    TENANT,
+                    QUEUE,
+                    "order-100",
+                    null,
+                    null,
+                    "billing",
+                    1,
+                    1,
+                    true,
+                    90_000,
+                    0,
+                    false,
+                    null));
     simulation.pass(Duration.ofSeconds(crashes ? 1 : 60));
     assertEquals(List.of(), SimulatedQueue.messages(first.resultNow()));
     if (crashes) {
       kill();
+    }
+    for (int reads = 0; reads < 20; reads++) {
+      runOneRead();
+      simulation.pass(Duration.ofSeconds(crashes ? 10 : 0));
     }
     simulation.holdReads(false);
     simulation.pass(Duration.ofSeconds(1));

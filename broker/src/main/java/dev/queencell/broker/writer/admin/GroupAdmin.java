@@ -115,7 +115,7 @@ public record GroupAdmin(
    * Requeue} comes before the recount, but after the waiting changes, which decide what it has to
    * save.
    */
-  public static boolean mayDelete(Group group, BiPredicate<Queue, PagedChange> admits) {
+  public static boolean admitDeletion(Group group, BiPredicate<Queue, PagedChange> admits) {
     var queue = group.queue;
     var change = new PagedChange.Remove(group.name);
     if (!group.isBeingDeleted()) {

@@ -40,7 +40,7 @@ public record QueueAdmin(
    * Whether new options may be set now. {@code admits} decides if they change the size estimate, or
    * if earlier options wait. A pause never waits.
    */
-  public boolean mayConfigure(
+  public boolean admitOptions(
       UUID tenant,
       String name,
       ObjectNode changes,
@@ -52,9 +52,18 @@ public record QueueAdmin(
     if (queue == null || !queue.pagedOut.hasBegun() || onlyPauses) {
       return true;
     }
-    var size = sizeUnder(OptionsJson.apply(queue.options, changes, replace));
-    return (size.equals(queue.storedSize()) && !queue.pagedOut.waiting.hasAny(null, _ -> true))
-        || admits.test(queue, new PagedChange.Resize(size));
+    var options = OptionsJson.apply(queue.options, changes, replace);
+    encryption.check(options);
+    checkDelivery(queue, options);
+    var change = new PagedChange.Resize(sizeUnder(options));
+    if (!change.size().equals(queue.storedSize())) {
+      return admits.test(queue, change);
+    }
+    // Options that need no recount of their own share the turn of the last waiting ones.
+    var earlier = queue.pagedOut.waiting.lastWaiting(null);
+    return !queue.pagedOut.waiting.hasAny(null, _ -> true)
+        || new PagedChanges(queue.pagedOut).isReady(change)
+        || admits.test(queue, earlier.map(turn -> turn.change).orElse(change));
   }
 
   private static StoredSize sizeUnder(QueueOptions options) {

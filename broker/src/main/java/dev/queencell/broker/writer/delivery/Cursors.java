@@ -36,7 +36,7 @@ public record Cursors(
     Leases leases,
     MessageTimeouts timeouts) {
   private static final String NEW = "new";
-  private static final String ALL = "all";
+  private static final String ALL = Group.MODE_ALL;
   private static final String TIMESTAMP = "timestamp";
 
   private static final int CURSORS_PER_COMMIT = 1_000;
@@ -200,7 +200,7 @@ public record Cursors(
     } else {
       group.seeded = false;
       commit.rows().groups.add(group.toRow());
-      var _ = changes.enqueue(group.subscription());
+      changes.enqueue(group.subscription(), group.awaitsRecount(), _ -> {});
     }
   }
 
@@ -366,9 +366,7 @@ public record Cursors(
       group.queue.size.readersChanged();
       commit.rows().groups.add(group.toRow());
       group.cursors().forEach(Cursors::follow);
-      if (group.inherits()) {
-        resumeRetention(group);
-      }
+      resumeRetention(group);
       sortReady(group);
       group.consumers.touchAll();
     } else {
@@ -377,7 +375,7 @@ public record Cursors(
     }
   }
 
-  /** Retention keeps all messages while a group inherits, and looks again when a cursor changes. */
+  /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
   private static void resumeRetention(Group group) {
     new PagedChanges(group.queue.pagedOut).readersChanged();
     group.cursors().stream()

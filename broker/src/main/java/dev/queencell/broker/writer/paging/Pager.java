@@ -123,7 +123,7 @@ public record Pager(
     if (turn % 2 == 0 && lookups.start(queue)) {
       return true;
     }
-    if (isLoaded && RecountWalk.isBehind(queue) && walks.recounts().read(queue)) {
+    if (isLoaded && RecountWalk.isCatchingUp(queue) && walks.recounts().read(queue)) {
       return true;
     }
     for (int i = 0; i < kinds.size(); i++) {

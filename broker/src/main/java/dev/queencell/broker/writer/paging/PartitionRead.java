@@ -68,7 +68,7 @@ final class PartitionRead {
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
     queue.pagedOut.groups.values().forEach(own -> notePlacements(own.placements));
     if (queue.pagedOut.recount() != null) {
-      notePlacements(queue.pagedOut.recount().preview.placements());
+      notePlacements(queue.pagedOut.recount().assumption.placements());
     }
     queue.pagedOut.reads.isUnderWay = true;
   }
@@ -192,10 +192,10 @@ final class PartitionRead {
 
   /** A paged-out partition as it would be after the change that is being counted. */
   Partition preview(PagedRows.Row row, Cursors cursors) {
-    var preview = queue.pagedOut.recount().preview;
-    var partition = buildWithout(preview.group(), row, cursors);
-    if (preview.change() instanceof PagedChange.Place) {
-      addCursor(cursors, partition, preview.group(), preview.placements());
+    var assumed = queue.pagedOut.recount().assumption;
+    var partition = buildWithout(assumed.group(), row, cursors);
+    if (assumed.change() instanceof PagedChange.Place) {
+      addCursor(cursors, partition, assumed.group(), assumed.placements());
     }
     return partition;
   }

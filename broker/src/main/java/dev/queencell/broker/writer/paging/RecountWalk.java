@@ -15,11 +15,11 @@ record RecountWalk(OpenCommit commit, Cursors cursors, RetentionSchedule retenti
 
   /** Whether page-outs have to wait, so that a recount can catch up with them and stay true. */
   static boolean pausesPageOuts(Queue queue) {
-    return queue.pagedOut.waiting.isFirstIn(Phase.RELEASED) || isBehind(queue);
+    return queue.pagedOut.waiting.isFirstIn(Phase.RELEASED) || isCatchingUp(queue);
   }
 
   /** Whether a recount's next read is for the partitions that have left memory behind its scan. */
-  static boolean isBehind(Queue queue) {
+  static boolean isCatchingUp(Queue queue) {
     var recount = queue.pagedOut.recount();
     return recount != null && (recount.after.isEnd() || recount.uncounted.size() >= UNCOUNTED_MAX);
   }
@@ -32,7 +32,7 @@ record RecountWalk(OpenCommit commit, Cursors cursors, RetentionSchedule retenti
       return false;
     }
     var recount = queue.pagedOut.recount();
-    if (isBehind(queue)) {
+    if (isCatchingUp(queue)) {
       var ids = recount.uncounted.stream().limit(pageIn.pageSize(queue)).mapToLong(Long::longValue);
       pageIn.read(queue, ids.toArray(), read -> recounts.add(pageIn.previews(read)));
     } else {
@@ -54,7 +54,7 @@ record RecountWalk(OpenCommit commit, Cursors cursors, RetentionSchedule retenti
       return;
     }
     var turn = waiting.first();
-    turn.phase = Phase.RELEASED;
+    turn.release();
     commit.later(
         () -> {
           resume(queue, turn);
@@ -68,13 +68,12 @@ record RecountWalk(OpenCommit commit, Cursors cursors, RetentionSchedule retenti
     if (turn.change.isSubscription() && group != null && group.exists()) {
       cursors.resumeSubscription(group);
     }
-    turn.waiters.forEach(waiter -> waiter.resume(false));
+    turn.resumeWaiters(false);
   }
 
   private void endRelease(Queue queue, Turn turn) {
-    turn.phase = Phase.ENDING;
     queue.pagedOut.dropRecount();
-    var _ = turn.end.thenRunAsync(() -> remove(queue, turn), commit::later);
+    turn.endRelease().thenRunAsync(() -> remove(queue, turn), commit::later);
   }
 
   /**
@@ -82,11 +81,9 @@ record RecountWalk(OpenCommit commit, Cursors cursors, RetentionSchedule retenti
    * stay.
    */
   void cancel(Queue queue) {
-    for (var turn : queue.pagedOut.waiting.all()) {
-      if (turn.phase == Phase.WAITING && !turn.change.isSubscription()) {
-        turn.waiters.forEach(waiter -> commit.later(() -> waiter.resume(true)));
-        remove(queue, turn);
-      }
+    for (var turn : queue.pagedOut.waiting.requests()) {
+      commit.later(() -> turn.resumeWaiters(true));
+      remove(queue, turn);
     }
   }
 

@@ -89,6 +89,9 @@ public final class ParkedPops {
   }
 
   void endAt(PopCommand pop, long nanoTime) {
+    if (pop.alarm != null) {
+      pop.alarm.cancel();
+    }
     pop.alarm = clock.at(nanoTime, () -> timedOut(pop));
   }
 

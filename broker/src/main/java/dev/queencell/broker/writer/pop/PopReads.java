@@ -97,7 +97,6 @@ final class PopReads {
    * Forgets all rounds, and releases the segments that were read; they may stay in the tail cache.
    */
   void end(ColdReader reader) {
-
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);
       cursors = null;

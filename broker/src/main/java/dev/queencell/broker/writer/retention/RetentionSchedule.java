@@ -298,7 +298,9 @@ public final class RetentionSchedule {
     long below = partition.cursors().length == 0 || partition.isUnread() ? 0 : Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
       // A deletion relies on the segments that it has found, and requeues only other messages.
-      boolean needsAll = cursor.group.isBeingDeleted() || cursor.group.isInheriting();
+      // During a seeding, a cursor stands at the end until its start has been read.
+      var group = cursor.group;
+      boolean needsAll = group.isBeingDeleted() || group.isInheriting() || group.seeding;
       below = Math.min(below, needsAll ? 0 : cursor.committed + 1);
     }
     return below;

@@ -4,7 +4,7 @@ import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.state.PagedChange.Place;
 import dev.queencell.broker.writer.state.PagedChange.Remove;
 import dev.queencell.broker.writer.state.PagedChange.Resize;
-import dev.queencell.broker.writer.state.PagedOut.Preview;
+import dev.queencell.broker.writer.state.PagedOut.Assumption;
 import dev.queencell.broker.writer.state.PagedSums.Tally;
 import java.util.List;
 import java.util.Optional;
@@ -117,12 +117,12 @@ record ChangeOutcome(PagedOut paged, PagedChange change) {
 
   /** Whether the queue's recount assumes what the change would do now. */
   boolean isBeingCounted() {
-    return paged.recount != null && paged.recount.preview.equals(preview());
+    return paged.recount != null && paged.recount.assumption.equals(assumption());
   }
 
-  Preview preview() {
+  Assumption assumption() {
     return change instanceof Place place
-        ? new Preview(change, group(), plan(place).preview().placements, true)
-        : new Preview(change, group(), List.of(), paged.sums.hasReaderOfAllBeside(group()));
+        ? new Assumption(change, group(), plan(place).preview().placements, true)
+        : new Assumption(change, group(), List.of(), paged.sums.hasReaderOfAllBeside(group()));
   }
 }

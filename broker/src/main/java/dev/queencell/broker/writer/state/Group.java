@@ -15,6 +15,9 @@ import java.util.function.Predicate;
 
 /** A consumer group on a queue: which partitions are ready for it, and who waits. */
 public final class Group {
+  /** The {@link #mode} of a subscription to all stored messages. */
+  public static final String MODE_ALL = "all";
+
   private static final int READY_SWEEP_PARTS = 16;
   private static final long ABANDONED_MICROS = 3_600_000_000L;
 
@@ -187,7 +190,7 @@ public final class Group {
     return new PagedChange.Place(
         name,
         PagedGroup.Placement.Kind.SUBSCRIPTION,
-        mode.equals("all") ? 0 : subscribedFromMicros);
+        mode.equals(MODE_ALL) ? 0 : subscribedFromMicros);
   }
 
   /** Whether the group is in memory: neither deleted nor unloaded. */

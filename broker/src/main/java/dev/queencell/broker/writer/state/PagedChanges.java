@@ -39,10 +39,14 @@ public record PagedChanges(PagedOut paged) {
     return paged.waiting.hasReleased(change) && paged.waiting.first().isPlaced;
   }
 
-  /** Queues a change that is not ready. At its turn, {@link #isReady} has to be asked again. */
-  public WaitingChanges.Turn enqueue(PagedChange change) {
+  /**
+   * Queues a change that is not ready. At its turn, {@link #isReady} has to be asked again.
+   *
+   * @param hasWaited the change has just had its turn, and stays ahead of the others
+   */
+  public void enqueue(PagedChange change, boolean hasWaited, WaitingChanges.Waiter waiter) {
+    paged.waiting.add(change, hasWaited, waiter);
     paged.changed();
-    return paged.waiting.add(change);
   }
 
   /**
@@ -79,7 +83,7 @@ public record PagedChanges(PagedOut paged) {
       own.hasConsumed |= paged.recount != null && paged.recount.hasConsumed;
     }
     paged.sums.readAll(group);
-    if (paged.recount != null && !paged.recount.preview.hasReaderOfAll()) {
+    if (paged.recount != null && !paged.recount.assumption.hasReaderOfAll()) {
       // That recount takes the partitions without a reader as backlog.
       paged.dropRecount();
     }
@@ -127,7 +131,6 @@ public record PagedChanges(PagedOut paged) {
   /** Follows the queue's new options, by which messages may be due or expire sooner. */
   public void optionsChanged(QueueOptions before) {
     if (paged.count() > 0) {
-
       if (Visibility.delayMicros(paged.queue.options) < Visibility.delayMicros(before)) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.

@@ -105,7 +105,7 @@ public final class PagedOut {
    * @param placements those of that group
    * @param hasReaderOfAll some group reads every partition
    */
-  public record Preview(
+  public record Assumption(
       PagedChange change,
       Group group,
       List<PagedGroup.Placement> placements,
@@ -117,7 +117,7 @@ public final class PagedOut {
 
   /** How far a recount has come; see {@link Recounts}. */
   public static final class Recount {
-    public final Preview preview;
+    public final Assumption assumption;
 
     /** The position after which the next scan begins. */
     public Position after = Position.START;
@@ -134,8 +134,8 @@ public final class PagedOut {
     /** The {@link PagedGroup#hasConsumed} of the group that changes. */
     boolean hasConsumed;
 
-    Recount(Preview preview) {
-      this.preview = preview;
+    Recount(Assumption assumption) {
+      this.assumption = assumption;
     }
 
     boolean isFinished() {

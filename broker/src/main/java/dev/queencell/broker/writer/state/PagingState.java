@@ -34,7 +34,7 @@ final class PagingState {
     out.number(paged.spanMicrosMax).flag(paged.areSumsInDoubt);
     out.optional(paged.hasDeferred() ? paged : null, _ -> saveDeferred(paged, out));
     out.each(
-        queue.groups.values().stream().filter(Group::awaitsRecount).toList(),
+        queue.groups.values().stream().filter(one -> one.awaitsRecount() || one.seeding).toList(),
         group -> out.text(group.name));
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
@@ -118,7 +118,7 @@ final class PagingState {
       restoreDeferred(paged, format, in);
     }
     if (format >= 6) {
-      in.each(() -> paged.waiting.add(queue.groups.get(in.text()).subscription()));
+      in.each(() -> resumeSubscription(paged, queue.groups.get(in.text())));
     }
     if (format >= 4) {
       restoreDelays(paged, format, times);
@@ -143,6 +143,13 @@ final class PagingState {
         placements.removeLast();
       }
       placements.add(new Placement(Placement.Kind.SUBSCRIPTION, ++paged.epoch, 0));
+    }
+  }
+
+  /** Queues a subscription whose recount or seeding was interrupted. */
+  private static void resumeSubscription(PagedOut paged, Group group) {
+    if (group.registered && !group.seeded) {
+      paged.waiting.add(group.subscription(), false, _ -> {});
     }
   }
 

@@ -55,9 +55,9 @@ public record Recounts(PagedOut paged) {
       return false;
     }
     if (!outcome.isBeingCounted()) {
-      var preview = outcome.preview();
-      paged.recount = new Recount(preview);
-      if (preview.hasReaderOfAll() && !(preview.change() instanceof Resize)) {
+      var assumed = outcome.assumption();
+      paged.recount = new Recount(assumed);
+      if (assumed.hasReaderOfAll() && !(assumed.change() instanceof Resize)) {
         paged.recount.after = firstBacklog(laggingGroups().values().stream());
       }
     }
@@ -66,11 +66,11 @@ public record Recounts(PagedOut paged) {
 
   /** The groups that may have a paged-out backlog after the change, with their state then. */
   private Map<Group, PagedGroup> laggingGroups() {
-    var preview = paged.recount.preview;
+    var assumed = paged.recount.assumption;
     var groups = new LinkedHashMap<>(paged.groups);
-    groups.remove(preview.group());
-    if (preview.change() instanceof Place place) {
-      groups.put(preview.group(), new PlacementPlan(paged, preview.group(), place).preview());
+    groups.remove(assumed.group());
+    if (assumed.change() instanceof Place place) {
+      groups.put(assumed.group(), new PlacementPlan(paged, assumed.group(), place).preview());
     }
     groups.values().removeIf(own -> own.backlogAfter().isEnd());
     return groups;
@@ -87,7 +87,7 @@ public record Recounts(PagedOut paged) {
   public Step nextStep() {
     var recount = paged.recount;
     var lagging = laggingGroups();
-    var changing = lagging.keySet().stream().filter(recount.preview::changesBacklogOf).toList();
+    var changing = lagging.keySet().stream().filter(recount.assumption::changesBacklogOf).toList();
     var changingAfter = firstBacklog(changing.stream().map(lagging::get));
     if (!changing.isEmpty()
         && (recount.isNearChanging || recount.after.compareTo(changingAfter) >= 0)) {
@@ -96,12 +96,12 @@ public record Recounts(PagedOut paged) {
     }
     var slowest =
         lagging.keySet().stream()
-            .filter(group -> !recount.preview.changesBacklogOf(group))
+            .filter(group -> !recount.assumption.changesBacklogOf(group))
             .max(Comparator.comparingLong(group -> paged.sums.backlogOf(group).messages()));
     if (slowest.isPresent()) {
       return new Step(rewound(List.of(lagging.get(slowest.get()))), true, List.of(), changingAfter);
     }
-    boolean isRead = recount.preview.hasReaderOfAll();
+    boolean isRead = recount.assumption.hasReaderOfAll();
     long beforeEpoch = isRead || paged.sums.isUnread() ? Long.MAX_VALUE : 0;
     return new Step(
         new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, 0),
@@ -124,7 +124,7 @@ public record Recounts(PagedOut paged) {
 
   /** How the stored bytes are estimated after the change. */
   public StoredSize size() {
-    return paged.recount.preview.change() instanceof Resize(var size)
+    return paged.recount.assumption.change() instanceof Resize(var size)
         ? size
         : paged.queue.storedSize();
   }
@@ -146,7 +146,7 @@ public record Recounts(PagedOut paged) {
   /** Adds the previews of partitions up to the scan's position. */
   public void add(List<Partition> previews) {
     var recount = paged.recount;
-    var group = recount.preview.group();
+    var group = recount.assumption.group();
     for (var preview : previews) {
       recount.uncounted.remove(preview.id);
       count(preview, 1);
@@ -172,7 +172,7 @@ public record Recounts(PagedOut paged) {
   }
 
   private void count(Partition preview, int sign) {
-    var assumed = paged.recount.preview;
+    var assumed = paged.recount.assumption;
     var removed = assumed.change() instanceof Remove ? assumed.group() : null;
     paged.recount.sums.count(preview, sign, size(), removed);
   }

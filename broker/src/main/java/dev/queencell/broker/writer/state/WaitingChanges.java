@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /** The changes of one queue that wait for a recount or for an earlier change, oldest first. */
@@ -20,17 +21,39 @@ public final class WaitingChanges {
    */
   public static final class Turn {
     public final PagedChange change;
-    public final List<Waiter> waiters = new ArrayList<>(1);
-    public Phase phase = Phase.WAITING;
+    private final List<Waiter> waiters = new ArrayList<>(1);
+    private Phase phase = Phase.WAITING;
+    private boolean hasWaitedBefore;
 
     /** Completes when the turn's seeks have also moved the cursors in memory. */
-    public CompletableFuture<Void> end = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> end = CompletableFuture.completedFuture(null);
 
     /** A request has placed the group, so its retries leave the paged-out cursors alone. */
     boolean isPlaced;
 
     private Turn(PagedChange change) {
       this.change = change;
+    }
+
+    public void resumeWaiters(boolean isCancelled) {
+      waiters.forEach(waiter -> waiter.resume(isCancelled));
+    }
+
+    public void release() {
+      advance(Phase.WAITING, Phase.RELEASED);
+    }
+
+    /** Ends the release; the result completes when the next change may follow. */
+    public CompletionStage<Void> endRelease() {
+      advance(Phase.RELEASED, Phase.ENDING);
+      return end;
+    }
+
+    private void advance(Phase from, Phase to) {
+      if (phase != from) {
+        throw new IllegalStateException("a change can't become " + to + " while it is " + phase);
+      }
+      phase = to;
     }
 
     private boolean isOf(String group) {
@@ -57,8 +80,11 @@ public final class WaitingChanges {
     return turns.getFirst();
   }
 
-  public List<Turn> all() {
-    return List.copyOf(turns);
+  /** The turns of the requests that still wait, oldest first. */
+  public List<Turn> requests() {
+    return turns.stream()
+        .filter(turn -> turn.phase == Phase.WAITING && !turn.change.isSubscription())
+        .toList();
   }
 
   public void remove(Turn turn) {
@@ -79,11 +105,9 @@ public final class WaitingChanges {
         && turns.stream().anyMatch(turn -> turn.isOf(group) && test.test(turn.change));
   }
 
-  /** The last turn of a group, unless that has been released. */
+  /** The last of the {@link #requests} for a group. */
   public Optional<Turn> lastWaiting(String group) {
-    return turns.reversed().stream()
-        .filter(turn -> turn.isOf(group) && turn.phase == Phase.WAITING)
-        .findFirst();
+    return requests().reversed().stream().filter(turn -> turn.isOf(group)).findFirst();
   }
 
   /** Keeps the changes that wait behind a released seek from overtaking the rest of that seek. */
@@ -93,18 +117,20 @@ public final class WaitingChanges {
     }
   }
 
-  /**
-   * Queues a change; a retry gets the turn of its first request. A released change that has to wait
-   * again, because the queue has changed since, stays ahead of the others.
-   */
-  Turn add(PagedChange change) {
-    boolean isRepeated = isFirstIn(Phase.RELEASED) && first().isOf(change.group());
-    var neighbour = isRepeated ? turns.stream().skip(1).findFirst() : lastWaiting(change.group());
-    if (neighbour.isPresent() && neighbour.get().change.equals(change)) {
-      return neighbour.get();
+  /** See {@code PagedChanges.enqueue}. A retry shares the turn of its first request. */
+  void add(PagedChange change, boolean hasWaited, Waiter waiter) {
+    int at = turns.size();
+    var neighbour = lastWaiting(change.group());
+    if (hasWaited && isFirstIn(Phase.RELEASED)) {
+      at = 1 + (int) turns.stream().skip(1).takeWhile(turn -> turn.hasWaitedBefore).count();
+      neighbour = Optional.of(turns.get(at - 1)).filter(turn -> turn.phase == Phase.WAITING);
     }
-    var turn = new Turn(change);
-    turns.add(isRepeated ? 1 : turns.size(), turn);
-    return turn;
+    var turn = neighbour.filter(one -> one.change.equals(change)).orElse(null);
+    if (turn == null) {
+      turn = new Turn(change);
+      turn.hasWaitedBefore = hasWaited;
+      turns.add(at, turn);
+    }
+    turn.waiters.add(waiter);
   }
 }
