@@ -18,6 +18,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.paging.PartitionsInStorage;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
@@ -38,6 +39,7 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -207,8 +209,17 @@ class PagedTotalsTest {
 
     return rows.stream()
         .filter(row -> groupIds.contains(row.groupId()))
-        .mapToLong(row -> row.copyBytes() + (row.deferred() ? 320 : 0))
+        .mapToLong(row -> row.copyBytes() + (isDeferred(row) ? 320 : 0))
         .sum();
+  }
+
+  /** The quota counts the overhead of a row only while its message is deferred. */
+  private boolean isDeferred(OpenRow row) {
+    var found = simulation.engine().calls().term().parts.directory.find(TENANT, QUEUE);
+    return Stream.ofNullable(found.partitionsById.get(row.partitionId()))
+        .flatMap(partition -> Stream.of(partition.cursors()))
+        .filter(cursor -> cursor.group.id == row.groupId())
+        .allMatch(cursor -> ((MessageCursor) cursor).offloaded().isDeferred(row.offset()));
   }
 
   private void checkAgainstPartitions() {
