@@ -64,6 +64,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -478,9 +479,8 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 3, 40})
-  void aLongPartitionIsSearchedByTimeAlsoWhenPagedOut(int size) throws SQLException {
-    int count = 40;
+  @CsvSource({"1, 40", "3, 40", "40, 40", "3, 5"})
+  void aPartitionIsSearchedByTimeAlsoWhenPagedOut(int size, int count) throws SQLException {
     var rows = IntStream.range(0, count).mapToObj(i -> segment((long) size * i, size, i)).toList();
     write(commit -> rows.forEach(commit::segment));
     var contents = new Contents(0, (long) size * count, count, 1, start, start + count - 1, false);

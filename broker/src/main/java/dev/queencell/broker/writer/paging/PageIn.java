@@ -86,40 +86,39 @@ public record PageIn(
   }
 
   /** Reads some paged-out partitions with their cursors. */
-  void read(Queue queue, long[] ids, Consumer<PartitionRead> then) {
-    var read = new PartitionRead(queue, true);
+  void read(PartitionRead read, long[] ids, Runnable then) {
     reader.ask(
-        queue.key.tenant(),
+        read.queue.key.tenant(),
         stored -> {
           read.rows.addAll(stored.paged().numbered(ids));
           return read.complete(stored);
         },
         _ -> {
           if (end(read)) {
-            then.accept(read);
+            then.run();
           }
         });
   }
 
   /** Adds up a range of partitions, and reads at most a page of others with their cursors. */
   void scan(
-      Queue queue,
+      PartitionRead read,
       Position after,
       PagedRows.Summable summable,
       StoredSize size,
-      BiConsumer<PagedRows.Sum, PartitionRead> then) {
+      Consumer<PagedRows.Sum> then) {
+    var queue = read.queue;
     int pageSize = pageSize(queue);
     var reads = queue.pagedOut.reads;
     int rows = Math.clamp(reads.scanRows, pageSize, SCAN_PAGES_MAX * pageSize);
     var scan = new PagedRows.Scan(queue.id, after, rows, summable, size);
-    var read = new PartitionRead(queue, true);
     reader.ask(
         queue.key.tenant(),
         stored -> read.sum(stored, scan, pageSize),
         sum -> {
           reads.scanRows = sum.scanned() * (2 * sum.otherIds().size() <= pageSize ? 2 : 1);
           if (end(read)) {
-            then.accept(sum, read);
+            then.accept(sum);
           }
         });
   }

@@ -61,16 +61,26 @@ final class PartitionRead {
 
   /** Begins the queue's one read. */
   PartitionRead(Queue queue, boolean withCursors) {
+    this(queue, withCursors, null);
+  }
+
+  private PartitionRead(Queue queue, boolean withCursors, Group onlyPreviewed) {
     this.queue = queue;
     epoch = queue.pagedOut.epoch;
     groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
-    queue.pagedOut.groups.values().forEach(own -> notePlacements(own.placements));
+    queue.pagedOut.groups.forEach(
+        (group, own) -> notePlacements(group == onlyPreviewed ? List.of() : own.placements));
     if (queue.pagedOut.recount() != null) {
       notePlacements(queue.pagedOut.recount().assumption.placements());
     }
     queue.pagedOut.reads.isUnderWay = true;
+  }
+
+  /** Begins a read for {@link #preview} alone, which skips the searches for replaced placements. */
+  static PartitionRead ofPreviews(Queue queue) {
+    return new PartitionRead(queue, true, queue.pagedOut.recount().assumption.group());
   }
 
   private void notePlacements(List<Placement> placements) {

@@ -32,17 +32,18 @@ record RecountWalk(OpenCommit commit, Cursors cursors, RetentionSchedule retenti
       return false;
     }
     var recount = queue.pagedOut.recount();
+    var read = PartitionRead.ofPreviews(queue);
     if (isCatchingUp(queue)) {
       var ids = recount.uncounted.stream().limit(pageIn.pageSize(queue)).mapToLong(Long::longValue);
-      pageIn.read(queue, ids.toArray(), read -> recounts.add(pageIn.previews(read)));
+      pageIn.read(read, ids.toArray(), () -> recounts.add(pageIn.previews(read)));
     } else {
       var step = recounts.nextStep();
       pageIn.scan(
-          queue,
+          read,
           recount.after,
           step.summable(),
           recounts.size(),
-          (sum, read) -> recounts.add(step, sum, pageIn.previews(read)));
+          sum -> recounts.add(step, sum, pageIn.previews(read)));
     }
     return true;
   }

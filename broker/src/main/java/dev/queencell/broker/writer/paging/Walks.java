@@ -46,17 +46,7 @@ public record Walks(
     }
     Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
     switch (listings.element()) {
-      case PagedReads.Search search ->
-          pageIn.scan(
-              queue,
-              search.after(),
-              search.skipped(),
-              queue.storedSize(),
-              (sum, read) ->
-                  finish.accept(
-                      new PagedReads.Page(
-                          read.rows.stream().map(row -> read.build(row, cursors)).toList(),
-                          sum.next().isEnd() ? null : sum.next())));
+      case PagedReads.Search search -> search(queue, search, finish);
       case PagedReads.Listing(var order, var after, int rowsMax, boolean withCursors, _) ->
           pageIn.read(
               new PartitionRead(queue, withCursors),
@@ -66,6 +56,19 @@ public record Walks(
               (_, page) -> finish.accept(page));
     }
     return true;
+  }
+
+  private void search(Queue queue, PagedReads.Search search, Consumer<PagedReads.Page> then) {
+    var read = new PartitionRead(queue, true);
+    pageIn.scan(
+        read,
+        search.after(),
+        search.skipped(),
+        queue.storedSize(),
+        sum -> {
+          var others = read.rows.stream().map(row -> read.build(row, cursors)).toList();
+          then.accept(new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next()));
+        });
   }
 
   /**
