@@ -334,6 +334,16 @@ public final class PopMatch {
     }
   }
 
+  /**
+   * Whether a queue matches a discovery pop, and the limits allow the pop's group and leases there.
+   */
+  private boolean mayServe(Queue queue, PopRequest request) {
+    return queue.matches(request)
+        && admitsLeases(queue, request)
+        && growth.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax())
+        && growth.hasRoom(request.tenant(), queue.charge.ofRegistering(request.group()));
+  }
+
   private void serveDiscovery(PopCommand pop, long nanoTime) {
     if (!pop.take()) {
       parked.leave(pop);
@@ -345,10 +355,7 @@ public final class PopMatch {
     var candidates = new ArrayList<Group>();
     var skipped = new ArrayList<Group>(0);
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
-      if (queue.matches(pop.request)
-          && admitsLeases(queue, pop.request)
-          && growth.admitsGroup(pop.tenant, queue, pop.request.group(), pop.request.groupsMax())
-          && growth.hasRoom(pop.tenant, queue.charge.ofRegistering(pop.request.group()))) {
+      if (mayServe(queue, pop.request)) {
         var group = directory.group(queue, pop.request.group());
         register(group, pop);
         group.popped();

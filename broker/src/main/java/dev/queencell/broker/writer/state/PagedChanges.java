@@ -27,11 +27,12 @@ public record PagedChanges(PagedOut paged) {
       return false;
     }
     var outcome = new ChangeOutcome(paged, change);
-    return paged.waiting.isEmpty() || paged.waiting.hasReleased(change)
-        ? outcome.isKnown()
-        : !(change instanceof PagedChange.Remove)
-            && !paged.waiting.hasAny(change.group(), _ -> true)
-            && outcome.isNeutral();
+    if (paged.waiting.isEmpty() || paged.waiting.hasReleased(change)) {
+      return outcome.isKnown();
+    }
+    return !(change instanceof PagedChange.Remove)
+        && !paged.waiting.hasAny(change.group(), _ -> true)
+        && outcome.isNeutral();
   }
 
   /** Whether another request has just made the same change, with no page-out since. */
