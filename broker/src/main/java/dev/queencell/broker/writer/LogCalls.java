@@ -46,7 +46,7 @@ public record LogCalls(WriterCalls calls) {
   private static final Comparator<Written> WRITTEN_LAST_FIRST =
       Comparator.comparingLong(Written::micros).thenComparingLong(one -> one.state.id()).reversed();
 
-  private record Written(long micros, PartitionState state) {}
+  private record Written(long micros, PartitionState state, boolean mayHaveEndedCopies) {}
 
   /** The partitions that a listing has found, and the queues that have paged-out ones. */
   private record Candidates(
@@ -78,12 +78,32 @@ public record LogCalls(WriterCalls calls) {
         found.newest.removeLast();
       }
     }
+    deleteEndedCopies(tenant, found.newest);
     return new PartitionState.Listing(
         found.newest.stream().map(Written::state).toList(), found.mode, complete);
   }
 
+  /**
+   * A message list reads the stored copies. Paging a partition in deletes those that a seek has
+   * ended.
+   */
+  private void deleteEndedCopies(UUID tenant, Collection<Written> listed) {
+    var ids =
+        listed.stream()
+            .filter(Written::mayHaveEndedCopies)
+            .map(one -> PartitionId.of(one.state.uuid()))
+            .toList();
+    if (!ids.isEmpty()) {
+      var _ = calls.onPartitions(tenant, used -> ids.forEach(used::add), _ -> true);
+    }
+  }
+
   private static Written written(Partition partition) {
-    return new Written(partition.newestAtMicros, stateOf(partition));
+    boolean hasPagedCopies = partition.pagedRow != null && partition.pagedRow.deferred().rows() > 0;
+    return new Written(
+        partition.newestAtMicros,
+        stateOf(partition),
+        hasPagedCopies && partition.queue.pagedOut.hasOutdatedRows());
   }
 
   private static Candidates candidates(
