@@ -375,15 +375,23 @@ public final class Group {
   /** Saves what the group's row lacks, see {@code SavedQueue}. */
   public void save(StateOutput out) {
     out.number(lastPopMicros).number(lastAckMicros).number(defersFromMicros);
-    out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
+    saveTerms(out);
     out.number(replayedUpTo.micros()).text(replayedUpTo.name());
+  }
+
+  void saveTerms(StateOutput out) {
+    out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
+  }
+
+  void restoreTerms(StateInput in) {
+    terms = in.optional(() -> MessageLimits.ordinary(in.integer()).deferring(in.number()));
   }
 
   public void restore(StateInput in) {
     lastPopMicros = in.number();
     lastAckMicros = in.number();
     defersFromMicros = in.number();
-    terms = in.optional(() -> MessageLimits.ordinary(in.integer()).deferring(in.number()));
+    restoreTerms(in);
     replayedUpTo = new Position(in.number(), in.text());
   }
 }

@@ -35,7 +35,10 @@ final class PagingState {
     out.optional(paged.hasDeferred() ? paged : null, _ -> saveDeferred(paged, out));
     out.each(
         queue.groups.values().stream().filter(one -> one.awaitsRecount() || one.seeding).toList(),
-        group -> out.text(group.name));
+        group -> {
+          out.text(group.name);
+          group.saveTerms(out);
+        });
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -118,7 +121,7 @@ final class PagingState {
       restoreDeferred(paged, format, in);
     }
     if (format >= 6) {
-      in.each(() -> resumeSubscription(paged, queue.groups.get(in.text())));
+      in.each(() -> resumeSubscription(paged, in));
     }
     if (format >= 4) {
       restoreDelays(paged, format, times);
@@ -147,7 +150,10 @@ final class PagingState {
   }
 
   /** Queues a subscription whose recount or seeding was interrupted. */
-  private static void resumeSubscription(PagedOut paged, Group group) {
+  private static void resumeSubscription(PagedOut paged, StateInput in) {
+    var group = paged.queue.groups.get(in.text());
+    // The backfill needs the storage quota, which otherwise comes with a pop.
+    group.restoreTerms(in);
     if (group.registered && !group.seeded) {
       paged.waiting.add(group.subscription(), false, _ -> {});
     }
