@@ -376,11 +376,24 @@ public record Cursors(
   }
 
   /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
-  private static void resumeRetention(Group group) {
+  private void resumeRetention(Group group) {
     new PagedChanges(group.queue.pagedOut).readersChanged();
-    group.cursors().stream()
-        .filter(cursor -> cursor.partition.waitsForGroup)
+    rewrite(
+        group, group.cursors().stream().filter(cursor -> cursor.partition.waitsForGroup).toList());
+  }
+
+  /** Writes some of a group's cursors again, a bounded number with each commit. */
+  private void rewrite(Group group, List<GroupCursor> cursors) {
+    if (!group.exists()) {
+      return;
+    }
+    cursors.stream()
+        .limit(CURSORS_PER_COMMIT)
+        .filter(cursor -> !cursor.gone)
         .forEach(Cursors::write);
+    if (cursors.size() > CURSORS_PER_COMMIT) {
+      commit.later(() -> rewrite(group, cursors.subList(CURSORS_PER_COMMIT, cursors.size())));
+    }
   }
 
   private static void write(GroupCursor placed) {
