@@ -3,6 +3,7 @@ package dev.queencell.broker.rule;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.StoredSize;
+import java.util.List;
 
 /**
  * How long a queue keeps its messages, from its options. Zero means for ever.
@@ -15,6 +16,10 @@ import dev.queencell.broker.store.StoredSize;
  */
 public record RetentionPolicy(
     int ageSeconds, int waitSeconds, int completedSeconds, int hashSeconds) {
+  /** The options on which {@link #storedSize} depends. */
+  public static final List<String> SIZE_OPTIONS =
+      List.of("dedupWindowSeconds", "completedRetentionSeconds");
+
   /** An acknowledgement finds its message for at least this long. */
   private static final int HASH_SECONDS_MIN = 900;
 

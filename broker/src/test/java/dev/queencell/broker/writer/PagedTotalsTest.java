@@ -458,20 +458,22 @@ class PagedTotalsTest {
     assertEquals(1, SimulatedQueue.messages(retry.resultNow()).size());
   }
 
-  @Test
-  void laterOptionsFollowWaitingOnesButAPauseDoesNotWait() {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3_600})
+  void laterOptionsFollowWaitingOnesButAPauseDoesNotWait(int lastSeconds) {
     start(1, "ordered");
     simulation.seek(all("audit"), times.get(10));
     simulation.holdReads(true);
     setDedupWindow(0);
     setDedupWindow(3_600);
+    setDedupWindow(lastSeconds);
     var pause = Json.object();
     pause.putObject("paused").put("pops", true);
     assertTrue(new PagedSteps(simulation).configure(TENANT, QUEUE, pause).resultNow());
     assertFalse(changes.getFirst().isDone());
 
     checkAgainstPartitions();
-    assertEquals(3_600, queue.view().options().dedupWindowSeconds());
+    assertEquals(lastSeconds, queue.view().options().dedupWindowSeconds());
   }
 
   @Test

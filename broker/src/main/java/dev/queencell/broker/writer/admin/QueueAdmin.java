@@ -60,7 +60,8 @@ public record QueueAdmin(
       return admits.test(queue, change);
     }
     // Options that need no recount of their own share the turn of the last waiting ones.
-    var earlier = queue.pagedOut.waiting.lastWaiting(null);
+    boolean mayResize = replace || RetentionPolicy.SIZE_OPTIONS.stream().anyMatch(changes::has);
+    var earlier = queue.pagedOut.waiting.lastWaiting(null).filter(_ -> !mayResize);
     return !queue.pagedOut.waiting.hasAny(null, _ -> true)
         || new PagedChanges(queue.pagedOut).isReady(change)
         || admits.test(queue, earlier.map(turn -> turn.change).orElse(change));
