@@ -477,6 +477,22 @@ class PagedTotalsTest {
   }
 
   @Test
+  void optionsThatShareATurnKeepTheirOrderWhenTheFirstWaitsAgain() {
+    start(1, "ordered");
+    simulation.seek(all("audit"), times.get(10));
+    simulation.holdReads(true);
+    setDedupWindow(0);
+    var second = Json.object().put("completedRetentionSeconds", 0).put("leaseTime", 10);
+    var third = Json.object().put("dedupWindowSeconds", 3_600).put("leaseTime", 20);
+    Stream.of(second, third)
+        .forEach(
+            options -> changes.add(new PagedSteps(simulation).configure(TENANT, QUEUE, options)));
+
+    checkAgainstPartitions();
+    assertEquals(20, queue.view().options().leaseTime());
+  }
+
+  @Test
   void aDeletionWaitsForAnEarlierSubscription() {
     start(1, "shared");
     pop("search", null, 1, true, null);

@@ -25,6 +25,9 @@ public final class WaitingChanges {
     private Phase phase = Phase.WAITING;
     private boolean hasWaitedBefore;
 
+    /** A request of this turn waits again, so the later ones have to wait behind it. */
+    private boolean isInterrupted;
+
     /** Completes when the turn's seeks have also moved the cursors in memory. */
     private CompletableFuture<Void> end = CompletableFuture.completedFuture(null);
 
@@ -96,7 +99,7 @@ public final class WaitingChanges {
   }
 
   boolean hasReleased(PagedChange change) {
-    return isFirstIn(Phase.RELEASED) && first().change.equals(change);
+    return isFirstIn(Phase.RELEASED) && first().change.equals(change) && !first().isInterrupted;
   }
 
   /** Whether some change of a group passes a test; a null group stands for the queue's options. */
@@ -122,6 +125,7 @@ public final class WaitingChanges {
     int at = turns.size();
     var neighbour = lastWaiting(change.group());
     if (hasWaited && isFirstIn(Phase.RELEASED)) {
+      first().isInterrupted = true;
       at = 1 + (int) turns.stream().skip(1).takeWhile(turn -> turn.hasWaitedBefore).count();
       neighbour = Optional.of(turns.get(at - 1)).filter(turn -> turn.phase == Phase.WAITING);
     }
