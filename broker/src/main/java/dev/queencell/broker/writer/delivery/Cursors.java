@@ -17,6 +17,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -36,7 +37,6 @@ public record Cursors(
     Leases leases,
     MessageTimeouts timeouts) {
   private static final String NEW = "new";
-  private static final String ALL = Group.MODE_ALL;
   private static final String TIMESTAMP = "timestamp";
 
   private static final int CURSORS_PER_COMMIT = 1_000;
@@ -215,7 +215,7 @@ public record Cursors(
     group.queue.size.readersChanged();
     group.queue.filled.subscribe(group);
     new PagedChanges(group.queue.pagedOut).apply(group.subscription());
-    if (group.mode.equals(ALL)) {
+    if (group.mode.equals(Group.MODE_ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       if (toBackfill.isEmpty()) {
         toBackfill.close();
@@ -238,7 +238,7 @@ public record Cursors(
     group.conflation =
         request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
     if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
-      group.mode = ALL;
+      group.mode = Group.MODE_ALL;
       group.subscribedFromMicros = 0;
     } else if (request.from() == null) {
       group.mode = NEW;
@@ -347,12 +347,19 @@ public record Cursors(
 
   /** Writes placed cursors, a bounded number with each commit. */
   private void writeSome(Group group, int seeding, Iterator<GroupCursor> placed, Runnable then) {
-    boolean goesOn = group.seeding && group.seedings == seeding;
-    for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && placed.hasNext(); i++) {
-      write(placed.next());
+    writeWhile(() -> group.seeding && group.seedings == seeding, placed, then);
+  }
+
+  private void writeWhile(BooleanSupplier isWanted, Iterator<GroupCursor> cursors, Runnable then) {
+    boolean goesOn = isWanted.getAsBoolean();
+    for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && cursors.hasNext(); i++) {
+      var cursor = cursors.next();
+      if (!cursor.gone) {
+        write(cursor);
+      }
     }
-    if (goesOn && placed.hasNext()) {
-      commit.later(() -> writeSome(group, seeding, placed, then));
+    if (goesOn && cursors.hasNext()) {
+      commit.later(() -> writeWhile(isWanted, cursors, then));
     } else {
       then.run();
     }
@@ -378,22 +385,13 @@ public record Cursors(
   /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
   private void resumeRetention(Group group) {
     new PagedChanges(group.queue.pagedOut).readersChanged();
-    rewrite(
-        group, group.cursors().stream().filter(cursor -> cursor.partition.waitsForGroup).toList());
-  }
-
-  /** Writes some of a group's cursors again, a bounded number with each commit. */
-  private void rewrite(Group group, List<GroupCursor> cursors) {
-    if (!group.exists()) {
-      return;
-    }
-    cursors.stream()
-        .limit(CURSORS_PER_COMMIT)
-        .filter(cursor -> !cursor.gone)
-        .forEach(Cursors::write);
-    if (cursors.size() > CURSORS_PER_COMMIT) {
-      commit.later(() -> rewrite(group, cursors.subList(CURSORS_PER_COMMIT, cursors.size())));
-    }
+    var waiting =
+        group.cursors().stream().filter(cursor -> cursor.partition.waitsForGroup).toList();
+    // Some of these partitions may be paged out between two commits, so the pager looks once more.
+    writeWhile(
+        group::exists,
+        waiting.iterator(),
+        () -> new PagedChanges(group.queue.pagedOut).readersChanged());
   }
 
   private static void write(GroupCursor placed) {
