@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -45,6 +46,9 @@ public record LogCalls(WriterCalls calls) {
 
   private static final Comparator<Written> WRITTEN_LAST_FIRST =
       Comparator.comparingLong(Written::micros).thenComparingLong(one -> one.state.id()).reversed();
+
+  /** The partitions that a list keeps in memory together while their ended copies are deleted. */
+  private static final int CLEANUP_PARTITIONS_MAX = 64;
 
   private record Written(long micros, PartitionState state, boolean mayHaveEndedCopies) {}
 
@@ -91,10 +95,9 @@ public record LogCalls(WriterCalls calls) {
     var ids =
         listed.stream()
             .filter(Written::mayHaveEndedCopies)
-            .map(one -> PartitionId.of(one.state.uuid()))
-            .toList();
-    if (!ids.isEmpty()) {
-      var _ = calls.onPartitions(tenant, used -> ids.forEach(used::add), _ -> true);
+            .map(one -> PartitionId.of(one.state.uuid()));
+    for (var some : ids.gather(Gatherers.windowFixed(CLEANUP_PARTITIONS_MAX)).toList()) {
+      var _ = calls.onPartitions(tenant, used -> some.forEach(used::add), _ -> true);
     }
   }
 
