@@ -111,7 +111,7 @@ public record GroupAdmin(
   }
 
   /**
-   * Whether a group's deletion may go on; {@code admits} decides if it needs a recount. A {@link
+   * Whether a group's deletion may go on; {@code admits} is asked when it needs a recount. A {@link
    * Requeue} comes before the recount, but after the waiting changes, which decide what it has to
    * save.
    */
@@ -119,7 +119,7 @@ public record GroupAdmin(
     var queue = group.queue;
     var change = new PagedChange.Remove(group.name);
     if (!group.isBeingDeleted()) {
-      // The wait would revive an expired requeue.
+      // Drop an expired requeue, since isBeingDeleted() ignores the expiry while a deletion waits.
       group.deletion = null;
     }
     return new PagedChanges(queue.pagedOut).isReady(change)

@@ -37,8 +37,8 @@ public record QueueAdmin(
   private static final Set<String> PAUSE_OPTIONS = Set.of("paused", "pauser");
 
   /**
-   * Whether new options may be set now. {@code admits} decides if they change the size estimate, or
-   * if earlier options wait. A pause never waits.
+   * Whether new options may be set now. {@code admits} is asked when they change the size estimate,
+   * or if earlier options wait. A pause never waits.
    */
   public boolean admitOptions(
       UUID tenant,
@@ -59,7 +59,7 @@ public record QueueAdmin(
     if (!change.size().equals(queue.storedSize())) {
       return admits.test(queue, change);
     }
-    // Options that need no recount of their own share the turn of the last waiting ones.
+    // A call that names no size option joins the last waiting turn. Any other may undo that turn.
     boolean mayResize = replace || RetentionPolicy.SIZE_OPTIONS.stream().anyMatch(changes::has);
     var earlier = queue.pagedOut.waiting.lastWaiting(null).filter(_ -> !mayResize);
     return !queue.pagedOut.waiting.hasAny(null, _ -> true)

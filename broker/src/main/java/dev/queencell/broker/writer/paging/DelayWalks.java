@@ -32,7 +32,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   /** When one of these walks is next due; the largest number for never. */
   long dueMicros(Queue queue) {
     var paged = queue.pagedOut;
-    if (paged.undeferredAfter.isEnd() && paged.outdatedAfter.isEnd()) {
+    if (paged.undeferredAfter.isEnd() && !paged.hasOutdatedRows()) {
       return paged.dueMicros();
     }
     long pauseMicros = hasRoomForPage(queue) ? READER_CHECK_MICROS : ROOM_CHECK_MICROS;
@@ -105,7 +105,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
    */
   boolean pageInOutdated(Queue queue) {
     var paged = queue.pagedOut;
-    if (paged.outdatedAfter.isEnd() || !queue.idle.admitsPage() || queue.idle.hasHeldBacklog()) {
+    if (!paged.hasOutdatedRows() || !queue.idle.admitsPage() || queue.idle.hasHeldBacklog()) {
       return false;
     }
     search(queue, paged.outdatedAfter, DelayWalks::isOutdated, next -> paged.outdatedAfter = next);

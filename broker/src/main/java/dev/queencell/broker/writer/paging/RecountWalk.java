@@ -13,7 +13,10 @@ record RecountWalk(OpenCommit commit, Cursors cursors, RetentionSchedule retenti
   /** Page-outs pause when so many partitions have left memory behind the scan. */
   private static final int UNCOUNTED_MAX = 512;
 
-  /** Whether page-outs have to wait, so that a recount can catch up with them and stay true. */
+  /**
+   * Whether page-outs pause: while a recount reads those behind its scan, and until its change is
+   * made.
+   */
   static boolean pausesPageOuts(Queue queue) {
     return queue.pagedOut.waiting.isFirstIn(Phase.RELEASED) || isCatchingUp(queue);
   }
