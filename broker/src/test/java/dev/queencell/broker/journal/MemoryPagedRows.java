@@ -38,9 +38,17 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
 
   @Override
   public List<PagedRows.Row> named(long[] queueIds, List<String> names) {
+    var wanted = new HashSet<>(names);
+    var byName =
+        tables.partitions.values().stream()
+            .filter(one -> wanted.contains(one.name()))
+            .collect(Collectors.groupingBy(PartitionRow::name));
     return IntStream.range(0, queueIds.length)
         .boxed()
-        .flatMap(i -> of(queueIds[i]).filter(one -> one.name().equals(names.get(i))))
+        .flatMap(
+            i ->
+                byName.getOrDefault(names.get(i), List.of()).stream()
+                    .filter(one -> one.queueId() == queueIds[i]))
         .map(this::row)
         .toList();
   }

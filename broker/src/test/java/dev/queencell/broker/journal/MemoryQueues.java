@@ -74,7 +74,11 @@ record MemoryQueues(MemoryTables tables) implements StoredQueues {
 
   @Override
   public void openMessages(long[] partitionIds, Consumer<OpenRow> each) {
-    only(tables.openMessages.values(), OpenRow::partitionId, partitionIds)
+    LongStream.of(partitionIds)
+        .sorted()
+        .distinct()
+        .mapToObj(tables::openMessagesOf)
+        .flatMap(Collection::stream)
         .forEach(row -> each.accept(tables.withCopyBytes(row)));
   }
 

@@ -91,6 +91,12 @@ final class MemoryTables {
     return segments.computeIfAbsent(partitionId, _ -> new TreeMap<>());
   }
 
+  Collection<OpenRow> openMessagesOf(long partitionId) {
+    var first = new OpenKey(partitionId, Long.MIN_VALUE, Long.MIN_VALUE);
+    var end = new OpenKey(partitionId, Long.MAX_VALUE, Long.MAX_VALUE);
+    return openMessages.subMap(first, end).values();
+  }
+
   NavigableMap<Long, HashRow> hashesOf(long partitionId) {
     return hashes.computeIfAbsent(partitionId, _ -> new TreeMap<>());
   }
