@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -29,7 +30,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
-import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -44,10 +45,11 @@ final class ComparedClient {
   private static final Caller CALLER = new Caller("127.0.0.1 worker", "test");
 
   private final Simulation simulation;
-  private final RandomGenerator random;
+  private final Choices choices;
   private final boolean reportsErrors;
   private final BiConsumer<String, Object> transcript;
-  private final List<Runnable> steps = new ArrayList<>();
+  private final Map<String, Runnable> steps = new HashMap<>();
+  private final List<String> weightedSteps = new ArrayList<>();
   private final List<Batch> batches = new ArrayList<>();
   private CompletableFuture<?> longPoll = CompletableFuture.completedFuture(null);
   private int pushed;
@@ -66,48 +68,49 @@ final class ComparedClient {
 
   ComparedClient(
       Simulation simulation,
-      RandomGenerator random,
+      Choices choices,
       boolean reportsErrors,
       BiConsumer<String, Object> transcript) {
     this.simulation = simulation;
-    this.random = random;
+    this.choices = choices;
     this.reportsErrors = reportsErrors;
     this.transcript = transcript;
     for (var queue : new TreeSet<>(QUEUES)) {
       Stream.of("delivery", "leaseTime", "retryLimit", "retentionEnabled", "retryLimitCounts")
-          .limit(3 + random.nextInt(3))
-          .forEach(name -> configure(queue, DrawnOptions.draw(random, name)));
-      for (int i = random.nextInt(12); i > 0; i--) {
-        configure(queue, DrawnOptions.draw(random));
+          .limit(3 + choices.below("moreMainOptions", 3))
+          .forEach(name -> configure(queue, DrawnOptions.draw(choices, name)));
+      for (int i = choices.below("otherOptions", 12); i > 0; i--) {
+        configure(queue, DrawnOptions.draw(choices));
       }
     }
-    draws(5, this::push);
-    draws(9, this::pop);
-    draws(6, this::report);
-    draws(4, this::waitAWhile);
-    draws(2, this::list);
-    draws(2, this::manage);
-    if (random.nextInt(3) == 0) {
+    draws(5, "push", this::push);
+    draws(9, "pop", this::pop);
+    draws(6, "report", this::report);
+    draws(4, "waitAWhile", this::waitAWhile);
+    draws(2, "list", this::list);
+    draws(2, "manage", this::manage);
+    if (choices.oneIn("sqs", 3)) {
       SQS_QUEUES.forEach(this::createSqsQueue);
-      draws(6, this::send);
-      draws(9, this::receive);
-      draws(1, () -> sqs().purge(sqsQueue(pick(SQS_QUEUES))));
+      draws(6, "send", this::send);
+      draws(9, "receive", this::receive);
+      draws(1, "purgeSqs", () -> sqs().purge(sqsQueue(choices.pick("queue", SQS_QUEUES))));
     }
   }
 
-  private void draws(int weight, Runnable step) {
-    steps.addAll(Collections.nCopies(weight, step));
+  private void draws(int weight, String name, Runnable step) {
+    steps.put(name, step);
+    weightedSteps.addAll(Collections.nCopies(weight, name));
   }
 
   /** Draws pops whose results don't depend on the order of partitions, and more replays. */
   void ignoreOrderOfPartitions() {
     ignoresOrder = true;
-    draws(5, this::changeWholeQueue);
-    draws(8, this::catchUp);
+    draws(5, "changeWholeQueue", this::changeWholeQueue);
+    draws(8, "catchUp", this::catchUp);
   }
 
   void step() {
-    pick(steps).run();
+    steps.get(choices.pick("step", weightedSteps)).run();
   }
 
   boolean isWaiting() {
@@ -129,22 +132,25 @@ final class ComparedClient {
   }
 
   private void waitAWhile() {
-    var time = Duration.ofSeconds(pick(List.of(1, 3, 3, 6, 6, 12, 310)));
+    var time = Duration.ofSeconds(choices.pick("seconds", List.of(1, 3, 3, 6, 6, 12, 310)));
     transcript.accept("wait", time);
     simulation.pass(time);
   }
 
   private PushItem item(String queue, int delaySeconds) {
-    var text = Slice.utf8("m" + (random.nextInt(8) == 0 ? random.nextInt(pushed + 1) : ++pushed));
-    return new PushItem(queue, pick(PARTITIONS), text, null, text, null, delaySeconds, null);
+    int number = choices.oneIn("duplicate", 8) ? choices.below("original", pushed + 1) : ++pushed;
+    var text = Slice.utf8("m" + number);
+    return new PushItem(
+        queue, choices.pick("partition", PARTITIONS), text, null, text, null, delaySeconds, null);
+  }
+
+  private int delaySeconds() {
+    return choices.oneIn("delayed", 8) ? choices.pick("delay", List.of(2, 9, 400)) : 0;
   }
 
   private void push() {
-    var queue = pick(QUEUES);
-    var items =
-        Stream.generate(() -> item(queue, random.nextInt(8) == 0 ? pick(List.of(2, 9, 400)) : 0))
-            .limit(1 + random.nextInt(5))
-            .toList();
+    var queue = choices.pick("queue", QUEUES);
+    var items = Stream.generate(() -> item(queue, delaySeconds())).limit(upTo("items", 5)).toList();
     call(
         "push "
             + queue
@@ -156,20 +162,21 @@ final class ComparedClient {
   }
 
   private void pop() {
-    var queue = random.nextInt(6) == 0 ? null : pick(QUEUES);
-    var partition = queue != null && random.nextInt(4) == 0 ? pick(PARTITIONS) : null;
-    var group = pick(GROUPS);
-    boolean autoAck = random.nextInt(8) == 0;
-    long waitMs = !isWaiting() && random.nextInt(12) == 0 ? 500 : 0;
+    var queue = choices.oneIn("discovery", 6) ? null : choices.pick("queue", QUEUES);
+    var partition =
+        queue != null && choices.oneIn("pinned", 4) ? choices.pick("partition", PARTITIONS) : null;
+    var group = choices.pick("group", GROUPS);
+    boolean autoAck = choices.oneIn("autoAck", 8);
+    long waitMs = !isWaiting() && choices.oneIn("waits", 12) ? 500 : 0;
     var from =
-        random.nextInt(6) == 0
-            ? simulation.clock().instant().plusSeconds(pick(List.of(-4, 4)))
+        choices.oneIn("fromTime", 6)
+            ? simulation.clock().instant().plusSeconds(choices.pick("seconds", List.of(-4, 4)))
             : null;
     if (ignoresOrder && partition == null) {
-      popEach(queue, group, 1 + random.nextInt(4), autoAck, random.nextBoolean(), from);
+      popEach(queue, group, upTo("batch", 4), autoAck, choices.either("fromNew"), from);
       return;
     }
-    boolean isLimited = random.nextInt(10) == 0 && waitMs == 0;
+    boolean isLimited = choices.oneIn("limited", 10) && waitMs == 0;
     var terms = MessageLimits.ordinary(isLimited ? 3 : PlanHeaders.NO_LIMIT);
     start(
         new PopRequest(
@@ -179,15 +186,15 @@ final class ComparedClient {
             "app",
             null,
             group,
-            1 + random.nextInt(4),
-            random.nextInt(3),
+            upTo("batch", 4),
+            choices.below("partitions", 3),
             autoAck,
             waitMs,
             0,
-            random.nextBoolean(),
+            choices.either("fromNew"),
             from,
-            pick(List.of(PopRequest.Width.values())),
-            group.equals("h") && random.nextBoolean(),
+            choices.pick("width", List.of(PopRequest.Width.values())),
+            group.equals("h") && choices.either("conflates"),
             null,
             PlanHeaders.NO_LIMIT,
             CALLER,
@@ -199,10 +206,10 @@ final class ComparedClient {
   }
 
   private void catchUp() {
-    var queue = pick(QUEUES);
+    var queue = choices.pick("queue", QUEUES);
     for (var group : new TreeSet<>(GROUPS)) {
-      if (random.nextInt(4) > 0) {
-        popEach(queue, group, 100, true, random.nextBoolean(), null);
+      if (!choices.oneIn("lags", 4)) {
+        popEach(queue, group, 100, true, choices.either("fromNew"), null);
       }
     }
   }
@@ -240,13 +247,15 @@ final class ComparedClient {
   }
 
   private void changeWholeQueue() {
-    var key = new GroupCommands.CursorKey(TENANT, pick(GROUPS), pick(QUEUES), null);
-    int seconds = pick(List.of(-1, 1, 4, 13, 100_000));
+    var key =
+        new GroupCommands.CursorKey(
+            TENANT, choices.pick("group", GROUPS), choices.pick("queue", QUEUES), null);
+    int seconds = choices.pick("seconds", List.of(-1, 1, 4, 13, 100_000));
     long since =
         seconds < 0
             ? Long.MAX_VALUE
             : engine().calls().term().nowMicros() - seconds * 1_000_000L + 1_500;
-    switch (random.nextInt(8)) {
+    switch (choices.below("case", 8)) {
       case 0 ->
           call(
               "purge " + key,
@@ -256,7 +265,7 @@ final class ComparedClient {
               "delete " + key,
               () ->
                   new GroupCalls(engine().calls())
-                      .delete(TENANT, key.group(), key.queue(), random.nextBoolean()));
+                      .delete(TENANT, key.group(), key.queue(), choices.either("deleteMetadata")));
       default -> call("seek " + key + " by " + seconds, () -> simulation.seek(key, since));
     }
   }
@@ -266,7 +275,7 @@ final class ComparedClient {
     var calls = engine().calls();
     for (var queue : engine().queues(TENANT)) {
       transcript.accept("queue", queue);
-      var group = pick(GROUPS);
+      var group = choices.pick("group", GROUPS);
       var view = engine().queue(TENANT, queue.name(), group).orElseThrow();
       transcript.accept(
           "depth",
@@ -386,15 +395,17 @@ final class ComparedClient {
     if (batches.isEmpty()) {
       return;
     }
-    var batch = pick(batches.subList(Math.max(0, batches.size() - 2), batches.size()));
-    var some = random.nextBoolean() ? batch.messages : List.of(pick(batch.messages));
+    var batch =
+        pickByIndex("batch", batches.subList(Math.max(0, batches.size() - 2), batches.size()));
+    var some =
+        choices.either("all") ? batch.messages : List.of(pickByIndex("message", batch.messages));
     if (SQS_QUEUES.contains(String.valueOf(batch.pop.queue()))) {
       reportToSqs(batch, some);
       return;
     }
     var group = batch.pop.group();
-    var status =
-        pick(List.of(AckStatus.COMPLETED, AckStatus.FAILED, pick(List.of(AckStatus.values()))));
+    var other = choices.pick("other", List.of(AckStatus.values()));
+    var status = choices.pick("status", List.of(AckStatus.COMPLETED, AckStatus.FAILED, other));
     var items =
         some.stream()
             .map(
@@ -409,7 +420,7 @@ final class ComparedClient {
                         -1))
             .toList();
     var subject = " " + group + " " + status + describe(some);
-    switch (random.nextInt(7)) {
+    switch (choices.below("case", 7)) {
       case 0 ->
           call(
               "renew" + subject,
@@ -429,22 +440,31 @@ final class ComparedClient {
 
   private void manage() {
     var groups = new GroupCalls(engine().calls());
-    var key = new GroupCommands.CursorKey(TENANT, pick(GROUPS), pick(QUEUES), pick(PARTITIONS));
-    switch (random.nextInt(12)) {
+    var key =
+        new GroupCommands.CursorKey(
+            TENANT,
+            choices.pick("group", GROUPS),
+            choices.pick("queue", QUEUES),
+            choices.pick("partition", PARTITIONS));
+    switch (choices.below("case", 12)) {
       case 0, 1 -> call("seek " + key, () -> groups.seek(key, null, PlanHeaders.NO_LIMIT));
       case 2 -> call("end lease " + key, () -> groups.endLease(key, null));
       case 3 ->
-          call("dead-letter " + key, () -> groups.deadLetter(key, random.nextInt(3), "by hand"));
+          call(
+              "dead-letter " + key,
+              () -> groups.deadLetter(key, choices.below("offset", 3), "by hand"));
       case 4 ->
           call(
               "delete " + key,
-              () -> groups.delete(TENANT, key.group(), key.queue(), random.nextBoolean()));
+              () ->
+                  groups.delete(
+                      TENANT, key.group(), key.queue(), choices.either("deleteMetadata")));
       case 5, 6 ->
           call(
               "purge " + key,
               () -> new QueueCalls(engine().calls()).purge(TENANT, key.queue(), key.partition()));
       case 7 -> call("delete queue", () -> engine().deleteQueue(TENANT, QUEUES.getLast()));
-      default -> configure(key.queue(), DrawnOptions.draw(random));
+      default -> configure(key.queue(), DrawnOptions.draw(choices));
     }
   }
 
@@ -476,8 +496,8 @@ final class ComparedClient {
   }
 
   private void send() {
-    var queue = sqsQueue(pick(SQS_QUEUES));
-    var item = item(queue.name(), queue.isFifo() ? 0 : pick(List.of(0, 0, 9)));
+    var queue = sqsQueue(choices.pick("queue", SQS_QUEUES));
+    var item = item(queue.name(), queue.isFifo() ? 0 : choices.pick("delay", List.of(0, 0, 9)));
     var send = new SqsCommands.Send(item, queue.isFifo() ? item.payload().text() : null, null);
     call(
         "send " + queue.name() + " " + item.partition(),
@@ -485,34 +505,31 @@ final class ComparedClient {
   }
 
   private void receive() {
-    var queue = sqsQueue(pick(SQS_QUEUES));
+    var queue = sqsQueue(choices.pick("queue", SQS_QUEUES));
     var terms =
         new MessageLimits(
             PlanHeaders.NO_LIMIT,
-            pick(List.of(0, 2, 30)),
+            choices.pick("visibility", List.of(0, 2, 30)),
             false,
             MessageLimits.Redrive.ofPolicy(queue.name(), queue.sqs()));
     start(
         PopRequest.ofMessages(
-            TENANT,
-            queue.name(),
-            ignoresOrder ? 100 : 1 + random.nextInt(3),
-            0,
-            null,
-            CALLER,
-            terms));
+            TENANT, queue.name(), ignoresOrder ? 100 : upTo("batch", 3), 0, null, CALLER, terms));
   }
 
   private void reportToSqs(Batch batch, List<Received> some) {
     var queue = sqsQueue(batch.pop.queue());
     var handles = some.stream().map(Received::handle).toList();
-    switch (random.nextInt(3)) {
+    switch (choices.below("case", 3)) {
       case 0 ->
           call("delete " + describe(some), () -> Answers.await(sqs().complete(queue, handles)));
       case 1 -> {
         var changes =
             handles.stream()
-                .map(one -> new Received.VisibilityChange(one, pick(List.of(0, 10))))
+                .map(
+                    one ->
+                        new Received.VisibilityChange(
+                            one, choices.pick("visibility", List.of(0, 10))))
                 .toList();
         call(
             "change visibility " + describe(some),
@@ -539,7 +556,11 @@ final class ComparedClient {
     return new SqsCalls(engine().calls());
   }
 
-  private <T> T pick(List<T> choices) {
-    return choices.get(random.nextInt(choices.size()));
+  private <T> T pickByIndex(String name, List<T> values) {
+    return values.get(choices.below(name, values.size()));
+  }
+
+  private int upTo(String name, int max) {
+    return choices.pick(name, IntStream.rangeClosed(1, max).boxed().toList());
   }
 }

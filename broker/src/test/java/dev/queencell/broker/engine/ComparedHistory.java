@@ -14,7 +14,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 
@@ -24,8 +23,6 @@ import java.util.regex.Pattern;
  * line by line.
  */
 final class ComparedHistory {
-  private static final int STEPS = 80;
-
   /** Each commit adds a microsecond to the broker's time, so no step may fall on a deadline. */
   private static final long TICK_MS = 7;
 
@@ -61,22 +58,23 @@ final class ComparedHistory {
   private ComparedHistory() {}
 
   /**
-   * Returns the transcript of a seed's history, with or without the interruption after each step.
+   * Returns the transcript of a history, with or without the interruption after each step. The seed
+   * is the simulation's.
    */
-  static List<String> run(long seed, Interruption interruption, boolean interrupts) {
+  static List<String> run(
+      long seed, Choices choices, Interruption interruption, boolean interrupts) {
     var history = new ComparedHistory();
-    var random = new SplittableRandom(seed);
     boolean restarts = interruption == Interruption.RESTART;
     boolean unloads = interrupts && interruption == Interruption.UNLOADING;
     try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
       simulation.restartUnloadingAtOnce(unloads);
       simulation.runReadsFirst();
       // The errors that consumers report are deliberately never stored.
-      var client = new ComparedClient(simulation, random, !restarts, history::note);
+      var client = new ComparedClient(simulation, choices, !restarts, history::note);
       // Times are compared in milliseconds, so none may lie at the edge of one.
       simulation.pass(Duration.ofNanos(400_000));
       int unloaded = 0;
-      for (int step = 0; step < STEPS; step++) {
+      while (choices.nextStep()) {
         simulation.pass(Duration.ofMillis(TICK_MS));
         if (interrupts) {
           simulation.evictSegments();
@@ -110,22 +108,22 @@ final class ComparedHistory {
    *
    * @param pagedOut gets the number of paged-out partitions after each step
    */
-  static List<String> runPaging(long seed, boolean pagesOut, LongConsumer pagedOut) {
+  static List<String> runPaging(
+      long seed, Choices choices, boolean pagesOut, LongConsumer pagedOut) {
     var history = new ComparedHistory();
-    var random = new SplittableRandom(seed);
     try (var simulation = new Simulation(seed, 1 << 20, 1 << 20, config -> config)) {
       simulation.restartPagingOutAtOnce(pagesOut);
       // A restart loses the errors that consumers report.
       boolean restarts = seed % 4 != 2;
-      var client = new ComparedClient(simulation, random, !restarts, history::note);
+      var client = new ComparedClient(simulation, choices, !restarts, history::note);
       client.ignoreOrderOfPartitions();
       simulation.pass(Duration.ofNanos(400_000));
 
-      for (int step = 0; step < STEPS; step++) {
+      while (choices.nextStep()) {
         client.step();
         simulation.pass(Duration.ofMillis(PAGING_TICK_MS));
         pagedOut.accept(simulation.pagedOutPartitions());
-        if (random.nextInt(10) == 0 && pagesOut && restarts && !client.isWaiting()) {
+        if (choices.oneIn("restart", 10) && pagesOut && restarts && !client.isWaiting()) {
           simulation.restart();
         }
         history.noteGauges(simulation.engine(), false);

@@ -5,7 +5,6 @@ import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.random.RandomGenerator;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Random queue options, with values that take effect within a short history. */
@@ -52,12 +51,11 @@ final class DrawnOptions {
   private DrawnOptions() {}
 
   /** One option with one of its values. */
-  static ObjectNode draw(RandomGenerator random) {
-    return draw(random, List.copyOf(VALUES.keySet()).get(random.nextInt(VALUES.size())));
+  static ObjectNode draw(Choices choices) {
+    return draw(choices, choices.pick("option", List.copyOf(VALUES.keySet())));
   }
 
-  static ObjectNode draw(RandomGenerator random, String name) {
-    var values = VALUES.get(name);
-    return Json.mapper().valueToTree(Map.of(name, values.get(random.nextInt(values.size()))));
+  static ObjectNode draw(Choices choices, String name) {
+    return Json.mapper().valueToTree(Map.of(name, choices.pick(name, VALUES.get(name))));
   }
 }

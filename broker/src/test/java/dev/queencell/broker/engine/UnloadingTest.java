@@ -2,14 +2,20 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.Option;
 import dev.queencell.broker.store.QueueOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -20,12 +26,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** No client can tell that its tenant was unloaded, or that the broker was restarted in order. */
 class UnloadingTest {
   private static final int HISTORIES = 20;
+  private static final Path PINNED = Path.of("src/test/histories");
+  private static final Path FAILED = Path.of("target/histories");
 
   @ParameterizedTest
   @EnumSource
   void aHistoryGetsTheSameResponsesListsAndGaugesWithAnInterruptionAfterEveryStep(
       ComparedHistory.Interruption interruption) {
-    Seeds.run(interruption.name(), HISTORIES, seed -> compare(seed, interruption));
+    Seeds.run(
+        interruption.name(),
+        HISTORIES,
+        seed -> drawn(seed, choices -> compare(seed, choices, interruption)));
   }
 
   @ParameterizedTest(name = "{1}")
@@ -59,13 +70,16 @@ class UnloadingTest {
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithUnloading(long seed, String occasion) {
     var unloading = ComparedHistory.Interruption.UNLOADING;
-    assertDoesNotThrow(() -> compare(seed, unloading), occasion);
+    assertDoesNotThrow(() -> compare(seed, pinned(seed), unloading), occasion);
   }
 
   @Test
   void aHistoryGetsTheSameResponsesListsAndGaugesWhenItsPartitionsArePagedOut() {
     var pagedOut = new LongAdder();
-    Seeds.run("PAGING", HISTORIES, seed -> comparePaging(seed, pagedOut::add));
+    Seeds.run(
+        "PAGING",
+        HISTORIES,
+        seed -> drawn(seed, choices -> comparePaging(seed, choices, pagedOut::add)));
     assertTrue(pagedOut.sum() > 0, "partitions were paged out");
   }
 
@@ -77,7 +91,7 @@ class UnloadingTest {
     "13263, a seek back brings back a delayed job that all groups have skipped"
   })
   void rareHistoriesGetTheSameResponsesListsAndGaugesWithPaging(long seed, String occasion) {
-    assertDoesNotThrow(() -> comparePaging(seed, _ -> {}), occasion);
+    assertDoesNotThrow(() -> comparePaging(seed, pinned(seed), _ -> {}), occasion);
   }
 
   /**
@@ -86,19 +100,58 @@ class UnloadingTest {
   @Test
   void memoryAccountingIsExactWhileAPopWaitsForARead() {
     assertDoesNotThrow(
-        () -> ComparedHistory.run(122, ComparedHistory.Interruption.UNLOADING, false));
+        () ->
+            ComparedHistory.run(
+                122, pinned(122).get(), ComparedHistory.Interruption.UNLOADING, false));
   }
 
-  private static List<String> compare(long seed, ComparedHistory.Interruption interruption) {
-    return requireSame(
-        ComparedHistory.run(seed, interruption, false),
-        ComparedHistory.run(seed, interruption, true));
+  @Test
+  void aScriptRepeatsItsHistory() {
+    var drawn = new Choices.Drawn(1);
+    assertEquals(
+        ComparedHistory.runPaging(1, drawn, false, _ -> {}),
+        ComparedHistory.runPaging(1, new Choices.Replayed(drawn.script()), false, _ -> {}));
   }
 
-  private static List<String> comparePaging(long seed, LongConsumer pagedOut) {
+  @Test
+  void aScriptOutlastsNewValuesAndChoicesAndFailsWithoutItsOwn() {
+    var choices = new Choices.Replayed(List.of("option=ttl,gone ttl=15"));
+    assertEquals(0, choices.below("new", 5));
+    assertEquals("ttl", choices.pick("option", List.of("new", "ttl")));
+    assertThrows(AssertionError.class, () -> choices.pick("option", List.of("new", "ttl")));
+    assertThrows(AssertionError.class, choices::nextStep);
+  }
+
+  private static Supplier<Choices> pinned(long seed) throws IOException {
+    var script = Files.readAllLines(PINNED.resolve(seed + ".txt"));
+    return () -> new Choices.Replayed(script);
+  }
+
+  /** A comparison that fails leaves the script of its first run, ready to be pinned. */
+  private static List<String> drawn(long seed, Function<Supplier<Choices>, List<String>> comparison)
+      throws IOException {
+    var first = new Choices.Drawn(seed);
+    var runs = List.of(first, new Choices.Drawn(seed)).iterator();
+    try {
+      return comparison.apply(runs::next);
+    } catch (AssertionError | RuntimeException e) {
+      Files.write(Files.createDirectories(FAILED).resolve(seed + ".txt"), first.script());
+      throw e;
+    }
+  }
+
+  private static List<String> compare(
+      long seed, Supplier<Choices> choices, ComparedHistory.Interruption interruption) {
     return requireSame(
-        ComparedHistory.runPaging(seed, false, count -> assertEquals(0, count)),
-        ComparedHistory.runPaging(seed, true, pagedOut));
+        ComparedHistory.run(seed, choices.get(), interruption, false),
+        ComparedHistory.run(seed, choices.get(), interruption, true));
+  }
+
+  private static List<String> comparePaging(
+      long seed, Supplier<Choices> choices, LongConsumer pagedOut) {
+    return requireSame(
+        ComparedHistory.runPaging(seed, choices.get(), false, count -> assertEquals(0, count)),
+        ComparedHistory.runPaging(seed, choices.get(), true, pagedOut));
   }
 
   private static List<String> requireSame(List<String> expected, List<String> actual) {
