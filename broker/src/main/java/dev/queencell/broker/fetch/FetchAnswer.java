@@ -6,6 +6,8 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.ReadAhead;
+import dev.queencell.broker.store.ReadAhead.Address;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
@@ -50,6 +52,10 @@ final class FetchAnswer {
   }
 
   JsonOut write(List<LogView> views) {
+    var cold =
+        ReadAhead.of(
+            calls::readSegments,
+            views.stream().filter(FetchAnswer::startsCold).map(FetchAnswer::start).toList());
     out.raw('{').field("entries").raw('[');
     for (var view : views) {
       out.comma().raw('{').field("queue").string(view.entry().queue());
@@ -58,7 +64,7 @@ final class FetchAnswer {
         out.field("partitionId").uuid(view.partitionId());
       }
       out.field("records").raw('[');
-      var bounds = view.error() == null ? writeRecords(view) : view;
+      var bounds = view.error() == null ? writeRecords(view, cold) : view;
       out.raw(']').field("highWatermark").number(bounds.end());
       out.field("logStartOffset").number(bounds.start());
       if (bounds.error() != null) {
@@ -69,15 +75,26 @@ final class FetchAnswer {
     return out.raw(']').raw('}');
   }
 
+  private static boolean startsCold(LogView view) {
+    return view.error() == null && view.cached().isEmpty() && view.entry().offset() < view.end();
+  }
+
+  private static Address start(LogView view) {
+    return new Address(view.source().partitionId(), view.entry().offset());
+  }
+
   int records() {
     return records;
   }
 
   /** Writes the records of an entry, and returns the view whose offsets the answer shows. */
-  private LogView writeRecords(LogView view) {
+  private LogView writeRecords(LogView view, ReadAhead<Segment> cold) {
     next = view.entry().offset();
     entryBytesLeft = view.entry().bytesMax();
     view.cached().forEach(this::writeSegment);
+    if (startsCold(view) && Math.min(entryBytesLeft, bytesLeft) > 0) {
+      cold.at(start(view)).ifPresent(this::writeSegment);
+    }
     long wantedBytes = Math.min(entryBytesLeft, bytesLeft);
     if (next >= view.end() || wantedBytes <= 0) {
       return view;

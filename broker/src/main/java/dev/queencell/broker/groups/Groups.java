@@ -5,7 +5,8 @@ import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.SegmentReader;
+import dev.queencell.broker.store.ReadAhead;
+import dev.queencell.broker.store.ReadAhead.Address;
 import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.WriterCalls;
@@ -30,7 +31,7 @@ public record Groups(WriterCalls calls) {
   private static final int TIMES_PER_READ = 10_000;
 
   /** A group reads so many messages for their own delays; further ones count the queue's delay. */
-  private static final int DELAYS_PER_GROUP = 1_000;
+  private static final int DELAYS_PER_GROUP = 4_000;
 
   /**
    * A tenant's groups, once for each queue that they read, ordered by name and queue. The stream
@@ -121,7 +122,17 @@ public record Groups(WriterCalls calls) {
                         .distinct()
                         .limit(DELAYS_PER_GROUP))
             .distinct()
+            .map(place -> new Address(place.partitionId(), place.offset()))
             .toList();
+    var segments = ReadAhead.of(calls::readSegments, delayed);
+    for (var at : delayed) {
+      var segment = segments.at(at);
+      if (segment.isPresent()) {
+        for (var cursor : unknown.remove(new Place(at.partitionId(), at.offset()))) {
+          cursor.takeDueTime(at.offset(), segment.get(), calls.timeline());
+        }
+      }
+    }
     for (var some :
         unknown.keySet().stream().gather(Gatherers.windowFixed(TIMES_PER_READ)).toList()) {
       calls
@@ -132,16 +143,5 @@ public record Groups(WriterCalls calls) {
                       .get(place)
                       .forEach(one -> one.takeDueTime(place.offset(), micros, calls.timeline())));
     }
-    delayed.forEach(place -> readOwnDelay(place, unknown.get(place)));
-  }
-
-  private void readOwnDelay(Place place, List<CursorView> cursors) {
-    var source = SegmentReader.Source.of(place.partitionId());
-    long offset = place.offset();
-    calls
-        .readSegments(reader -> reader.forward(source, offset, offset + 1, 1, Long.MAX_VALUE))
-        .forEach(
-            segment ->
-                cursors.forEach(cursor -> cursor.takeDueTime(offset, segment, calls.timeline())));
   }
 }

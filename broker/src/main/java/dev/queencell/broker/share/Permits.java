@@ -28,6 +28,7 @@ public final class Permits {
   private final Budget<UUID> places;
   private final FairQueue<UUID, TurnRequest> waiting = new FairQueue<>(TurnRequest::tenant);
   private boolean isRetryScheduled;
+  private long turns;
   private long refusals;
 
   /** The end of the wait that the pace has set for the next heavy request; empty for none. */
@@ -122,6 +123,7 @@ public final class Permits {
         return;
       }
       places.take(next.tenant, 1);
+      turns++;
       next.then.accept(new Permit(next.tenant));
     }
   }
@@ -177,6 +179,11 @@ public final class Permits {
   /** Requests that wait for a turn. */
   public synchronized int waiting() {
     return waiting.size();
+  }
+
+  /** The turns that were given. */
+  public synchronized long turns() {
+    return turns;
   }
 
   /** Requests that got no turn in time. */

@@ -1,5 +1,6 @@
 package dev.queencell.broker.store;
 
+import dev.queencell.broker.store.ReadAhead.Address;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
@@ -130,11 +131,16 @@ public final class SegmentReader implements StoredSegments {
     @Override
     public void visit(ResultSet row) throws SQLException {
       if (unpacked < bytesMax) {
-        var stored = row.getBytes("frames");
-        segments.add(segment(row, stored));
-        packed += stored.length;
-        unpacked += segments.getLast().frames().length;
+        add(row);
       }
+    }
+
+    Segment add(ResultSet row) throws SQLException {
+      var stored = row.getBytes("frames");
+      segments.add(segment(row, stored));
+      packed += stored.length;
+      unpacked += segments.getLast().frames().length;
+      return segments.getLast();
     }
   }
 
@@ -196,6 +202,25 @@ public final class SegmentReader implements StoredSegments {
         places.stream().mapToLong(Place::partitionId).toArray(),
         places.stream().mapToLong(Place::offset).toArray());
     return times;
+  }
+
+  /** The segments of the first addresses, up to the one that passes {@code bytesMax} unpacked. */
+  List<Optional<Segment>> holding(List<Address> addresses, long bytesMax) throws SQLException {
+    var segments = new ArrayList<Optional<Segment>>();
+    var found = new Found(addresses.size(), bytesMax);
+    tx.visit(
+        "read_places",
+        row -> {
+          if (found.wantsMore()) {
+            segments.add(
+                row.getBytes("frames") == null ? Optional.empty() : Optional.of(found.add(row)));
+          }
+        },
+        addresses.stream().mapToLong(Address::partitionId).toArray(),
+        addresses.stream().mapToLong(Address::offset).toArray(),
+        addresses.stream().mapToLong(Address::copyGroupId).toArray(),
+        bytesMax);
+    return segments;
   }
 
   private static Segment segment(ResultSet row, byte[] stored) throws SQLException {

@@ -6,6 +6,9 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.ReadAhead;
+import dev.queencell.broker.store.ReadAhead.Address;
+import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -53,7 +56,11 @@ final class RepeatedPushes implements PushCommand.Tries {
 
   private record Target(String queue, String partition) {}
 
-  private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isWhole) {}
+  private record Tail(SegmentReader.Source source, long end, long nowMicros, boolean isWhole) {
+    Address last() {
+      return new Address(source.partitionId(), end - 1);
+    }
+  }
 
   /** One push's search. Guarded by its line's lock. */
   private static final class Search {
@@ -138,9 +145,11 @@ final class RepeatedPushes implements PushCommand.Tries {
     long deadlineNanos = WriterCalls.deadlineNanos(calls.clock);
     var found = new HashMap<Long, UUID>();
     var unknown = new HashSet<Target>();
+    var newest =
+        ReadAhead.of(calls::readSegments, tails.values().stream().map(Tail::last).toList());
     tails.forEach(
         (target, tail) -> {
-          if (!scan(calls, tail, tags.get(target), found, deadlineNanos)) {
+          if (!scan(calls, newest, tail, tags.get(target), found, deadlineNanos)) {
             unknown.add(target);
           }
         });
@@ -185,7 +194,12 @@ final class RepeatedPushes implements PushCommand.Tries {
    * Adds the messages that bear these tags; false when an earlier try may have escaped the scan.
    */
   private static boolean scan(
-      WriterCalls calls, Tail tail, Set<Long> tags, Map<Long, UUID> found, long deadlineNanos) {
+      WriterCalls calls,
+      ReadAhead<Segment> newest,
+      Tail tail,
+      Set<Long> tags,
+      Map<Long, UUID> found,
+      long deadlineNanos) {
     boolean isCertain = tail.isWhole;
     long laterMicros = tail.nowMicros;
     long ageMicros = 0;
@@ -195,8 +209,10 @@ final class RepeatedPushes implements PushCommand.Tries {
       }
       long before = end;
       var page =
-          calls.readSegments(
-              reader -> reader.backward(tail.source, 0, before, 0, PAGE_SEGMENTS, PAGE_BYTES));
+          end == tail.end && newest.at(tail.last()).isPresent()
+              ? newest.at(tail.last()).stream().toList()
+              : calls.readSegments(
+                  reader -> reader.backward(tail.source, 0, before, 0, PAGE_SEGMENTS, PAGE_BYTES));
       end = page.isEmpty() ? 0 : page.getLast().base();
       for (var segment : page) {
         ageMicros += Math.clamp(laterMicros - segment.createdAtMicros(), 0, GAP_MICROS_MAX);

@@ -1,0 +1,105 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.platform.Json;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A request that needs a message of many partitions reads them by the page. Nothing is cached. */
+@Timeout(120)
+class ReadCountsIT {
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  private static final UUID TENANT = UUID.randomUUID();
+  private static final List<String> NAMES =
+      IntStream.range(0, 300).mapToObj(n -> "order-" + n).toList();
+  private static final int READS_MAX = 25;
+
+  private static OwnerEngine engine;
+  private static WireClient client;
+
+  @BeforeAll
+  static void storeRemindersAndRestart() {
+    open();
+    client.push("q", "first", "first");
+    client.pop("q", "autoAck=true");
+    var push = Json.object();
+    var items = push.putArray("items");
+    for (var name : NAMES) {
+      items
+          .addObject()
+          .put("queue", "q")
+          .put("partition", name)
+          .put("payload", name)
+          .put("delaySeconds", 3_600);
+    }
+    assertEquals(201, client.post("/api/v1/push", push).status());
+    close();
+    open();
+  }
+
+  private static void open() {
+    engine = ApiFixture.engineOn(DATABASE);
+    client = new WireClient(new ApiFixture(engine, true), TENANT);
+  }
+
+  @AfterAll
+  static void close() {
+    engine.close();
+    client.api().close();
+  }
+
+  private static ApiFixture.Answer withFewReads(Supplier<ApiFixture.Answer> request) {
+    long before = engine.shares().sessions.turns();
+    var response = request.get();
+    long reads = engine.shares().sessions.turns() - before;
+    assertEquals(200, response.status(), response::body);
+    assertTrue(reads <= READS_MAX, reads + " reads");
+    return response;
+  }
+
+  @Test
+  void theListOfGroupsKnowsTheDelayOfEachMessage() {
+    var group = withFewReads(() -> client.get("/api/v1/consumer-groups")).json().get(0);
+    assertEquals("delayed", group.get("reason").stringValue());
+    assertTrue(group.get("alarm").isNull());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "consumer-groups/__QUEUE_MODE__",
+        "consumer-groups/lagging",
+        "metrics",
+        "system/incidents"
+      })
+  void aViewOfTheBacklogTakesFewReads(String path) {
+    withFewReads(() -> client.get("/api/v1/" + path));
+  }
+
+  @Test
+  void aFetchReadsItsEntriesTogether() {
+    var fetch = Json.object();
+    var entries = fetch.putArray("entries");
+    NAMES.forEach(
+        name -> entries.addObject().put("queue", "q").put("partition", name).put("offset", 0));
+    assertEquals(
+        NAMES,
+        withFewReads(() -> client.post("/api/v1/fetch", fetch))
+            .json()
+            .findValuesAsString("payload"));
+  }
+}
