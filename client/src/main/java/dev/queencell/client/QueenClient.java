@@ -34,7 +34,7 @@ public final class QueenClient {
   /** The server's bound on the acks in the body of a pop. */
   private static final int POP_BODY_BYTES_MAX = 64 * 1024;
 
-  /** A proxy keeps a waiting pop's body, and counts a larger one against all tenants' uploads. */
+  /** A proxy keeps a waiting pop's body up to this size, to repeat it after a broker's crash. */
   private static final int WAITING_POP_BODY_BYTES_MAX = 2 * 1024;
 
   private final HttpExchange exchange;

@@ -261,13 +261,15 @@ class AckAndPopIT {
 
   /** The half-close races with the answer: whichever wins, no message stays leased unseen. */
   @ParameterizedTest
-  @ValueSource(strings = {"span", "shared"})
-  void aBatchOnItsWayToAClientThatHalfClosesArrivesOrGoesBack(String delivery) throws IOException {
+  @CsvSource({"span,0", "shared,0", "shared,5000"})
+  void aBatchOnItsWayToAClientThatHalfClosesArrivesOrGoesBack(String delivery, int paddingBytes)
+      throws IOException {
     configure("q", delivery);
     var message = firstOf("q", 21);
     for (int i = 1; i <= 20; i++) {
       byte[] rest;
-      try (var socket = ackAndPop(ONE + WAIT, message).open()) {
+      var body = acks(message, "completed") + " ".repeat(paddingBytes);
+      try (var socket = call(tenant, "POST", POP + ONE + WAIT).body(body).open()) {
         socket.shutdownOutput();
         rest = socket.getInputStream().readAllBytes();
       }
@@ -306,16 +308,39 @@ class AckAndPopIT {
   }
 
   @Test
-  void aRequestThatTheProxyRepeatsSaysSo() throws IOException {
-    try (var waiting = ackAndPop(ONE + WAIT, firstOf("q", 1)).open()) {
-      awaitPending("q", 0);
+  void afterACrashARequestIsRepeatedOrWithoutItsBodyUnconfirmed() throws IOException {
+    try (var released = waitingWithLargeBody();
+        var waiting = ackAndPop("small?batch=1" + WAIT, firstOf("small", 1)).open()) {
+      awaitPending("small", 0);
       broker.kill9();
       broker = startBroker();
       var answer = answerOn(waiting);
       assertEquals(200, answer.status(), answer::text);
       assertTrue(answer.json().at("/acknowledged/repeated").asBoolean(false), answer::text);
+      assertEquals("in_doubt", answerOn(released).json().path("code").asString(""));
     }
     assertEquals(1, firstOf("q", 1).path("offset").asInt());
+  }
+
+  /** Sends a long poll with a large body, and waits until the body's memory is free again. */
+  private Socket waitingWithLargeBody() throws IOException {
+    var acks = acks(firstOf("q", 1), "completed") + " ".repeat(50_000);
+    var gauge = "queencell_proxy_body_free_bytes";
+    double freeBytes = EdgeBench.metric(proxy, gauge);
+    var waiting = call(tenant, "POST", POP + ONE + WAIT).body(acks).open();
+    awaitPending("q", 0);
+    Await.until("the body is released", () -> EdgeBench.metric(proxy, gauge) >= freeBytes);
+    return waiting;
+  }
+
+  @Test
+  void aWaitingPopHoldsNoMemoryForItsAcknowledgements() throws IOException {
+    try (var waiting = waitingWithLargeBody()) {
+      push(tenant, "q", 1);
+      var answer = answerOn(waiting);
+      assertAcknowledged(answer);
+      assertEquals(1, messageOf(answer).path("offset").asInt());
+    }
   }
 
   @Test

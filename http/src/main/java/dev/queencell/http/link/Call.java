@@ -38,6 +38,9 @@ public final class Call {
   private volatile boolean over;
   private boolean repeated;
 
+  /** A transport has taken the request's bytes. */
+  private boolean handedOver;
+
   Call(
       AsyncClient client,
       AsyncClient.Address address,
@@ -99,6 +102,18 @@ public final class Call {
     timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
   }
 
+  /**
+   * Drops the body of a call that waits long for its answer; false while the call may still need
+   * it. On the selector's thread.
+   */
+  public boolean releaseBody() {
+    if (!handedOver || repeatable) {
+      return false;
+    }
+    body = NO_BODY;
+    return true;
+  }
+
   /** Fails the call as {@link AnswerReceiver.Failure#CANCELLED}, unless it ends first. */
   public void cancel() {
     failSoon(AnswerReceiver.Failure.CANCELLED);
@@ -142,12 +157,14 @@ public final class Call {
   void sentOver(LinkClient link, int asNumber) {
     number = asNumber;
     connection = link;
+    handedOver = true;
   }
 
   /** Sends the call over an HTTP connection; false when the connection has closed. */
   boolean sendOver(ClientConnection own) {
     connection = own;
-    return own.begin(this);
+    handedOver = own.begin(this);
+    return handedOver;
   }
 
   boolean isOver() {

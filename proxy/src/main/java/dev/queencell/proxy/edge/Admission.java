@@ -39,7 +39,7 @@ public final class Admission {
   private final Exchange exchange;
   private final Reply reply;
 
-  /** Null until the whole body has been read on the request's own thread. */
+  /** The body that the request's own thread has read, until it is forwarded; else null. */
   private byte[] bodyRead;
 
   public Admission(Edge edge, HttpExchange http, Route route) {
@@ -267,6 +267,7 @@ public final class Admission {
     if (exchange.waiting.waits()) {
       park();
     }
+    bodyRead = null;
     new Forwarding(exchange, reply, body).begin();
   }
 

@@ -9,6 +9,7 @@ import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.link.Upload;
+import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
@@ -46,8 +47,9 @@ final class Attempts {
   /** The name by which a broker recognises every try of a push, send or transaction; else null. */
   private final String pushName;
 
-  private final byte[] body;
   private final Upload upload;
+  private byte[] body;
+  private boolean isBodyReleased;
   private ClusterView cluster;
   private BrokerAddress owner;
   private boolean again;
@@ -82,6 +84,24 @@ final class Attempts {
   /** Whether the body passes from the client to the broker in pieces. */
   boolean uploads() {
     return upload != null;
+  }
+
+  /** Whether this is a long poll whose acknowledgements count against the memory for bodies. */
+  boolean waitsWithCountedBody() {
+    return body.length > BodyMemory.UNCOUNTED_BYTES_MAX
+        && query.waits()
+        && exchange.route.acksAndPops();
+  }
+
+  /** Drops such a body. Only {@link #returnLease} may follow, which needs the pop alone. */
+  void releaseBody() {
+    body = Exchange.NO_BODY;
+    isBodyReleased = true;
+    exchange.share.close();
+  }
+
+  boolean isBodyReleased() {
+    return isBodyReleased;
   }
 
   int bytesInMemory() {
@@ -152,8 +172,8 @@ final class Attempts {
   }
 
   private void writeHead(RequestBytes head) {
-    head.begin(
-        exchange.http.method(), exchange.http.path(), nextQuery(), owner.host(), owner.port());
+    var method = isBodyReleased ? "GET" : exchange.http.method();
+    head.begin(method, exchange.http.path(), nextQuery(), owner.host(), owner.port());
     exchange.wire.toBroker(exchange, head);
     var tenant = edge.headersOf(cluster, exchange.limits.use());
     head.lines(tenant.ofAll());

@@ -45,6 +45,9 @@ final class Forwarding implements AnswerReceiver {
   /** How long a stopping proxy waits for the broker's response to a long poll that it has ended. */
   private static final long LAST_ANSWER_MS = 3_000;
 
+  /** How long a long poll keeps a large body, for a retry after a broker's prompt refusal. */
+  private static final long BODY_KEPT_MS = 250;
+
   private final Edge edge;
   private final Exchange exchange;
   private final Reply reply;
@@ -101,6 +104,10 @@ final class Forwarding implements AnswerReceiver {
       watch.close();
       if (exchange.limits.unpark()) {
         edge.parkedPops.remove(exchange);
+      }
+      if (attempts.waitsWithCountedBody()) {
+        // The timer of releaseBodySoon outlives the request.
+        attempts.releaseBody();
       }
     }
   }
@@ -160,6 +167,24 @@ final class Forwarding implements AnswerReceiver {
       cancel(null);
     } else {
       (isWaitEnded ? call.halfClose() : call).send(exchange.http.selector());
+      releaseBodySoon(call);
+    }
+  }
+
+  /** A long poll that kept its acknowledgements in memory would hold up its tenant's next ones. */
+  private void releaseBodySoon(Call call) {
+    if (attempts.waitsWithCountedBody()) {
+      exchange.after(BODY_KEPT_MS, () -> releaseBody(call));
+    }
+  }
+
+  private void releaseBody(Call call) {
+    if (state instanceof Sent sent && sent.call.equals(call)) {
+      if (call.releaseBody()) {
+        attempts.releaseBody();
+      } else {
+        releaseBodySoon(call);
+      }
     }
   }
 
@@ -178,6 +203,10 @@ final class Forwarding implements AnswerReceiver {
   private void failed(Trouble trouble, HttpProblem problem) {
     if (clientEnded || isWaitEnded) {
       cancel(null);
+      return;
+    }
+    if (attempts.isBodyReleased()) {
+      giveUp(trouble, AckAndPop.unconfirmed());
       return;
     }
     var ticket =
