@@ -165,7 +165,7 @@ final class Connection {
           head.getCode(),
           body,
           head.getCode() < 300 ? -1 : retryAfter(head),
-          head.getFirstHeader(IgnoredLog.HEADER));
+          head.getFirstHeader(Warnings.IGNORED_HEADER));
     } catch (HttpException e) {
       throw new ProtocolException(e.getMessage());
     } catch (IOException e) {

@@ -50,7 +50,7 @@ final class HttpExchange implements AutoCloseable {
   private final String prefix;
 
   private final ConnectionPool pool;
-  final IgnoredLog ignored = new IgnoredLog();
+  final Warnings warnings = new Warnings();
 
   /** Whether this server takes acks in the body of a pop. */
   final OptionalRoute ackAndPop = new OptionalRoute();
@@ -200,7 +200,7 @@ final class HttpExchange implements AutoCloseable {
       throw refusal(method + " " + path, answer);
     }
     if (answer.ignored() != null) {
-      ignored.fields(method, path, answer.ignored().getValue());
+      warnings.fields(method, path, answer.ignored().getValue());
     }
     return answer;
   }

@@ -265,7 +265,7 @@ public final class QueenClient {
     }
     var ignored = response.path("ignoredOptions");
     if (!ignored.isEmpty()) {
-      exchange.ignored.options(queue, ignored.toString());
+      exchange.warnings.options(queue, ignored.toString());
     }
   }
 

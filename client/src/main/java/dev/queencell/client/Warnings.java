@@ -6,15 +6,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Warns once for each transport of a field or an option that the server ignores. Thread-safe. */
-final class IgnoredLog {
-  static final String HEADER = "x-queen-ignored";
+final class Warnings {
+  static final String IGNORED_HEADER = "x-queen-ignored";
 
   private static final Logger LOG = LoggerFactory.getLogger("dev.queencell.client.QueenClient");
   private static final int WARNINGS_MAX = 1_000;
 
   private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-  /** Logs the new names in a value of {@link #HEADER}. */
+  /** Logs the new names in a value of {@link #IGNORED_HEADER}. */
   void fields(String method, String path, String header) {
     for (var name : header.split(", ", -1)) {
       if (isNew(name)) {
