@@ -96,6 +96,7 @@ public record GroupState(
    * The delivery of a cursor's next message.
    *
    * @param leaseId null without a lease, as is {@code leaseExpiresAt}
+   * @param leasedAt when the message was popped; null without a lease, and for a span
    * @param holder who popped; null without a lease, and after a crash
    * @param attempts deliveries of the message so far
    * @param failures that count towards {@code retryLimit}
@@ -106,6 +107,7 @@ public record GroupState(
    */
   public record Delivery(
       UUID leaseId,
+      Instant leasedAt,
       Instant leaseExpiresAt,
       Caller holder,
       int attempts,
@@ -116,7 +118,7 @@ public record GroupState(
       Failure failure) {
     /** No message is leased or pending. */
     public static final Delivery NONE =
-        new Delivery(null, null, null, 0, 0, null, false, false, null);
+        new Delivery(null, null, null, null, 0, 0, null, false, false, null);
   }
 
   /** The error that a consumer last reported for a message. */

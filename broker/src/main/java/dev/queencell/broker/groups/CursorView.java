@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.store.Timeline;
@@ -210,6 +211,29 @@ public final class CursorView {
         .put("workerId", held.leaseId())
         .put("holder", held.holder() == null ? null : held.holder().shown())
         .put("lastError", lastError());
+  }
+
+  /** A job of a work queue that a consumer holds, and for how long since its pop. */
+  record RunningJob(String partition, long offset, long seconds, Caller holder) {
+    Document document() {
+      return Document.of("partition", partition)
+          .put("offset", offset)
+          .put("seconds", seconds)
+          .put("holder", holder == null ? null : holder.shown());
+    }
+  }
+
+  /** The next and the oldest message, if they are jobs in flight. */
+  Stream<RunningJob> runningJobs() {
+    return Stream.of(new GroupState.Oldest(state.nextOffset(), dueAt, delivery), oldest)
+        .filter(job -> job != null && job.delivery().leasedAt() != null)
+        .map(
+            job ->
+                new RunningJob(
+                    state.partition(),
+                    job.offset(),
+                    group.secondsSince(job.delivery().leasedAt()),
+                    job.delivery().holder()));
   }
 
   /** Null when no error is known. */

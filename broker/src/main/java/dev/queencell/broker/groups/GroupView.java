@@ -177,9 +177,18 @@ public final class GroupView {
                 .filter(cursor -> cursor.isLeased() || cursor.state.open().leased() > 0)
                 .count())
         .putAll(openCounts(cursors, pagedOut()))
+        .put("longestJob", longestJob())
         .put("pauser", options.paused().pops() ? options.pauser() : null)
         .put("lastError", head.flatMap(this::failed).map(CursorView::lastError))
         .put("head", head.map(CursorView::delivery));
+  }
+
+  private Optional<Document> longestJob() {
+    return lagging()
+        .filter(cursor -> cursor.state.open().leased() > 0)
+        .flatMap(CursorView::runningJobs)
+        .max(Comparator.comparingLong(CursorView.RunningJob::seconds))
+        .map(CursorView.RunningJob::document);
   }
 
   /** The mode of delivery and the open messages of some cursors; nothing for spans. */

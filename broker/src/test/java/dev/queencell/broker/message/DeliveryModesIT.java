@@ -21,6 +21,7 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,7 @@ class DeliveryModesIT {
 
   private static final String GROUP = "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE;
 
+  private static SkippingHost host;
   private static OwnerEngine engine;
   private static ApiFixture api;
 
@@ -52,7 +54,8 @@ class DeliveryModesIT {
 
   @BeforeAll
   static void open() {
-    engine = ApiFixture.engineOn(DATABASE, new SkippingHost());
+    host = new SkippingHost();
+    engine = ApiFixture.engineOn(DATABASE, host);
     api = new ApiFixture(engine, true);
   }
 
@@ -91,6 +94,21 @@ class DeliveryModesIT {
 
   private JsonNode group() {
     return client.get("/api/v1/consumer-groups").json().get(0);
+  }
+
+  @Test
+  void aGroupShowsItsLongestJobThroughRenewalsAndBehindOneInBackoff() {
+    queue("shared", ",\"retryDelay\":3600000,\"leaseTime\":3600", "failing", "long");
+    assertDone(client.ack(pop(1).getFirst(), "failed"));
+    assertTrue(group().get("longestJob").isNull());
+    var lease = "/api/v1/lease/" + pop(1).getFirst().leaseId();
+    host.skip(engine, Duration.ofSeconds(2));
+    client.post(lease + "/extend", Json.object());
+    client.push("q", "other", "short");
+    pop(1);
+    var job = group().get("longestJob");
+    assertEquals(1, job.get("offset").intValue(), job::toString);
+    assertTrue(job.get("seconds").intValue() >= 2, job::toString);
   }
 
   @Test

@@ -198,6 +198,7 @@ public record GroupStates(
     var failure = tried ? errors.of(cursor) : null;
     return new GroupState.Delivery(
         head.leaseId(),
+        head.leasedAtMicros() == 0 ? null : instantOf(head.leasedAtMicros()),
         head.leaseId() == null ? null : now.plusNanos(head.leaseLeftNanos()),
         head.holder(),
         head.attempts(),

@@ -70,7 +70,7 @@ public record CursorLag(MessageCursor cursor) {
   /** The delivery of an open message, or for null of the first new one. */
   public Head head(OpenMessage message) {
     if (message == null) {
-      return new Head(cursor.nextWanted(), 0, 0, null, null, 0, 0, 0, 0, cursor.isLimited());
+      return new Head(cursor.nextWanted(), 0, 0, null, null, 0, 0, 0, 0, 0, cursor.isLimited());
     }
     long leftNanos = Math.max(0, message.dueMicros - cursor.nowMicros()) * 1_000;
     boolean leased = message.state() == State.LEASED;
@@ -82,6 +82,7 @@ public record CursorLag(MessageCursor cursor) {
         since(message),
         leased ? message.leaseId : null,
         leased ? message.holder : null,
+        leased ? message.leasedAtMicros : 0,
         leased ? leftNanos : 0,
         message.deliveries,
         message.failures,

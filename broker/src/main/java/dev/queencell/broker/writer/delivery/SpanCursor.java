@@ -99,6 +99,7 @@ public final class SpanCursor extends GroupCursor {
         0,
         lease == null ? null : lease.id,
         lease == null ? null : lease.holder,
+        0,
         lease == null ? 0 : lease.deadlineNanos - nanoTime,
         lease != null || attemptBase == nextWanted() ? attempts : 0,
         headFailures(),

@@ -74,6 +74,7 @@ public abstract class GroupCursor {
    * @param sinceMicros when an open message was written or is due; 0 when only its segment knows
    * @param leaseId null without a lease
    * @param holder who popped; null without a lease, and after a crash
+   * @param leasedAtMicros 0 without a lease, and for a span
    * @param retryInNanos 0 outside of a {@code retryDelay}
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
    */
@@ -83,6 +84,7 @@ public abstract class GroupCursor {
       long sinceMicros,
       UUID leaseId,
       Caller holder,
+      long leasedAtMicros,
       long leaseLeftNanos,
       int attempts,
       int failures,

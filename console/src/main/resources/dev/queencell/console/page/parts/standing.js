@@ -10,6 +10,8 @@ export const groupName = (name) => (name === QUEUE_MODE ? "(default group)" : na
 /** Consumers count as active for so long after an acknowledgement. */
 const ACTIVE_MS = 60_000;
 
+const LONG_JOB_SECONDS = 300;
+
 const times = (n) => (n === 1 ? "once" : some(n, "time"));
 const headOf = (group) =>
   `${keepsOrder(group) ? "the first message" : `message #${group.head.offset}`} of partition ${group.head.partition}`;
@@ -81,6 +83,14 @@ function underWay(group) {
     : `The first attempt at ${headOf(group)} failed. The retry ${retryAt ? `is ${relative(retryAt)}` : "is due"}.`;
   return { word: leaseExpiresAt ? "In flight" : "Retrying", why, showsHead: true, isStuck: true };
 }
+
+const longJob = ({ head, longestJob: { partition, offset, seconds, holder } }) => ({
+  tone: "warn",
+  word: "Long job",
+  why: `Message #${offset} of partition ${partition} has been in flight for ${duration(seconds)}.${holder ? ` The lease holder is ${callerText(holder)}.` : ""}`,
+  advice: "If its handler is hung, restart that worker, and give its jobs a time limit.",
+  ...(partition === head.partition && offset === head.offset && { showsHead: true, isStuck: true }),
+});
 
 /** The oldest job is in order, and others have waited long behind it. */
 const waitingBehind = (group, oldest) => ({
@@ -163,6 +173,7 @@ const atAlarm = (row) => ({ ...row, ...row.alarmAt });
 export function standingOf(row, queue) {
   if (!queue) return WITHOUT_QUEUE;
   const group = atAlarm(row);
+  if (!group.alarm && group.longestJob?.seconds >= LONG_JOB_SECONDS) return longJob(group);
   const byReason = BY_REASON[group.reason] ?? consuming;
   const isJob = isWorkQueue(group) && ["leased", "retrying", "delayed"].includes(group.reason);
   if (!isJob || group.alarm === "failing") return byReason(group, queue);
