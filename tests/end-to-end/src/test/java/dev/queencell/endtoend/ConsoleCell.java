@@ -8,6 +8,7 @@ import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import dev.queencell.measure.page.Pictures;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.BrowserDriver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -74,8 +75,7 @@ final class ConsoleCell implements AutoCloseable {
           "POST", "/users", Map.of("tenant_slug", "acme", "email", email, "password", PASSWORD));
     }
     playwright =
-        Playwright.create(
-            new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
+        Playwright.create(new Playwright.CreateOptions().setEnv(BrowserDriver.environment()));
     PlaywrightAssertions.setDefaultAssertionTimeout(DEADLINE_MS);
     browser =
         playwright
