@@ -3,6 +3,7 @@
 # the check of the formatting side by side. Installs only a missing JDK or Maven. QUEENCELL_TEST_JOBS=N runs N jobs at once.
 # `--since REF` runs only what the changes since that commit reach; with `--list` it only says what that is.
 # `--rest` follows check.sh: it uses that build, and leaves out those tests.
+# `--gate` leaves out the breadth, as .ci/run does. `--only JOB|JOB…` runs only these jobs, and `--no-build` uses the last build.
 set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.."
 source tests/jobs.sh
@@ -10,12 +11,15 @@ source tests/maven.sh
 source tests/reach.sh
 
 # The modules whose tests take longest start first. A module that would outlast all others is dealt out to several jobs.
-SLOW_MODULES=(broker tests/end-to-end proxy loader state-db http)
+SLOW_MODULES=(tests/end-to-end broker proxy loader state-db http)
 declare -A JOBS_OF_MODULE=([broker]=2)
 # A changed service has most of a narrowed run's tests.
 JOBS_OF_CHANGED_SERVICE=3
+# These classes of tests/end-to-end share no cell with the others, and are jobs of their own.
+TIDY_CLASSES='/(tidy|growth)/'
+CONSOLE_CLASSES=/endtoend/Console
 
-WAITS_LONGEST=tests/scripts/sqs.bats
+WAITING_SCRIPT_TESTS=(tests/scripts/{libraries,sqs}.bats)
 
 # reached_classes MODULE: without the classes that run alone as a whole.
 reached_classes() {
@@ -33,15 +37,21 @@ start_reached_scripts() {
   done
 }
 
+# start_classes_job NAME MODULE < CLASSES
+start_classes_job() {
+  local -a classes
+  mapfile -t classes < <(selecting)
+  if ((${#classes[@]} > 0)); then start_java_job "$1" "$2" "${classes[@]}" --exclude-tag alone; fi
+}
+
 # start_module_jobs MODULE: its unit and integration tests.
 start_module_jobs() {
-  local -a classes
   local job name=${1##*/} jobs=${JOBS_OF_MODULE[$1]:-1}
   if [[ -n ${CHANGED_SERVICES[$1]:-} ]]; then jobs=$JOBS_OF_CHANGED_SERVICE; fi
   for ((job = 1; job <= jobs; job++)); do
-    mapfile -t classes < <(reached_classes "$1" | awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs' | selecting)
     if ((jobs > 1)); then name=${1##*/}-$job; fi
-    if ((${#classes[@]} > 0)); then start_java_job "$name" "$1" "${classes[@]}" --exclude-tag alone; fi
+    start_classes_job "$name" "$1" < <(reached_classes "$1" | grep -vE "$TIDY_CLASSES|$CONSOLE_CLASSES" |
+      awk -v job="$job" -v jobs="$jobs" 'NR % jobs == job % jobs')
   done
 }
 
@@ -55,43 +65,74 @@ run_alone() {
   done
 }
 
-reach_rest() {
+reach_all_but_check() {
   local module class
-  if [[ ! -e $JOB_LOGS/built ]]; then die '--rest needs the build of tests/check.sh; run that first'; fi
   reach "${TESTS[@]}"
   for module in $(modules_but ''); do
     for class in $(check_classes "$module"); do unset "REACHED[$module/src/test/java/$class]"; done
   done
 }
 
+# leave_out_breadth: a file that is breadth as a whole gets no job, which would fail for having no test.
+leave_out_breadth() {
+  local test
+  TEST_BREADTH=0
+  while IFS= read -r test; do unset "REACHED[$test]"; done < <(grep -slxE '@Breadth|# bats file_tags=breadth' -- "${TESTS[@]}")
+}
+
+refuse_options() { SAID_STATUS=2 die 'it takes --since REF [--list], --rest or --gate, and --only JOB and --no-build'; }
+
+builds=true only='' scope=()
+while (($# > 0)); do
+  case $1 in
+    --no-build) builds=false ;;
+    --only) if [[ -n ${2:-} ]]; then only=$2 && shift; else refuse_options; fi ;;
+    *) scope+=("$1") ;;
+  esac
+  shift
+done
+set -- "${scope[@]}"
+
 list_tests
 case $#:${1:-}:${3:-} in
-  0::) reach "${TESTS[@]}" ;;
-  1:--rest:) reach_rest ;;
+  0::) reach_all_but_check ;;
+  1:--gate:)
+    reach_all_but_check
+    leave_out_breadth
+    ;;
+  1:--rest:)
+    if [[ ! -e $JOB_LOGS/built ]]; then die '--rest needs the build of tests/check.sh; run that first'; fi
+    builds=false
+    reach_all_but_check
+    ;;
   2:--since: | 3:--since:--list)
     reach_since "$2"
     tell_reach
     if (($# == 3 || ${#REACHED[@]} == 0)); then exit 0; fi
     ;;
-  *) SAID_STATUS=2 die 'it takes --since REF [--list], --rest, or nothing' ;;
+  *) refuse_options ;;
 esac
-if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs python3 jq curl npx bats shellcheck shfmt; fi
-if [[ ${1:-} == --rest ]]; then use_jdk; else build package; fi
+if [[ -z ${QUEENCELL_TEST_SETUP:-} ]]; then need_programs git python3 jq curl npx bats shellcheck shfmt; fi
+if $builds; then build package; else use_jdk; fi
+ONLY_JOBS=${only:-$ONLY_JOBS} BEGAN=()
 
-# The checks use the CPUs while the tests wait for the seed's home and class archives.
+# The checks use the CPUs while the tests wait for the seed's home and class archives. They also fail most often.
 if reaches_services; then start_job seed tests/scripts/seed-home.sh "$TEST_RUN_FOLDER/seed"; fi
 if is_reached error-prone; then start_idle_job error-prone tests/lint/error-prone.sh "${CHANGED_JAVA[@]}"; fi
+start_classes_job tidy tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$TIDY_CLASSES")
 if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
 if is_reached lint; then start_job lint tests/lint.sh; fi
+if is_reached languages; then start_job languages tests/lint/languages.sh; fi
 await_job seed
-if (($# == 0)); then start_job whole-cell tests/whole-cell.sh; fi
+start_classes_job console tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$CONSOLE_CLASSES")
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
-start_reached_scripts "$WAITS_LONGEST"
+start_reached_scripts "${WAITING_SCRIPT_TESTS[@]}"
+if [[ ${1:-} == @(|--gate) ]]; then start_check_jobs; fi
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
-  if [[ $file != "$WAITS_LONGEST" ]]; then start_reached_scripts "$file"; fi
+  if [[ " ${WAITING_SCRIPT_TESTS[*]} " != *" $file "* ]]; then start_reached_scripts "$file"; fi
 done
 for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
-if is_reached languages; then start_job languages tests/lint/languages.sh; fi
 start_reached_scripts "${QUICK_SCRIPT_TESTS[@]}"
 for module in $(modules_but ''); do run_alone "$module"; done
+if [[ -n $only ]] && ((${#BEGAN[@]} == 0)); then SAID_STATUS=2 die "--only is '$only', and no job has that name"; fi
 finish_jobs

@@ -15,6 +15,10 @@ TEMPORARY_GIB=6
 JOB_DEADLINE=60m
 JOB_LOGS=target/test-logs
 FAILURE_LINES_MAX=150
+# Only the jobs whose whole names match this regular expression start.
+ONLY_JOBS='.*'
+# 0 leaves out the tests with the tag `breadth`, and tells the others to try fewer seeds and variants.
+export TEST_BREADTH=1
 
 if ! [[ $JOBS_AT_ONCE =~ ^[1-9][0-9]?$ ]]; then
   printf "%s: QUEENCELL_TEST_JOBS is '%s'; it takes a whole number from 1 to 99\n" "$0" "$JOBS_AT_ONCE" >&2
@@ -68,10 +72,13 @@ trap 'exit 130' INT TERM HUP
 # shellcheck source=/dev/null # checked on its own
 source "${BASH_SOURCE[0]%/*}/../tools/lib/say.sh"
 
+is_wanted() { [[ $1 =~ ^($ONLY_JOBS)$ ]]; }
+
 # start_job NAME COMMAND…: waits for a free place first. Linux shares the CPUs out by session, so a
 # session for each job keeps a test with many threads from starving the others.
 start_job() {
   local -a cpu_timer=()
+  if ! is_wanted "$1"; then return 0; fi
   if command -v python3 >/dev/null; then cpu_timer=(tests/cpu-time.py "$TEST_RUN_FOLDER/$1.cpu"); fi
   await_place
   setsid env --default-signal=INT,QUIT PYTHONCOERCECLOCALE=0 timeout --verbose --signal INT --kill-after 2m "$JOB_DEADLINE" \
@@ -82,7 +89,8 @@ start_job() {
 # start_idle_job NAME COMMAND…: a job without time-outs of its own, which gets the CPU time that the others leave and
 # takes none of their places. Where Linux shares by session, the session's priority counts, and not the process's.
 start_idle_job() {
-  start_job "$1" nice -n 19 sh -c 'echo 19 2>/dev/null >/proc/self/autogroup; exec "$@"' sh "${@:2}"
+  if ! is_wanted "$1"; then return 0; fi
+  JOB_DEADLINE=3h start_job "$1" nice -n 19 sh -c 'echo 19 2>/dev/null >/proc/self/autogroup; exec "$@"' sh "${@:2}"
   IDLE_JOBS[$!]=$1
 }
 
@@ -170,8 +178,8 @@ finish_jobs() {
   done
   printf '\n%d s%s, %d tests skipped%s\n' "$SECONDS" "$cpu" "$TESTS_SKIPPED" "${FAILED[*]:+; FAILED: ${FAILED[*]}}"
   printf '%d passed, %d failed\n' "$TESTS_PASSED" "$TESTS_FAILED"
-  # .ci/run adds up its stages from this file.
-  say "$TESTS_PASSED $TESTS_FAILED ${FAILED[*]}" >>"$JOB_LOGS/totals"
+  # .ci/run adds the unexpected skips to these totals.
+  say "$TESTS_PASSED $TESTS_FAILED ${FAILED[*]}" >"$JOB_LOGS/totals"
   exit $((${#FAILED[@]} > 0))
 }
 
@@ -201,5 +209,7 @@ mapfile -t QUICK_SCRIPT_TESTS < <(grep -rLxE --include='*.bats' "$STARTS_JVMS" t
 # start_script_jobs FILE…: a job for each .bats file.
 start_script_jobs() {
   local file
-  for file in "$@"; do start_job "${file##*/}" bats --tap --timing "$file"; done
+  local -a tags=()
+  if ((!TEST_BREADTH)); then tags=(--filter-tags '!breadth'); fi
+  for file in "$@"; do start_job "${file##*/}" bats --tap --timing "${tags[@]}" "$file"; done
 }

@@ -7,7 +7,7 @@ HUGE_PAGES='-XX:+UseTransparentHugePages -Xlog:pagesize=off'
 CLASS_PATH_FILE=target/test-class-path
 
 # The integration tests of check.sh. They need no program but Java.
-CHECK_ITS='BrokerConformance|DeliveryModes|Transaction|PostgresStorage|Migrations|ControlPlane|TenantLife|Isolation|ClientAgainstBroker'
+CHECK_ITS='BrokerConformance|DeliveryModes|Transaction|PostgresStorage|Migrations|ControlPlane|TenantLife|Isolation|ClientAgainstBroker|TableBounds'
 
 # use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
 use_jdk() {
@@ -52,11 +52,12 @@ class_path() {
 # start_java_job NAME MODULE LAUNCHER-OPTION…: in the module's folder, with the JVM flags that the pom gives surefire and failsafe.
 # The classes of tests/support also seed the property tests of the modules that do not depend on it.
 start_java_job() {
-  local -a flags
+  local -a flags tags=()
+  if ((!TEST_BREADTH)); then tags=(--exclude-tag breadth); fi
   read -r -a flags <<<"$(sed -n 's:.*<test.jvmFlags>\(.*\)</test.jvmFlags>:\1:p' pom.xml) $HUGE_PAGES"
   start_job "$1" env -C "$2" "$JAVA_HOME/bin/java" "${flags[@]}" -ea -Djava.io.tmpdir="$TMPDIR" -cp "$(class_path "$2"):$PWD/tests/support/target/classes" \
     org.junit.platform.console.ConsoleLauncher execute --disable-banner --disable-ansi-colors --details testfeed --details-theme ascii \
-    --fail-if-no-tests --include-classname '.*' --config "jqwik.database=$TMPDIR/jqwik-$1" --reports-dir "$PWD/$JOB_LOGS/$1" "${@:3}"
+    --fail-if-no-tests --include-classname '.*' --config "jqwik.database=$TMPDIR/jqwik-$1" --reports-dir "$PWD/$JOB_LOGS/$1" "${tags[@]}" "${@:3}"
 }
 
 # selecting < SOURCES: the launcher's options that select these test classes, one a line.
@@ -77,5 +78,18 @@ alone_classes() { grep -rlsE --include='*.java' '^ *@RunsAlone' "$1/src/test/jav
 # whole loads in real time.
 quick_classes() { test_classes "$1" "Test${2:+|$2}" | grep -v '/loader/.*ModeTest\.java$' | grep -vxF -f <(alone_classes "$1") || true; }
 
-# check_classes MODULE: its classes of check.sh.
-check_classes() { quick_classes "$1" "/($CHECK_ITS)IT"; }
+# check_classes MODULE: its classes of check.sh. Those of `tidy` need git's index, which a ZIP download lacks.
+check_classes() { quick_classes "$1" "/($CHECK_ITS)IT" | grep -vF /tidy/ || true; }
+
+# start_check_jobs: the tests of check.sh, the longest first. With its simulations, the broker's job would outlast all others.
+start_check_jobs() {
+  local module simulations=/broker/engine/
+  local -a classes slow=(broker http proxy)
+  start_job whole-cell tests/whole-cell.sh
+  mapfile -t classes < <(check_classes broker | grep -F "$simulations" | selecting)
+  if ((${#classes[@]} > 0)); then start_java_job check-simulations broker "${classes[@]}"; fi
+  for module in "${slow[@]}" $(modules_but "${slow[@]}"); do
+    mapfile -t classes < <(check_classes "$module" | grep -vF "$simulations" | selecting)
+    if ((${#classes[@]} > 0)); then start_java_job "check-${module##*/}" "$module" "${classes[@]}"; fi
+  done
+}

@@ -8,6 +8,7 @@ source tests/jobs.sh
 source tests/maven.sh
 
 SLOW_MODULES=(http broker)
+TEST_BREADTH=0
 
 if (($# > 0)); then SAID_STATUS=2 die 'it takes no arguments; CONTRIBUTING.md says how to run a part of the tests'; fi
 build test-compile

@@ -25,7 +25,7 @@ env:
 jobs:
   tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 75
+    timeout-minutes: ${{ github.event_name == 'schedule' && 180 || 75 }}
     # .ci/run installs Debian's packages. Its tests make control groups, mounts and network namespaces.
     container:
       image: buildpack-deps:bookworm
@@ -45,7 +45,8 @@ jobs:
           distribution: temurin
           java-version: 25
       - run: git config --system --add safe.directory "$PWD"
-      - run: .ci/run
+      # The nightly run is the whole of tests/all.sh.
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
       - if: failure()
         uses: actions/upload-artifact@v5
         with:

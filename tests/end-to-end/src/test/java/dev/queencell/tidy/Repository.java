@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.junit.jupiter.api.Assumptions;
 
 /** The files that git tracks here, read once. */
 final class Repository {
@@ -69,7 +70,7 @@ final class Repository {
     while (!Files.exists(folder.resolve(".git"))) {
       folder = folder.getParent();
       if (folder == null) {
-        throw new IllegalStateException("these checks need a git checkout");
+        return Assumptions.abort("these checks need a git checkout");
       }
     }
     return folder;
