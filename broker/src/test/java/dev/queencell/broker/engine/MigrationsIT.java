@@ -15,6 +15,7 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSize;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -44,10 +45,13 @@ class MigrationsIT {
   private static final String AGED = "aged";
   private static final UUID ON_A_PLAN = new UUID(7, 7);
 
+  /** The last migration of each release. */
+  private static final List<String> RELEASED = List.of("8", "19", "36", "45", "74");
+
   @RegisterExtension static final TestDatabase FILLED = TestDatabase.empty();
   @RegisterExtension static final TestDatabase OLD = TestDatabase.empty();
 
-  /** Stays without rows, and is migrated one version further for each test. */
+  /** Stays without rows, and is migrated further for each test. */
   @RegisterExtension static final TestDatabase STEPWISE = TestDatabase.empty();
 
   private static EngineFixture cell;
@@ -120,13 +124,13 @@ class MigrationsIT {
         new Database(new DatabaseAddress(OLD.jdbcUrl(), OLD.user(), OLD.password()))::migrate);
   }
 
-  /** Every version but the newest, the oldest first. */
+  /** Every version but the newest, the oldest first. The gate takes those that a release had. */
   static Stream<String> earlierVersions() {
     var all =
         Arrays.stream(migrations("latest").info().all())
             .map(migration -> migration.getVersion().getVersion())
             .toList();
-    return all.subList(0, all.size() - 1).stream();
+    return all.subList(0, all.size() - 1).stream().filter(TestSize.of(RELEASED, all)::contains);
   }
 
   @ParameterizedTest

@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.queencell.testsupport.TestSeed;
+import dev.queencell.testsupport.TestSize;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.zip.CRC32C;
@@ -13,6 +14,9 @@ import java.util.zip.CRC32C;
  * seed on if both are set.
  */
 public final class Seeds {
+  /** The merge gate runs a fifth of the histories. */
+  private static final int GATE_DIVISOR = 5;
+
   /** One history. */
   public interface History {
     /** Returns the answers that the clients got. */
@@ -25,7 +29,8 @@ public final class Seeds {
   public static void run(String name, int histories, History history) {
     Long only = Long.getLong("queencell.seed");
     long first = TestSeed.get();
-    int count = Integer.getInteger("queencell.histories", only == null ? histories : 1);
+    int usual = TestSize.of(Math.ceilDiv(histories, GATE_DIVISOR), histories);
+    int count = Integer.getInteger("queencell.histories", only == null ? usual : 1);
     var digest = new CRC32C();
     System.out.printf("%s: seeds %d to %d%n", name, first, first + count - 1);
     var threads = ManagementFactory.getThreadMXBean();
