@@ -92,10 +92,11 @@ class BrokerConformanceIT {
   @Test
   void check2AckOfTheMiddleLeavesTheRestToRedelivery() {
     client.push(queue, "p", "1", "2", "3");
-    var got = client.pop(queue, "batch=3&leaseSeconds=5");
+    var got = client.pop(queue, "batch=3&leaseSeconds=120");
     var middle = client.ack(got.get(1), "completed");
     assertTrue(middle.get("success").booleanValue());
     assertFalse(middle.get("leaseReleased").booleanValue());
+    HOST.skip(engine, Duration.ofMinutes(2));
     var late = popWhenItComes("batch=3");
     assertEquals(List.of("3"), texts(late));
     var first = got.getFirst();

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.client.ScriptedServer.Reply;
+import dev.queencell.testsupport.RunsAlone;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -79,6 +80,7 @@ class LostLeaseTest {
   /** The first handler waits for a second renewal: what is left of the lease is kept for it. */
   @ParameterizedTest
   @CsvSource({"span,1,1", "span,2,4", "ordered,2,1", "ordered,4,4", "shared,3,1", "shared,4,4"})
+  @RunsAlone
   void aRenewalOfOnlyAPartEndsTheWork(String mode, int renewed, int expected)
       throws InterruptedException {
     var renewals = new CountDownLatch(2);

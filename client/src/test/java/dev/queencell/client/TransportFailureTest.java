@@ -71,7 +71,7 @@ class TransportFailureTest {
     try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
     }
-    try (var transport = new QueenTransport(URI.create("http://127.0.0.1:" + port), SHORT)) {
+    try (var transport = new QueenTransport(URI.create("http://127.0.0.1:" + port))) {
       var failure =
           assertThrows(
               QueenTransportException.class,

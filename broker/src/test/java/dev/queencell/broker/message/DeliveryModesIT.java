@@ -48,8 +48,7 @@ class DeliveryModesIT {
   private static OwnerEngine engine;
   private static ApiFixture api;
 
-  private final WireNeighbour neighbour =
-      WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
+  private WireNeighbour neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
   private WireClient client = new WireClient(api, UUID.randomUUID());
 
   @BeforeAll
@@ -75,6 +74,15 @@ class DeliveryModesIT {
     // As after a crash, so that the next broker reads the rows of open messages.
     DATABASE.rows("DELETE FROM queen.saved_queues RETURNING queue_id");
     open();
+    client = new WireClient(api, client.tenant());
+  }
+
+  /** The broker's gauges count the other tests' tenants too, whose leases expire at any time. */
+  private void restartEmpty() throws Exception {
+    close();
+    DATABASE.reset();
+    open();
+    neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
     client = new WireClient(api, client.tenant());
   }
 
@@ -436,8 +444,8 @@ class DeliveryModesIT {
   }
 
   @Test
-  void aMessageThatWaitsForItsRetryIsOpenAndNotReady() {
-    long openBefore = openMessages();
+  void aMessageThatWaitsForItsRetryIsOpenAndNotReady() throws Exception {
+    restartEmpty();
     queue("shared", ",\"retryDelay\":60000", "waits", "leased", "new");
     assertDone(client.ack(pop(2).getFirst(), "failed"));
 
@@ -445,7 +453,7 @@ class DeliveryModesIT {
     assertEquals(
         List.of(3, 1, 1),
         Stream.of("pending", "processing", "ready").map(key -> depth.get(key).intValue()).toList());
-    long expected = Host.system().unloadsAtOnce() ? 0 : openBefore + 1;
+    long expected = Host.system().unloadsAtOnce() ? 0 : 1;
     Await.until("only the leased message is in memory", () -> openMessages() == expected);
   }
 
