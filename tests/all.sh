@@ -55,11 +55,15 @@ start_module_jobs() {
   done
 }
 
+# runs_alone_in_gate SOURCE: whether a paragraph of it has @RunsAlone without @Breadth.
+runs_alone_in_gate() { awk -v RS= '/@RunsAlone/ && !/@Breadth/ {found = 1} END {exit !found}' "$1"; }
+
 # run_alone MODULE: its tests with @RunsAlone, one class after the other.
 run_alone() {
   local class
   for class in $(alone_classes "$1"); do
     if ! is_reached "$1/src/test/java/$class"; then continue; fi
+    if ((!TEST_BREADTH)) && ! runs_alone_in_gate "$1/src/test/java/$class"; then continue; fi
     while places_taken 1; do collect_jobs; done
     start_java_job "alone-$(basename -- "$class" .java)" "$1" "$(selecting <<<"$class")" --include-tag alone
   done

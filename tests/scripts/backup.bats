@@ -81,12 +81,14 @@ is_restored() {
   is_restored
 }
 
+# bats test_tags=breadth
 @test "a base backup is restored into a new cell" {
   back_up 'Base backup' pg/global/pg_control
   run page Restore
   is_restored
 }
 
+# bats test_tags=breadth
 @test "a dump without the schema or the key is refused, and a restore that was cut off is finished by the next up" {
   back_up Dump statepg.dump
   mv "$BACKUP/pg.dump" "$FOLDER/whole" && cp "$BACKUP/statepg.dump" "$BACKUP/pg.dump"
@@ -156,6 +158,7 @@ is_restored() {
   has '; Secure'
 }
 
+# bats test_tags=breadth
 @test "the loader trusts the home's certificate, and records its machine" {
   "$ROOT/loader.sh" --home "$CELL_HOME" -mode provision -tenants 1
   run "$ROOT/loader.sh" --home "$CELL_HOME" -mode cloud -rate 50 -duration 3 -out "$FOLDER" -run-id tls

@@ -214,6 +214,7 @@ teardown() {
   [[ ! -e $CELL_HOME/run/broker.tmp/left && -e $CELL_HOME/run/proxy.tmp/left ]]
 }
 
+# bats test_tags=breadth
 @test "a client that connects while the proxy is stopped or killed is answered by the next proxy" {
   for signal in TERM KILL; do
     before=$(pid_of proxy)
@@ -225,6 +226,7 @@ teardown() {
   done
 }
 
+# bats test_tags=breadth
 @test "a process that fails again and again waits longer each time, and status tells how long and how it ended" {
   local -a waits=()
   # Each look at it kills it anew, until it is met while it waits. A supervisor is frozen meanwhile, since status takes
@@ -250,6 +252,7 @@ teardown() {
   pid_changed proxy "$first"
 }
 
+# bats test_tags=breadth
 @test "a killed supervisor and its process are started again by up, the others stay" {
   if [[ $(setting QUEENCELL_CAP) == systemd ]]; then skip 'systemd supervises'; fi
   broker=$(pid_of broker) state=$(pid_of state)
@@ -405,6 +408,7 @@ begin_point() {
   kit psql <<<'DROP DATABASE elsewhere WITH (FORCE);' >/dev/null
 }
 
+# bats test_tags=breadth
 @test "no command on a copy of the home reaches the original" {
   OWN_HOME=$FOLDER/copy
   mkdir -p "$OWN_HOME"/{pg,statepg}

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # A short ladder on a cell of its own: nothing here is written by the test.
+# bats file_tags=breadth
 
 load kit
 load cells

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # tests/lint/languages.sh in a small repository of the test's own.
+# bats file_tags=breadth
 
 load kit
 

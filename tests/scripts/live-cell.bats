@@ -58,6 +58,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   done
 }
 
+# bats test_tags=breadth
 @test "a series gets a scratch cell with the live cell's caps and plans, and removes it" {
   kit psql statepg <<<"UPDATE queen_proxy.plans SET max_retained_bytes = 7654321 WHERE code = 'free';"
   broker=$(pid_of broker)
@@ -90,6 +91,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   eventually 60 all_well
 }
 
+# bats test_tags=breadth
 @test "a memory cap below the planned memory restarts the cell with smaller heaps, behind an open port" {
   if ! capped; then skip 'there is no cap here to change'; fi
   run kit up --cell-mem 1

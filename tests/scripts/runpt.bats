@@ -120,6 +120,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   done
 }
 
+# bats test_tags=breadth
 @test "a point that never began leaves nothing, keeps its message and status, and can be taken again" {
   # Exit status 2: the loader refused its options. Status 1: it ended before the load.
   for status_wanted in 2 1; do
@@ -143,6 +144,7 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   [[ -e $RECORD/p1.summary.json ]]
 }
 
+# bats test_tags=breadth
 @test "a load that was broken off without a record keeps what there is" {
   mkdir -- "$RECORD"
   loader <<<"printf 'seconds\\n' >'$RECORD/p1-interval.csv'; exit 1"
@@ -223,6 +225,7 @@ start_point() {
   [[ ! -e $CELL/run/point.lock ]]
 }
 
+# bats test_tags=breadth
 @test "Ctrl-C before the loader listens is an interruption, too" {
   loader <<<'echo runs; while :; do sleep 0.05; done'
   start_point
@@ -234,6 +237,7 @@ start_point() {
   has 'the point never began'
 }
 
+# bats test_tags=breadth
 @test "a sampler that dies in the middle is told and does not end the run" {
   loader < <(
     record_line
@@ -252,6 +256,7 @@ start_point() {
   [[ -e $RECORD/p1.summary.json ]]
 }
 
+# bats test_tags=breadth
 @test "a script that is killed takes its sampler along" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point
@@ -284,6 +289,7 @@ start_point() {
   has "nothing of 'p1' is left"
 }
 
+# bats test_tags=breadth
 @test "beside a point of another cell it refuses" {
   loader <<<"echo runs; until [[ -e $BATS_TEST_TMPDIR/end ]]; do sleep 0.05; done"
   start_point

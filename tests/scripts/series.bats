@@ -211,6 +211,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ -s $OUT/ladder.csv && -s $OUT/ladder.json ]]
 }
 
+# bats test_tags=breadth
 @test "a cell that is up with these caps is measured as it is and stays up" {
   cell_up 1 4
   tool ceiling --cell-cpus 1.0 --cell-mem 4 --rates 500 --warmup 0
@@ -228,6 +229,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ $(grep '^vm-cell' "$CALLS" | tail -n 1) == *'--cell-cpus 2 --cell-mem 8' ]]
 }
 
+# bats test_tags=breadth
 @test "--keep-up leaves the cell as it was measured" {
   tool ceiling --rates 500 --keep-up
   exits 0
@@ -241,6 +243,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   has 'no port is free'
 }
 
+# bats test_tags=breadth
 @test "--target broker takes the shape s2, and the loader's options win" {
   cell_up 1 4
   tool ceiling --target broker --rates 500 -- -tenants 2 -payload 1024
@@ -249,6 +252,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   grep -q -- '-target broker -tenants 2 -payload 1024 -rate 500 ' "$CALLS"
 }
 
+# bats test_tags=breadth
 @test "the pipeline has its own option for the rate and needs no tenants" {
   cell_up 1 4
   tool ceiling --shape s5 --rates 100 --warmup 3 --seconds 9
@@ -257,6 +261,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ $(calls '^loader.sh') == 0 ]]
 }
 
+# bats test_tags=breadth
 @test "--shape none takes the loader's options alone" {
   cell_up 1 4
   tool ceiling --shape none --rates 100 --warmup 0 -- -mode openloop -verify
@@ -273,6 +278,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   [[ $(points) == rate-500 ]]
 }
 
+# bats test_tags=breadth
 @test "a verdict that is no PASS stops the ladder" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/losing"
@@ -297,6 +303,7 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   has "can't be resumed with other options: its rates is"
 }
 
+# bats test_tags=breadth
 @test "a machine that is not quiet yet is waited for, and --force goes to the points" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/noisy"
@@ -313,6 +320,7 @@ END
   has 'force is 1'
 }
 
+# bats test_tags=breadth
 @test "a point that the loader refuses ends the ladder with the reason" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/refusing"
@@ -321,6 +329,7 @@ END
   has 'no such option'
 }
 
+# bats test_tags=breadth
 @test "Ctrl-C asks the point to end, leaves what is finished, and puts the cell back" {
   ceiling_at 5000
   tool ceiling --rates 500,1000 --warmup 0 --keep-up
@@ -360,6 +369,7 @@ END
   [[ $(points) == broker-500-2 ]]
 }
 
+# bats test_tags=breadth
 @test "two sets of the loader's options can be compared, also on two cells" {
   cell_up 1 4
   tool compare --rates 500 --rounds 1 --warmup 0 --a '-pop-batch 10' --b '-pop-batch 500 -payload 64' --a-name small --b-name large -- -lease-time 9
@@ -381,6 +391,7 @@ END
   has "the cell in $CELL-2 is down"
 }
 
+# bats test_tags=breadth
 @test "a comparison whose verdicts are no PASS counts nothing" {
   cell_up 1 4
   : >"$BATS_TEST_TMPDIR/losing"

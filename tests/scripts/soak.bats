@@ -132,6 +132,7 @@ document() { tr -d ' \n' <"$RECORD/s1.soak.json"; }
   [[ $(ls -- "$RECORD") == s1-interval.csv ]]
 }
 
+# bats test_tags=breadth
 @test "a row for each check of the load and one at the end, and the loader's verdict and status" {
   loader <<'END'
 VERDICT=FAIL CODE=3
@@ -166,6 +167,7 @@ END
   [[ $(<"$RECORD/s1.json") == *'"partial":true'* ]]
 }
 
+# bats test_tags=breadth
 @test "Ctrl-C leaves a valid record of the run and of its checks" {
   loader <<'END'
 VERDICT=PASS CODE=0

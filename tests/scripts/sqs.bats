@@ -2,13 +2,13 @@
 # Published clients of Amazon SQS through the proxy of one cell, with the examples of docs/developers/sqs.md. The clients come
 # from their registries, and are kept between runs (`installed` in kit.bash). The plan `free` lets
 # Celery's 1,000 tasks take about four minutes, so that worker starts first, and the other tests run beside it.
-# QUEENCELL_SQS_TASKS sets another number of hundreds of tasks, such as 200.
+# QUEENCELL_SQS_TASKS sets another number of hundreds of tasks; the gate takes 200.
 
 load kit
 load cells
 load quick-java
 
-TASKS=${QUEENCELL_SQS_TASKS:-1000}
+TASKS=${QUEENCELL_SQS_TASKS:-$((${TEST_BREADTH:-1} ? 1000 : 200))}
 
 setup_file() {
   load kit
@@ -91,6 +91,7 @@ start_tasks_and_kill_the_broker() {
   eventually 60 all_well
 }
 
+# bats test_tags=breadth
 @test "the AWS CLI works with the lines that tenant.sh prints, and with those of the page" {
   # The CLI and boto3 need different versions of botocore.
   PATH=$(installed with_pip awscli==1.45.11)/bin:$PATH
@@ -111,6 +112,7 @@ start_tasks_and_kill_the_broker() {
   "$CELERY/bin/python" "$FILES/boto3_calls.py"
 }
 
+# bats test_tags=breadth
 @test "the page's Celery task is done, also after the port was closed for a moment" {
   local port
   port=$(free_port_base)
@@ -127,6 +129,7 @@ start_tasks_and_kill_the_broker() {
   logs worker.log 'tasks.add.* succeeded in .*: 7$'
 }
 
+# bats test_tags=breadth
 @test "the JavaScript SDK sends, and sqs-consumer handles every message, a failed one again" {
   packages=$(installed with_npm @aws-sdk/client-sqs@3.1193.0 sqs-consumer@14.2.8)
   become of-js
@@ -135,6 +138,7 @@ start_tasks_and_kill_the_broker() {
   timeout 120 node consumer.mjs
 }
 
+# bats test_tags=breadth
 @test "the page's Spring listener gets its message" {
   local jdk
   jdk=$(setting QUEENCELL_JDK)
@@ -147,7 +151,7 @@ start_tasks_and_kill_the_broker() {
   logs shop.log 'received Order\[number=7\]'
 }
 
-@test "a Celery worker does 1,000 tasks under the plan free, through a kill of the broker, and loses none" {
+@test "a Celery worker does its tasks under the plan free, through a kill of the broker, and loses none" {
   local count
   cd "$BATS_FILE_TMPDIR"
   # A worker that was refused once lives on without consuming, so each step has its own deadline.

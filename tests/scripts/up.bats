@@ -27,6 +27,7 @@ teardown() {
   if [[ -n $OWN_HOME && -d $OWN_HOME ]]; then "$ROOT/vm-cell.sh" down --purge --home "$OWN_HOME" >/dev/null 2>&1 || true; fi
 }
 
+# bats test_tags=breadth
 @test "a training run that is broken off leaves neither process nor half a cache" {
   OWN_HOME=$FOLDER/training
   copy_home "$OWN_HOME"
@@ -41,6 +42,7 @@ teardown() {
   [[ -z $(find "$OWN_HOME/lib" -name '*.aot*') ]]
 }
 
+# bats test_tags=breadth
 @test "the next up finishes one that was killed, on a data folder that was there before" {
   OWN_HOME=$FOLDER/killed
   mkdir -p "$OWN_HOME/pg/lost+found"
@@ -103,6 +105,7 @@ teardown() {
   exits 4
 }
 
+# bats test_tags=breadth
 @test "two ups at once on one home: one goes on, the other says who is at it" {
   OWN_HOME=$FOLDER/twice
   copy_home "$OWN_HOME"

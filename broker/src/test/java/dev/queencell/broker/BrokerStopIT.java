@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
@@ -212,6 +213,7 @@ class BrokerStopIT {
   }
 
   @Test
+  @Breadth
   void aDatabaseThatHangsDoesNotHoldUpTheStop() throws Exception {
     try (var broker = start()) {
       var url = awaitOwner(broker);

@@ -13,6 +13,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Reserve;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.URI;
 import java.nio.file.Path;
@@ -248,6 +249,7 @@ class DiskFullIT {
           large segments                  |  1 | 400000 |  40 | {}                        | false
           large segments in another order |  1 | 400000 |  40 | {}                        | true
           """)
+  @Breadth
   void deletingAQueueReturnsItsSpaceAndEndsTheRefusals(
       String kind, int partitions, int chars, int rounds, String options, boolean reordered) {
     var kept = new ArrayList<String>();
@@ -288,6 +290,7 @@ class DiskFullIT {
   /** The old snapshot keeps compaction from returning anything. */
   @ParameterizedTest
   @ValueSource(strings = {"deleted", "purged", "overwritten", "deleted before a restart"})
+  @Breadth
   void deadBytesAreHeldAgainstTheirTenant(String how) throws SQLException {
     fillBelowCompaction(neighbour);
     leaveFree(1_000 * MIB);
@@ -346,6 +349,7 @@ class DiskFullIT {
   }
 
   @Test
+  @Breadth
   void aCompactionBeforeTheFirstMarkIsRepeatedIfASnapshotKeptTheDeletedRows() throws SQLException {
     large.post("configure", IN_RINGS);
     push(large, 10, 400_000);

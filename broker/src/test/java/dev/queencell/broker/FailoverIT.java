@@ -16,6 +16,7 @@ import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.DatabaseAges;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.PostgresServer;
 import dev.queencell.testsupport.ServerPair;
 import dev.queencell.testsupport.Signal;
@@ -99,6 +100,7 @@ class FailoverIT {
   }
 
   @Test
+  @Breadth
   void aCancelledWaitForTheStandbyIsNotAnsweredAsStored() {
     // A new partition takes an explicit transaction, a known one a single statement.
     for (var partition : List.of("p", "new")) {
@@ -172,6 +174,7 @@ class FailoverIT {
   }
 
   @Test
+  @Breadth
   void walThatIsNotArchivedAgesUntilTheArchiverWorks() {
     var server = servers.first();
     sql(server, "ALTER SYSTEM SET archive_mode = on");
@@ -197,6 +200,7 @@ class FailoverIT {
   }
 
   @Test
+  @Breadth
   void aWritersSessionThatCarriesNothingIsGivenUp() {
     long journal = Long.parseLong(sql(servers.first(), "SELECT pid" + JOURNAL));
     Signal.STOP.send(journal);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Reading by offset through a standby, while the owner is killed. */
 @Timeout(300)
+@Breadth
 class FetchTakeOverIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.CrashClient.Request;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -37,6 +38,7 @@ import tools.jackson.databind.JsonNode;
  * Fifty callers race for keys, a bounded counter and timers, while the broker's process is killed.
  */
 @Timeout(400)
+@Breadth
 class StateKillIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -8,6 +8,7 @@ import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.pipeline.CmMode;
 import dev.queencell.loader.run.Interruption;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.ByteArrayOutputStream;
@@ -140,6 +141,7 @@ class ModesAgainstBrokerIT {
   })
   @Execution(ExecutionMode.CONCURRENT)
   @ResourceLock(value = BROKER, mode = ResourceAccessMode.READ)
+  @Breadth
   void aFaultMakesExactlyItsCountAgainstTheRealBroker(String fault, int n, String count)
       throws Exception {
     var said =
@@ -172,6 +174,7 @@ class ModesAgainstBrokerIT {
 
   @Test
   @ResourceLock(BROKER)
+  @Breadth
   void aStallOfTheBrokerIsSecondsInTheTailAndInTheMean() throws Exception {
     try (var loader =
         load("-mode openloop -queue stall -duration 12 -rate 200 -partitions 8 -consumers 4")) {
@@ -200,6 +203,7 @@ class ModesAgainstBrokerIT {
         "-mode app -queue i4 -rate 50 -duration 600"
       })
   @ResourceLock(BROKER)
+  @Breadth
   void aSignalEndsAnyRunWithAValidPartialRecord(String options) throws IOException {
     try (var loader = load(options)) {
       loader.awaitLine(REPORTED, PATIENCE);

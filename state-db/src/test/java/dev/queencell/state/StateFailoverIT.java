@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Settings;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.ServerPair;
 import java.time.Duration;
 import java.util.HashMap;
@@ -61,6 +62,7 @@ class StateFailoverIT {
   }
 
   @Test
+  @Breadth
   void aSilentPrimaryIsLeftAndTheFeedBeginsAnew() {
     var epoch = client.edge("/api/edge/changes").text("epoch");
     servers.first().pause();

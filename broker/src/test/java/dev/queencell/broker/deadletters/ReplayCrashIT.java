@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
@@ -32,6 +33,7 @@ import tools.jackson.databind.node.ObjectNode;
  * middle. The queue has no deduplication window, which would hide a letter that is moved twice.
  */
 @Timeout(600)
+@Breadth
 class ReplayCrashIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

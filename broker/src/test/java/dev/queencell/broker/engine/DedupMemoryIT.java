@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Weighs the heap that a full budget of deduplication holds. */
 @Timeout(300)
 @RunsAlone
+@Breadth
 class DedupMemoryIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -17,6 +17,7 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import dev.queencell.testsupport.TestSeed;
 import java.io.ByteArrayOutputStream;
@@ -162,6 +163,7 @@ class JsonTortureIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"plain", "sealed"})
+  @Breadth
   void theLargestStringComesBackAndAByteMoreIsRefused(String queue) throws Exception {
     long seed = TestSeed.get();
     var random = new Random(seed);

@@ -10,6 +10,7 @@ import dev.queencell.loader.provision.TenantsFile;
 import dev.queencell.loader.run.Interruption;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
@@ -133,6 +134,7 @@ class CloudAgainstBrokerIT {
 
   @ParameterizedTest
   @CsvSource({"2, 3, 4, 1, 2", "1, 2, 3, 2, 5"})
+  @Breadth
   void everyFaultIsFoundThroughTheRealLeasesToo(
       int dupPush, int loseMsg, int dropAck, int swap, int cross) throws Exception {
     var run = "faulty-" + cross;
@@ -155,6 +157,7 @@ class CloudAgainstBrokerIT {
     "jobs, -lease-time 3 -mode work -tenants 2 -rate 60 -pop-timeout 1000 -stuck 1 -fail-share 0.2"
         + " -partition-concurrency 3 -partition-rate 30 -ack-and-pop"
   })
+  @Breadth
   void aBrokerKilledInTheMiddleLosesNothingAndTheRunGoesOn(String runId, String options)
       throws Exception {
     var exitCode = new FutureTask<>(() -> run(runId, "-duration 200 " + options));

@@ -15,6 +15,7 @@ import dev.queencell.loader.run.Interruption;
 import dev.queencell.loader.run.Invocation;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.RunsAlone;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -228,6 +229,7 @@ class CloudModeTest {
   @ParameterizedTest
   @CsvSource({"dup-push, duplicate", "lose-msg, missing"})
   @Execution(ExecutionMode.CONCURRENT)
+  @Breadth
   void faultsHitTheTenantThatIsNamed(String fault, String count) throws Exception {
     var record = run("-duration 4 -rate 75 -fault-tenant 1 -fault " + fault + "=3");
 
@@ -241,6 +243,7 @@ class CloudModeTest {
   /** Pushes that overlap have no order, and beside other loads all pushes of a run can overlap. */
   @Test
   @RunsAlone
+  @Breadth
   void swapsHitTheTenantThatIsNamed() throws Exception {
     faultsHitTheTenantThatIsNamed("swap", "orderViolations");
   }
@@ -274,6 +277,7 @@ class CloudModeTest {
   /** An acknowledgement that misses its lease would add duplicates to the injected ones. */
   @Test
   @RunsAlone
+  @Breadth
   void allFaultsTogetherAreStillCountedApart() throws Exception {
     server.leaseMs(6_000);
     var record = run("-duration 4 -rate 75 -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");
@@ -296,6 +300,7 @@ class CloudModeTest {
 
   @Test
   @RunsAlone
+  @Breadth
   void aMessageThatTheServerLetsOvertakeIsFound() throws Exception {
     server.faults().order(FixtureFaults.Kind.OVERTAKE, 1);
     // Pushes that overlap have no order.

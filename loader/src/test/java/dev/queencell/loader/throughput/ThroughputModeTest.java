@@ -9,6 +9,7 @@ import dev.queencell.loader.fixture.FixtureServer;
 import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.platform.Interrupts;
+import dev.queencell.testsupport.Breadth;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -81,6 +82,7 @@ class ThroughputModeTest {
         "-active-partitions 5 -pacers 3",
         "-dedup-window 60 -payload-fill constant"
       })
+  @Breadth
   void everyWayToPopIsAccountedForAsWell(String options) throws Exception {
     var run = openLoop("-verify " + options);
 
@@ -101,6 +103,7 @@ class ThroughputModeTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
+  @Breadth
   void faultsAreInjectedHereToo() throws Exception {
     server.leaseMs(5_000);
     var run =

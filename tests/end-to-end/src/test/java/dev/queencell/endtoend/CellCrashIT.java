@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.RunsAlone;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -47,6 +48,7 @@ class CellCrashIT {
 
   @Test
   @RunsAlone
+  @Breadth
   void aRestartOfTheBrokerFailsNoRequestAndTheLatencyCountsTheWait() throws Exception {
     var awayMs = new AtomicLong();
     var record =
@@ -138,6 +140,7 @@ class CellCrashIT {
   }
 
   @Test
+  @Breadth
   void aPointSurvivesTheDeathOfTheProxy() throws Exception {
     judge(
         "proxy",
@@ -149,6 +152,7 @@ class CellCrashIT {
   }
 
   @Test
+  @Breadth
   void aPointSurvivesTheDeathOfPostgres() throws Exception {
     judge(
         "postgres",

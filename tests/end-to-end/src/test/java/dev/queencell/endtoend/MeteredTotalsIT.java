@@ -3,6 +3,7 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.Breadth;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,6 +81,7 @@ class MeteredTotalsIT {
   }
 
   @Test
+  @Breadth
   void aKilledProxyLeavesOnlyItsUnansweredRequestsInDoubt() throws Exception {
     var tenants = start();
     run = load("kills");

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.RunsAlone;
@@ -173,6 +174,7 @@ class MoveIT {
   /** The load has a fixed rate, and each move must end within the proxy's timeout. */
   @Test
   @RunsAlone
+  @Breadth
   void aClusterMovesUnderLoadBesideItsNeighbour() throws IOException {
     var file = folder.resolve("tenants.json");
     cell.provision(2, file);
@@ -277,6 +279,7 @@ class MoveIT {
   }
 
   @Test
+  @Breadth
   void newTablesAreMovedAndDeletedWithTheirTenantInPagesOfPartitions() throws IOException {
     var scratch =
         Map.of(
@@ -659,6 +662,7 @@ class MoveIT {
   }
 
   @Test
+  @Breadth
   void aQueueKeyHoldsBackOnlyTheClustersThatUseIt() throws Exception {
     int port = Ports.free();
     sql("postgres", "CREATE DATABASE keyed");
@@ -738,6 +742,7 @@ class MoveIT {
     "right, nobody, undone",
     "left, source, done"
   })
+  @Breadth
   void aMoveThatBreaksOffIsUndoneOrFinished(String locked, String killed, String end)
       throws SQLException, IOException {
     var tenant = ProxiedTenant.create(cell, killed, "left");

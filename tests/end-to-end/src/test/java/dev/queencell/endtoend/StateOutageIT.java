@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * time that it knows its tenants without asking, the pause between two tries, a batch of usage on
  * disk, and at last the grace. Ten real minutes of it are {@link OutageRun}.
  */
+@Breadth
 class StateOutageIT {
   private static final int RETRY_MS = 100;
   private static final int FLUSH_MS = 100;

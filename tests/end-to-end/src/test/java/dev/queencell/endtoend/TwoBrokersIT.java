@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.PostgresServer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,6 +22,7 @@ class TwoBrokersIT {
   private static final int MESSAGES = 200;
 
   @Test
+  @Breadth
   void theStandbyServesSoonAfterTheOwnerIsKilledAndNothingIsLost() throws Exception {
     try (var postgres = PostgresServer.durable();
         var first = new BrokerProcess(postgres)) {
