@@ -128,7 +128,7 @@ if is_reached spotless; then start_spotless_job "${CHANGED_JAVA[@]}"; fi
 if is_reached lint; then start_job lint tests/lint.sh; fi
 if is_reached languages; then start_job languages tests/lint/languages.sh; fi
 await_job seed
-start_classes_job console tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$CONSOLE_CLASSES")
+start_classes_job browser tests/end-to-end < <(reached_classes tests/end-to-end | grep -E "$CONSOLE_CLASSES")
 for module in "${SLOW_MODULES[@]}"; do start_module_jobs "$module"; done
 start_reached_scripts "${WAITING_SCRIPT_TESTS[@]}"
 if [[ ${1:-} == @(|--gate) ]]; then start_check_jobs; fi
