@@ -29,6 +29,10 @@ reached_classes() {
   done
 }
 
+conformance_classes() {
+  if [[ " ${!REACHED[*]}" == *Conformance* ]]; then test_classes broker 'Conformance[A-Za-z]*IT'; fi
+}
+
 # start_reached_scripts FILE…
 start_reached_scripts() {
   local file
@@ -135,6 +139,9 @@ if [[ ${1:-} == @(|--gate) ]]; then start_check_jobs; fi
 for file in "${SLOW_SCRIPT_TESTS[@]}"; do
   if [[ " ${WAITING_SCRIPT_TESTS[*]} " != *" $file "* ]]; then start_reached_scripts "$file"; fi
 done
+# The conformance tests once more, on a broker that keeps nothing idle in memory.
+JAVA_TOOL_OPTIONS="${JAVA_TOOL_OPTIONS:-} -Dqueencell.pageOutAtOnce=true -Dqueencell.unloadAtOnce=true" \
+  start_classes_job conformance-unloaded broker < <(conformance_classes)
 for module in $(modules_but "${SLOW_MODULES[@]}"); do start_module_jobs "$module"; done
 start_reached_scripts "${QUICK_SCRIPT_TESTS[@]}"
 for module in $(modules_but ''); do run_alone "$module"; done
