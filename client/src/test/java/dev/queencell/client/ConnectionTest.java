@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -190,8 +191,10 @@ class ConnectionTest {
         openssl pkcs12 -export -inkey key -in cert -certfile ca -name test -passout pass:test -out store
         """
             .formatted(name);
-    assertEquals(
-        0, new ProcessBuilder("sh", "-c", script).directory(folder.toFile()).start().waitFor());
+    int status =
+        new ProcessBuilder("sh", "-c", script).directory(folder.toFile()).start().waitFor();
+    assumeTrue(status != 127, "openssl is not installed");
+    assertEquals(0, status);
     var password = "test".toCharArray();
     var store = KeyStore.getInstance(folder.resolve("store").toFile(), password);
     var tls = SSLContexts.custom().loadKeyMaterial(store, password).build();
