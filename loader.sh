@@ -11,6 +11,7 @@ Usage: loader.sh [--home DIR] LOADER-OPTIONS…
 Runs loader.jar with the URLs and the admin token of the cell in --home (default $QUEENCELL_HOME,
 else .cell here). `loader.sh -help` lists the modes, `loader.sh -mode MODE -h` a mode's options;
 `loader.sh merge A.json B.json …` joins records. LOADER_JAVA_OPTS adds JVM flags.
+The script first waits until that cell has warmed up.
 
 Example: loader.sh -mode provision -tenants 10
 END
@@ -28,7 +29,13 @@ resolve_home "${OPT_HOME:-}"
 # The loader reads the home's cell.env for its defaults.
 export QUEENCELL_HOME
 # A load that names no address of its own goes to those of the home.
-if [[ " $* " == *-mode[\ =]* && ! " $* " =~ \ --?(url|state-url|broker-url|h|help)[\ =] ]]; then (if load_cell_env; then refuse_other_cell; fi); fi
+if [[ " $* " == *-mode[\ =]* && ! " $* " =~ \ --?(url|state-url|broker-url|h|help)[\ =] ]]; then
+  (
+    load_cell_env || exit 0
+    refuse_other_cell
+    if [[ -e $QUEENCELL_HOME/up && " $* " != *-list\ * ]]; then await_warm_cell; fi
+  )
+fi
 find_jdk
 if [[ ! -f $(jar_path loader) ]]; then
   die "loader/target/loader.jar is not built" "$(quoted "$QUEENCELL_ROOT/vm-cell.sh" up)"

@@ -193,6 +193,7 @@ trap clean_up EXIT
 trap pass_on INT TERM HUP
 take_point
 WORK=$(mktemp -d)
+await_warm_cell
 check_quiet
 # Each child in a process group of its own: Ctrl-C reaches this script alone, which passes it on.
 set -m

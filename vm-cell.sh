@@ -44,6 +44,7 @@ Options
   --port-base N      first of six ports                     (up; default: the usual ports)
   --build|--no-build always or never build the jars         (up; default: when older than the sources)
   --no-way-back      upgrade without a copy of the data     (up)
+  --warm             also wait for the JIT warm-up          (up)
   --force            even during a measurement, which invalidates its results         (up, down)
   --rate N           messages per second                    (try; default 1000)
   --seconds N        length of warm-up, and of measurement  (try; default 20)
@@ -67,7 +68,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= without-key port-base= build no-build no-way-back force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= without-key port-base= build no-build no-way-back warm force' ;;
     down) names='purge force' ;;
     rollback) ;;
     status) names=json ;;

@@ -57,7 +57,7 @@ trap 'exit 130' INT TERM HUP
 find_jdk
 find_account
 pair_up $((OPT_PORT_BASE + 6)) async
-QUEENCELL_PG=$PAIR_URL "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --port-base "$OPT_PORT_BASE" --cap none --no-build >/dev/null
+QUEENCELL_PG=$PAIR_URL "$QUEENCELL_ROOT/vm-cell.sh" up --home "$QUEENCELL_HOME" --port-base "$OPT_PORT_BASE" --cap none --no-build --warm >/dev/null
 need_running_cell "$QUEENCELL_HOME"
 "$QUEENCELL_ROOT/loader.sh" --home "$QUEENCELL_HOME" -mode openloop -rate "$OPT_RATE" -push-batch 1 -consumers 4 -duration 86400 -out "$WORK" >/dev/null &
 LOAD_PID=$!

@@ -95,7 +95,7 @@ END
 start_cell() {
   local url="postgres://queen:$PASSWORD@$HOSTS/queen?sslmode=verify-full&sslrootcert=$WORK/server.crt"
   {
-    QUEENCELL_PG=$url QUEENCELL_STATE_PG=$url "$QUEENCELL_ROOT/vm-cell.sh" up --home "$CELL" --port-base "$OPT_PORT_BASE" --cap none --no-build &&
+    QUEENCELL_PG=$url QUEENCELL_STATE_PG=$url "$QUEENCELL_ROOT/vm-cell.sh" up --home "$CELL" --port-base "$OPT_PORT_BASE" --cap none --no-build --warm &&
       "$QUEENCELL_ROOT/loader.sh" --home "$CELL" -mode provision -tenants 3
   } >"$OUT/up.txt" 2>&1 || die "the cell does not come up" "$(quoted cat "$OUT/up.txt")"
   need_running_cell "$CELL"

@@ -286,4 +286,5 @@ if [[ -n $OWN_CELL ]]; then bring_up_own_cell; fi
 need_running_cell "$QUEENCELL_HOME"
 adopt_cell
 need_built measure
+await_warm_cell
 serve_requests

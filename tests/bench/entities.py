@@ -80,7 +80,7 @@ def main(count: int) -> None:
         )
     for restart in range(RESTARTS):
         run(CELL, "down")
-        run(CELL, "up", "--no-build")
+        run(CELL, "up", "--no-build", "--warm")
         broker = Broker()
         began = time.monotonic()
         broker.push(range(restart, restart + 1), "shipped")

@@ -84,6 +84,7 @@ def restart(title):
     began = time.monotonic()
     cell("up", "--no-build")
     print(f"{title}: up takes {time.monotonic() - began:.1f} s; {sizes()}", flush=True)
+    cell("up", "--no-build", "--warm")
 
 
 def get(number):

@@ -42,6 +42,7 @@ teardown() {
   done
   has 'queencell-proxy'
   lacks 'NOT WELL'
+  lacks 'warm up'
 }
 
 @test "status exits 0 and tells caps, processes, ports and settings, for machines too" {

@@ -69,6 +69,20 @@ summary() { tr -d ' \n' <"$RECORD/p1.summary.json"; }
   [[ $(grep -c '^Example: ' <<<"$output") == 1 ]]
 }
 
+@test "the load begins only after the cell's warm-up" {
+  cd "$BATS_TEST_TMPDIR"
+  echo '{"warming":true}' >live
+  timeout 600 python3 -u -m http.server --bind 127.0.0.1 0 >served 2>requests 3>&- &
+  POINT=$!
+  eventually 20 grep -q port served
+  echo "QUEENCELL_BROKER_URL='http://127.0.0.1:$(awk '{print $6}' served)'" >>"$CELL/cell.env"
+  loader <<<'cat live; exit 2'
+  (eventually 60 awk 'END {exit NR < 3}' requests && echo 'is warm' >live) 3>&- &
+  runpt "$RECORD" p1 -- -mode max
+  has "wait for the cell's warm-up"
+  has 'is warm'
+}
+
 @test "a wrong command line ends with 2 and says what is accepted" {
   wrong
   has 'it takes OUTDIR and RUN-ID, and got 0 of them'

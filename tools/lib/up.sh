@@ -63,6 +63,7 @@ ensure_up() {
   fi
   end_upgrade
   trap - EXIT INT TERM HUP
+  if [[ -n ${OPT_WARM:-} ]]; then step 'warm up' await_warm_up; fi
   note_logout
 }
 
@@ -192,7 +193,6 @@ bring_up() {
   step 'create the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
   remove_mark "$(unfinished_up)"
-  step 'warm up' await_warm_up
 }
 
 check_room() {

@@ -42,13 +42,21 @@ final class HttpHealth implements AutoCloseable {
               ? answered(json)
               : Health.unwell(
                   "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
-      return health.with(Ages.of(json), Clocks.of(json, Clocks.SYSTEM_RULES));
+      return health
+          .with(Ages.of(json), Clocks.of(json, Clocks.SYSTEM_RULES))
+          .withWarming(json.path("warming").asBoolean(false));
     } catch (IOException e) {
       return Health.unwell("no response (%s)".formatted(e.getClass().getSimpleName()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return Health.unwell("interrupted");
     }
+  }
+
+  /** Like {@link #ask(String)}, for a service that reports its warm-up at another URL. */
+  Health ask(String url, String warmUpUrl) {
+    var health = ask(url);
+    return health.withWarming(health.isHealthy() && ask(warmUpUrl).isWarming());
   }
 
   @Override

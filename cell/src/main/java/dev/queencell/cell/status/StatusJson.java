@@ -73,6 +73,7 @@ final class StatusJson {
     json.put("state", one.run().state().name().toLowerCase(Locale.ROOT));
     json.put("healthy", one.health().isHealthy());
     json.put("detail", one.health().detail());
+    json.put("warming", one.health().isWarming());
     json.put("restarts", one.run().restarts());
     json.put("waitMs", one.run().waitMs());
     json.put("lastExit", one.run().lastExit());

@@ -44,10 +44,11 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
       health.put("statepg", () -> statePg.get().health());
       health.put(
           "state", questions.submit(() -> http.ask(home.get("STATE_URL") + "/healthz"))::get);
+      var broker = home.get("BROKER_URL");
       health.put(
-          "broker", questions.submit(() -> http.ask(home.get("BROKER_URL") + "/health"))::get);
+          "broker", questions.submit(() -> http.ask(broker + "/health", broker + "/live"))::get);
       // Asked only if it runs: its port is open, and silent, also while no proxy does.
-      health.put("proxy", () -> http.ask(proxyUrl() + "/healthz"));
+      health.put("proxy", () -> http.ask(proxyUrl() + "/healthz", proxyAdminUrl() + "/healthz"));
       var units =
           home.units().stream()
               .map(unit -> questions.submit(() -> unit(unit, health.get(unit))))
@@ -79,9 +80,11 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
 
   /** With TLS the admin port answers: the certificate need not name this machine. */
   private String proxyUrl() {
-    return home.get("TLS_CERT").isEmpty()
-        ? home.get("PROXY_URL")
-        : "http://127.0.0.1:" + home.port("proxy_admin");
+    return home.get("TLS_CERT").isEmpty() ? home.get("PROXY_URL") : proxyAdminUrl();
+  }
+
+  private String proxyAdminUrl() {
+    return "http://127.0.0.1:" + home.port("proxy_admin");
   }
 
   private Caps caps() {

@@ -112,7 +112,8 @@ final class StatusText {
   private static String health(UnitStatus one) {
     var detail = one.health().detail();
     if (one.health().isHealthy()) {
-      return detail.isEmpty() ? "well" : "well, " + detail;
+      var warming = one.health().isWarming() ? ", warming up" : "";
+      return (detail.isEmpty() ? "well" : "well, " + detail) + warming;
     }
     return "NOT WELL" + (detail.isEmpty() ? "" : ": " + detail);
   }

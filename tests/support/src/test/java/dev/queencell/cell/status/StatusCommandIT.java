@@ -88,6 +88,13 @@ class StatusCommandIT {
           exchange.sendResponseHeaders(200, -1);
           exchange.close();
         });
+    web.createContext(
+        "/live",
+        exchange -> {
+          exchange.sendResponseHeaders(200, 0);
+          Json.mapper().writeValue(exchange.getResponseBody(), Map.of("warming", true));
+          exchange.close();
+        });
     web.start();
     try (var pg = PostgresServer.disposable(Map.of("work_mem", "7MB"))) {
       makeHome(pg, web.getAddress().getPort());
@@ -108,7 +115,11 @@ class StatusCommandIT {
       assertEquals(12345, json.at("/disk/pgBytes").asLong());
       assertEquals("enforce", json.at("/proxy/mode").asString());
       assertTrue(json.at("/processes/0/memoryBytes").asLong() > 1 << 20);
-      assertTrue(status().text().contains("*** UNCAPPED"));
+      assertTrue(json.at("/processes/3/warming").asBoolean());
+      assertFalse(json.at("/processes/4/warming").asBoolean(true));
+      var text = status().text();
+      assertTrue(text.contains("*** UNCAPPED"), text);
+      assertTrue(text.contains("well, warming up"), text);
 
       pg.stop();
       printed = status("--json");
