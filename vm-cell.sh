@@ -47,7 +47,7 @@ Options
   --warm             also wait for the JIT warm-up          (up)
   --force            even during a measurement, which invalidates its results         (up, down)
   --rate N           messages per second                    (try; default 1000)
-  --seconds N        length of warm-up, and of measurement  (try; default 20)
+  --seconds N        length of ramp-up, and of measurement  (try; default 20)
   --purge            remove the data too                    (down)
   --json             print JSON                             (status)
   --follow           keep printing                          (logs)

@@ -37,7 +37,7 @@ teardown() {
 @test "up prints a line per step with its time, and then the status" {
   run cat "$BATS_FILE_TMPDIR/up.out"
   for text in 'find a JDK' 'prepare the databases: pg is new, statepg is new' 'start queencell-pg and queencell-statepg' \
-    'start queencell-state and queencell-broker' 'register the cell: bench at' 'start queencell-proxy'; do
+    'start queencell-state, and train' 'start queencell-broker' 'register the cell: bench at' 'start queencell-proxy'; do
     grep -qE "^ +[0-9]+\.[0-9] s  $text" <<<"$output"
   done
   has 'queencell-proxy'
@@ -86,11 +86,11 @@ teardown() {
 }
 
 @test "the JVMs start from caches that the first up made, which their user can't change" {
-  for unit in state broker proxy; do
+  for unit in broker proxy; do
     tr '\0' '\n' <"/proc/$(pid_of "$unit")/cmdline" | grep -q -- '^-XX:AOTCache='
     tr '\0' '\n' <"/proc/$(pid_of "$unit")/cmdline" | grep -qx -- -XX:-AOTAdapterCaching
   done
-  for cache in state-db broker proxy; do
+  for cache in broker proxy; do
     [[ -s "$CELL_HOME/lib/$cache.aot" ]]
     if ((EUID == 0)); then [[ $(stat -c %U:%a "$CELL_HOME/lib/$cache.aot") == root:644 ]]; fi
   done

@@ -15,13 +15,14 @@ teardown() { "$ROOT/vm-cell.sh" down --purge --force --home "$FOLDER/my cell" >/
   mkdir -m 0755 "$FOLDER/bin"
   ln -s /usr/bin/* "$FOLDER/bin/"
   rm -f "$FOLDER"/bin/{java,mvn,awk,sed,grep,find,cmp,curl,systemctl}
-  run env PATH="$FOLDER/bin" QUEENCELL_AOT=0 "$FOLDER/un packed/bin/vm-cell.sh" try --home "$FOLDER/my cell" \
+  run env PATH="$FOLDER/bin" "$FOLDER/un packed/bin/vm-cell.sh" try --home "$FOLDER/my cell" \
     --port-base "$(free_port_base)" --cell-mem 1 --rate 20 --seconds 3 3>&-
   exits 0
   has ' PASS '
   has 'missing 0  duplicate 0'
   has '/console'
   lacks 'missing: '
+  lacks 'train the JVMs'
   [[ $("$FOLDER/un packed/bin/vm-cell.sh" --version) == "$("$ROOT/vm-cell.sh" --version)" ]]
   [[ $(tr '\0' ' ' <"/proc/$(pid_of broker "$FOLDER/my cell")/cmdline") == "$FOLDER/my cell/lib/runtime-"* ]]
 }

@@ -33,7 +33,7 @@ teardown() {
   copy_home "$OWN_HOME"
   "$ROOT/vm-cell.sh" up --no-build --home "$OWN_HOME" --port-base "$BASE" --cell-cpus 1 --cell-mem 1 >"$BATS_TEST_TMPDIR/out" 2>&1 3>&- &
   up=$!
-  eventually 180 grep -q 'ready on' "$OWN_HOME/log/state.training.log" 2>/dev/null
+  eventually 180 test -s "$OWN_HOME/run/proxy.training"
   kill -TERM "$up"
   status=0
   wait "$up" || status=$?

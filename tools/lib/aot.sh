@@ -5,14 +5,17 @@
 # run: the services start as they will run, before the cell itself does, outside of its cap; they
 # warm up and end, and each JVM writes what it learned. QUEENCELL_AOT=0 leaves it out.
 
-AOT_UNITS=(state broker proxy)
+# Tenants are served while the tenant state restarts, so its cache would not repay the training.
+AOT_UNITS=(broker proxy)
+# Enough to load the classes of a request, since a warm-up always makes its first rounds.
+AOT_LOADING_MS=500
 # JDK-8388703: cached adapters are machine code of the training's processor, and crash on another one.
 AOT_FLAGS=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
 # From the request to end to the written cache.
 AOT_WRITE_DEADLINE_MS=$((120000 * PATIENCE))
 
 # aot_cache UNIT: where the unit's cache is or would be.
-aot_cache() { printf '%s/lib/%s.aot' "$QUEENCELL_HOME" "${1/%state/state-db}"; }
+aot_cache() { printf '%s/lib/%s.aot' "$QUEENCELL_HOME" "$1"; }
 
 # aot_inputs UNIT: what a cache is made for. A JVM compares the jar's size and time, and a JDK may be updated in place.
 aot_inputs() {
@@ -28,13 +31,14 @@ aot_wanted() { [[ ${QUEENCELL_AOT:-1} != 0 ]] && { ! all has_aot_cache "${AOT_UN
 # aot_lacks_tls: whether the cell has TLS, and the proxy's cache was trained without. That cache serves until the next training.
 aot_lacks_tls() { [[ -n ${QUEENCELL_TLS_CERT:-} && ! -s $(aot_cache proxy).tls ]]; }
 
-# train_aot: makes all caches. A service that can't be trained goes without: the cell's own start
-# will tell what is wrong with it.
+# train_aot: makes all caches, and starts the tenant state, which the proxy needs. A service that can't be trained
+# goes without: the cell's own start will tell what is wrong with it.
 train_aot() {
   local unit pid made=0
   TRAINED_PIDS=()
-  for unit in state broker; do train_unit "$unit"; done
-  wait_while_progressing trained_or_gone state broker || true
+  train_unit broker
+  start_all state
+  wait_while_progressing trained_or_gone broker || true
   train_unit proxy
   wait_until "$UNIT_READY_DEADLINE_MS" trained_or_gone proxy || true
   await_warm_up
@@ -47,12 +51,21 @@ train_aot() {
   STEP_NOTE="$made of ${#AOT_UNITS[@]} caches"
 }
 
+# ignores_profiles UNIT: whether its JVM takes only classes from the cache, as in a small cell.
+ignores_profiles() { [[ -r $QUEENCELL_HOME/conf/$1.jvm && $(<"$QUEENCELL_HOME/conf/$1.jvm") == *-XX:-AOTReplayTraining* ]]; }
+
 train_unit() {
+  local warm_up_ms=${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT}
+  local -a flags=("${AOT_FLAGS[@]}" "-XX:AOTCacheOutput=$QUEENCELL_HOME/run/$1.aot")
+  if ignores_profiles "$1"; then
+    flags+=(-XX:TieredStopAtLevel=1 -XX:-AOTRecordTraining)
+    if [[ $warm_up_ms != 0 ]]; then warm_up_ms=$AOT_LOADING_MS; fi
+  fi
   # A JVM refuses to read one cache and write another.
-  QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-$WARM_UP_MS_DEFAULT} build_unit "$1"
+  QUEENCELL_AOT=0 QUEENCELL_WARM_UP_MS=$warm_up_ms build_unit "$1"
   add_settings "$1"
   rm -f -- "$QUEENCELL_HOME/log/$1.training.log"
-  launch "$QUEENCELL_HOME/log/$1.training.log" '' "${UNIT_ARGV[0]}" "${AOT_FLAGS[@]}" "-XX:AOTCacheOutput=$QUEENCELL_HOME/run/$1.aot" "${UNIT_ARGV[@]:1}"
+  launch "$QUEENCELL_HOME/log/$1.training.log" '' "${UNIT_ARGV[0]}" "${flags[@]}" "${UNIT_ARGV[@]:1}"
   TRAINED_PIDS+=($!)
   if read_process_stat "$!"; then printf '%s %s\n' "$!" "${PROCESS_STAT[19]}" | write_file "$QUEENCELL_HOME/run/$1.training" 0644; fi
 }

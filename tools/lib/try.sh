@@ -13,6 +13,8 @@ cmd_try() {
   check_whole --seconds "$OPT_SECONDS" 3 3600
   OPT_RATE=$((10#$OPT_RATE)) OPT_SECONDS=$((10#$OPT_SECONDS))
   CELL_CPUS_DEFAULT=$TRY_CPUS CELL_MEM_DEFAULT=$TRY_MEM
+  # The load's own ramp warms the JVMs.
+  if [[ -z $OPT_WARM ]]; then SKIPS_TRAINING=1 QUEENCELL_WARM_UP_MS=${QUEENCELL_WARM_UP_MS:-0}; fi
   ensure_up
   OPT_FORCE='' refuse_during_point
   # runpt.sh takes the home's lock itself.
@@ -20,7 +22,7 @@ cmd_try() {
   log=$QUEENCELL_HOME/log/try.log out=$QUEENCELL_HOME/points/try
   printf -v run_id 'try-%(%Y%m%d-%H%M%S)T' -1
   step "make $TRY_TENANTS tenants" try_script "$log" loader.sh -mode provision -tenants "$TRY_TENANTS"
-  step "warm up, then measure $OPT_RATE messages/s for $OPT_SECONDS s" try_script "$log" runpt.sh --force "$out" "$run_id" -- \
+  step "ramp up, then measure $OPT_RATE messages/s for $OPT_SECONDS s" try_script "$log" runpt.sh --force "$out" "$run_id" -- \
     -mode cloud -tenants "$TRY_TENANTS" -partitions 8 -pop-partitions 8 -rate "$OPT_RATE" -report 2 \
     -ramp-sec "$OPT_SECONDS" -duration "$((2 * OPT_SECONDS))" -drain "$((30 * PATIENCE))"
   say ''

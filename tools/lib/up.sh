@@ -183,16 +183,23 @@ bring_up() {
     end_restore
   fi
   if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
-  if aot_wanted && [[ -n $PORT_HELD ]]; then
-    note 'training the JVMs for fast starts would keep the tenants waiting; the next up after a down does it'
-  elif aot_wanted; then
-    step 'train the JVMs for fast starts, once per build' train_aot
-  fi
-  step 'start queencell-state and queencell-broker' start_all state broker
+  start_state_and_broker
   step 'register the cell' register_cell
   step 'create the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
   remove_mark "$(unfinished_up)"
+}
+
+start_state_and_broker() {
+  if [[ -z ${SKIPS_TRAINING:-} ]] && aot_wanted; then
+    if [[ -z $PORT_HELD ]]; then
+      step 'start queencell-state, and train the JVMs for fast starts' train_aot
+      step 'start queencell-broker' start_all broker
+      return
+    fi
+    note 'training the JVMs for fast starts would keep the tenants waiting; the next up after a down does it'
+  fi
+  step 'start queencell-state and queencell-broker' start_all state broker
 }
 
 check_room() {
