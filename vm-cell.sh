@@ -9,7 +9,7 @@ Usage: vm-cell.sh try|up|down|rollback|status|logs|psql [OPTIONS]
 
   try      up (a new cell gets 1 CPU and 4 GiB), create tenants, run one measurement, print the verdict
            and the console's URL; takes the options of up; exit 3 when the verdict is FAIL
-  up       build what is missing, start the five processes under one cap, print the status;
+  up       build what is missing, start the five processes under one cap, return when they serve;
            on a cell that is up: change only what differs (caps, --enforce, settings, jars),
            while the tenants' port stays open
   down     stop them in reverse order; the data stays

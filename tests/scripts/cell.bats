@@ -34,13 +34,14 @@ teardown() {
   if [[ -n $OWN_HOME && -d $OWN_HOME ]]; then "$ROOT/vm-cell.sh" down --purge --home "$OWN_HOME" >/dev/null 2>&1 || true; fi
 }
 
-@test "up prints a line per step with its time, and then the status" {
+@test "up prints a line per step with its time, and then a summary" {
   run cat "$BATS_FILE_TMPDIR/up.out"
   for text in 'find a JDK' 'prepare the databases: pg is new, statepg is new' 'start queencell-pg and queencell-statepg' \
     'start queencell-state, and train' 'start queencell-broker' 'register the cell: bench at' 'start queencell-proxy'; do
     grep -qE "^ +[0-9]+\.[0-9] s  $text" <<<"$output"
   done
-  has 'queencell-proxy'
+  has 'is up and healthy'
+  lacks shared_buffers
   lacks 'NOT WELL'
   lacks 'warm up'
 }
@@ -124,8 +125,8 @@ teardown() {
 @test "the operator signs in as up says, and finds a queue that was pushed to the broker" {
   proxy=$(setting QUEENCELL_PROXY_URL) cookies=$BATS_TEST_TMPDIR/cookies
   run cat "$BATS_FILE_TMPDIR/up.out"
-  has "console  $proxy/console"
-  has "sign in as operator@localhost; the password: cat '$CELL_HOME/secrets/operator-password'"
+  has "console     $proxy/console"
+  has "sign in     as operator@localhost with the password in $CELL_HOME/secrets/operator-password"
   curl -fsS "$(setting QUEENCELL_BROKER_URL)/api/v1/push" -d '{"items":[{"queue":"first-steps","payload":1}]}'
   curl -fsS -c "$cookies" "$proxy/auth/login" -d email=operator@localhost --data-urlencode "password@$CELL_HOME/secrets/operator-password"
   run curl -fsS -b "$cookies" -H 'x-queen-act-cluster: broker-default' "$proxy/api/v1/resources/queues"

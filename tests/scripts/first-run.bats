@@ -62,3 +62,11 @@ END
   version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
   for script in "$ROOT"/*.sh "$ROOT"/tools/*.sh; do [[ $("$script" --version) == "Queen Cell $version" ]]; done
 }
+
+@test "up names the public URL once that is set" {
+  cd "$BATS_TEST_TMPDIR"
+  mkdir conf
+  echo 'QUEEN_PROXY_PUBLIC_URL = "https://queues.example.com/"' >conf/state.local.env
+  run kit_shell 'QUEENCELL_HOME=$PWD QUEENCELL_PROXY_URL=http://127.0.0.1:1; say_console'
+  [[ $output == 'console     https://queues.example.com/console' ]]
+}

@@ -98,6 +98,7 @@ as_customer() { curl -fsS --noproxy '*' -H "Authorization: Bearer $(<"$BATS_FILE
   exits 0
   has "stop the processes: the tenants' port stays open"
   has '1 CPU and 1 GiB for everything together'
+  run kit status
   has shared_buffers=256MB
 }
 

@@ -51,6 +51,18 @@ take_network() {
   QUEENCELL_PROXY_URL=http${QUEENCELL_TLS_CERT:+s}://$(url_host "$QUEENCELL_LISTEN"):$QUEENCELL_PORT_PROXY
 }
 
+# public_url: where tenants reach the cell.
+public_url() {
+  local i url=''
+  if [[ -e $(own_settings state) ]]; then
+    read_settings "$(own_settings state)"
+    for i in "${!SETTING_NAMES[@]}"; do
+      if [[ ${SETTING_NAMES[i]} == QUEEN_PROXY_PUBLIC_URL ]]; then url=${SETTING_VALUES[i]%/}; fi
+    done
+  fi
+  printf '%s' "${url:-$QUEENCELL_PROXY_URL}"
+}
+
 # check_network: refuses files that the proxy could not read, and warns of what the network can see.
 check_network() {
   local file

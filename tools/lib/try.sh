@@ -29,8 +29,7 @@ cmd_try() {
   measure_jar summary --out "$out" --run-id "$run_id"
   say ''
   if ((STATUS != 0)); then say "the cause   $(quoted less "$log")"; fi
-  say "console     $QUEENCELL_PROXY_URL/console"
-  if [[ -n ${QUEENCELL_OPERATOR:-} ]]; then say "sign in     as $QUEENCELL_OPERATOR with the password in $QUEENCELL_OPERATOR_PASSWORD_FILE"; fi
+  say_console
   say "to stop     $(quoted "$0" down ${OPT_HOME:+--home "$QUEENCELL_HOME"})"
   exit "$STATUS"
 }

@@ -23,7 +23,30 @@ CELL_ENV_KEYS=(HOME "${CELL_ENV_STATE[@]}" JDK SERVICE_USER)
 cmd_up() {
   ensure_up
   say ''
-  show_status
+  show_summary
+}
+
+# show_summary: the caps, the mode and the warnings of the status; all of it, with its exit code, for an unhealthy cell.
+show_summary() {
+  local text line status=0 state='up and healthy'
+  text=$(show_status) || status=$?
+  if ((status != 0)); then
+    say "$text"
+    exit "$status"
+  fi
+  if [[ $text == *', warming up'* ]]; then state+='; it serves while it warms up'; fi
+  say "the cell in $QUEENCELL_HOME is $state"
+  while IFS= read -r line; do
+    case $line in 'capped by '* | 'proxy  '* | '  an upgrade '* | *'***'* | *FAILS*) say "$line" ;; esac
+  done <<<"$text"
+  say "URL         $(public_url)"
+  say_console
+  say "next        $(quoted "$QUEENCELL_ROOT/tools/tenant.sh" ${OPT_HOME:+--home "$QUEENCELL_HOME"} create NAME)"
+}
+
+say_console() {
+  say "console     $(public_url)/console"
+  if [[ -n ${QUEENCELL_OPERATOR:-} ]]; then say "sign in     as $QUEENCELL_OPERATOR with the password in $QUEENCELL_OPERATOR_PASSWORD_FILE"; fi
 }
 
 ensure_up() {
