@@ -17,6 +17,7 @@ need_tools() {
   done
   # For the published client libraries; Debian packs the module that makes their folders by itself.
   if ! python3 -c 'import ensurepip, venv' 2>/dev/null; then missing+=(python3-venv); fi
+  if [[ ! -d /usr/lib/cargo/bin/coreutils ]]; then missing+=(rust-coreutils); fi
   if ((${#missing[@]} == 0)); then return 0; fi
   if ((EUID != 0)) || ! command -v apt-get >/dev/null; then die "missing: ${missing[*]}; install with: $(install_command "${missing[@]}")"; fi
   say "installing ${missing[*]}"

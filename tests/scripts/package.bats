@@ -6,7 +6,7 @@ load cells
 
 teardown() { "$ROOT/vm-cell.sh" down --purge --force --home "$FOLDER/my cell" >/dev/null 2>&1 || true; }
 
-@test "the tarball runs the main job from a closed path with blanks, without Java, Maven, awk, sed or grep" {
+@test "the tarball runs the main job from a closed path with blanks, on uutils, without Java, Maven, awk, sed or grep" {
   open_folder
   "$ROOT/packaging/build.sh" --trial --out "$FOLDER/dist" tar
   (cd "$FOLDER/dist" && sha256sum --check SHA256SUMS)
@@ -14,6 +14,9 @@ teardown() { "$ROOT/vm-cell.sh" down --purge --force --home "$FOLDER/my cell" >/
   tar -C "$FOLDER/un packed" --strip-components 1 -xf "$FOLDER"/dist/queen-cell-*-linux-*.tar.gz
   mkdir -m 0755 "$FOLDER/bin"
   ln -s /usr/bin/* "$FOLDER/bin/"
+  # The coreutils of Ubuntu since 25.10, where Debian's rust-coreutils installs them.
+  [[ -x /usr/lib/cargo/bin/coreutils/env ]]
+  ln -sf /usr/lib/cargo/bin/coreutils/* "$FOLDER/bin/"
   rm -f "$FOLDER"/bin/{java,mvn,awk,sed,grep,find,cmp,curl,systemctl}
   run env PATH="$FOLDER/bin" "$FOLDER/un packed/bin/vm-cell.sh" try --home "$FOLDER/my cell" \
     --port-base "$(free_port_base)" --cell-mem 1 --rate 20 --seconds 3 3>&-

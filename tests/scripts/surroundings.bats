@@ -96,8 +96,9 @@ END
 }
 
 @test "the caller's secrets reach the caller's own programs, and no command line" {
-  fake env <<<'exec /usr/bin/env "$@"'
-  PG_PASSWORD='open sesame' run kit_shell 'as_caller printenv PG_PASSWORD'
+  run env PG_PASSWORD=$'open "$sesame"\n(x)' UID=7 a.b=c bash -c 'source "$0/tools/lib/prelude.sh"; as_caller printenv PG_PASSWORD a.b' "$ROOT"
   exits 0
-  [[ $output == 'open sesame' && $(<"$FAKES/env.calls") != *sesame* ]]
+  [[ $output == $'open "$sesame"\n(x)\nc' ]]
+  run kit_shell 'pass_environment a.b=c SECRET=sesame; echo "${WITH_ENVIRONMENT[*]}"; "${WITH_ENVIRONMENT[@]}" /usr/bin/env'
+  [[ ${lines[0]} != *sesame* && ${lines[*]:1} == *SECRET=sesame* && ${lines[*]:1} != *@(PASSED|HOME)* ]]
 }

@@ -20,14 +20,16 @@ KEPT=${KEPT//$'\n'/}
 unset -f $(compgen -A function)
 
 # pass_environment NAME=VALUE…: sets WITH_ENVIRONMENT to the words that run a command with only these.
-# Every user can read a command line, so the entries reach env in its own environment. For a subshell.
+# Every user can read a command line, so the entries travel in the environment. Bash unpacks them, because `env -S`
+# differs between GNU and uutils. Only names with a dot need env, in the form that both accept. For a subshell.
 pass_environment() {
-  local i words=-i
+  local i entries='' dotted=''
   for ((i = 1; i <= $#; i++)); do
     export "PASSED_$i=${!i}"
-    words+=" \${PASSED_$i}"
+    if [[ ${!i} =~ ^[^=]*\. ]]; then dotted+=" \${PASSED_$i}"; else entries+=" \"\$PASSED_$i\""; fi
   done
-  WITH_ENVIRONMENT=(env -S "$words")
+  WITH_ENVIRONMENT=(bash --norc -c "export -n \$(compgen -e); declare -x -- $entries &>/dev/null; exec \"\$@\"" bash)
+  if [[ -n $dotted ]]; then WITH_ENVIRONMENT=(env "-S${dotted# }" "${WITH_ENVIRONMENT[@]}"); fi
 }
 
 # as_caller COMMAND…: runs a program that is the caller's, Maven for one, with all that he has set.
