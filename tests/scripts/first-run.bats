@@ -49,12 +49,15 @@ END
   [[ ! -e $BATS_TEST_TMPDIR/home ]]
 }
 
-@test "on macOS a script says in one line what to use instead" {
+@test "on macOS and on musl a script says in one line what to use instead" {
   for script in vm-cell.sh tools/compare.sh tests/check.sh; do
     run env OSTYPE=darwin24 "$ROOT/$script" -h
     exits 1
     has 'on macOS use a Linux virtual machine'
     ((${#lines[@]} == 1))
+    run env OSTYPE=linux-musl "$ROOT/$script" -h
+    exits 1
+    [[ $output == *'needs glibc'* && ${#lines[@]} == 1 ]]
   done
 }
 
