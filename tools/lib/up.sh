@@ -29,6 +29,8 @@ cmd_up() {
 # show_summary: the caps, the mode and the warnings of the status; all of it, with its exit code, for an unhealthy cell.
 show_summary() {
   local text line status=0 state='up and healthy'
+  # The warm-up uses all of a small cap, and delays the first answers.
+  if [[ -n $FRESH ]]; then STATUS_OPTIONS=(--answer-seconds "$((20 * PATIENCE))"); fi
   text=$(show_status) || status=$?
   if ((status != 0)); then
     say "$text"
