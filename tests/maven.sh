@@ -14,8 +14,8 @@ use_jdk() {
   # shellcheck source=/dev/null # checked on its own
   source tools/lib/jdk.sh
   find_jdk javac
-  PATH+=:$(tool_cache)/maven/bin
-  need_programs mvn
+  find_maven
+  if [[ $MVN != "$(command -v mvn)" ]]; then PATH=${MVN%/*}:$PATH; fi
   export JAVA_HOME=$QUEENCELL_JDK MAVEN_OPTS="$HUGE_PAGES ${MAVEN_OPTS:-}"
 }
 

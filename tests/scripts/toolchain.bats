@@ -50,6 +50,17 @@ bare() {
   [[ $(grep -c GET requests) == 4 ]]
 }
 
+@test "a Maven that is too old is passed over" {
+  cache_only='jdk_places() { echo "$(tool_cache)/jdk-25"; }'
+  fake mvn <<<'echo "Apache Maven 3.6.3"'
+  run kit_shell "$cache_only; install_missing javac; maven_path"
+  [[ ${lines[-1]} == "$QUEENCELL_CACHE/maven/bin/mvn" ]]
+  for version in 3.8.1 3.10.0 4.0.0; do
+    fake mvn <<<"echo 'Apache Maven $version'"
+    [[ $(kit_shell "$cache_only; maven_path") == "$FAKES/mvn" ]]
+  done
+}
+
 @test "wget serves where curl is missing, and a cell that is not built again needs no Maven" {
   HIDDEN=curl bare 'OPT_NO_BUILD=1; provide_toolchain; find_jdk'
   grep -q 'URL:' "$QUEENCELL_CACHE/toolchain/jdk-25.log"

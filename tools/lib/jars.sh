@@ -103,7 +103,7 @@ need_jars() {
 
 build_jars() {
   local log=$QUEENCELL_HOME/log/build.log modules jdk errors
-  if [[ -z $(maven_path) ]]; then die "${1:+$1 and }Maven is missing; install it with: $(install_command mvn)"; fi
+  find_maven
   jdk=$(find_jdk javac && printf '%s' "$QUEENCELL_JDK")
   # Two homes may come up at once from one source tree.
   exec 8<"$QUEENCELL_ROOT/pom.xml"
@@ -136,7 +136,7 @@ build_jars() {
 run_maven() {
   local modules
   modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]}")
-  (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" "$(maven_path)" -B -T2 -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
+  (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" "$MVN" -B -T2 -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
 }
 
 # build_without_postgres JDK LOG: builds again where Maven could not fetch the embedded PostgreSQL and

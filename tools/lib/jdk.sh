@@ -1,6 +1,7 @@
 # Finds the Java that builds and runs the cell, and Maven. toolchain.sh installs them.
 
 JDK_RELEASE_MIN=25
+MAVEN_VERSION_MIN=3.8
 
 # is_package: whether these scripts came with jars and a runtime instead of sources.
 is_package() { [[ -f ${QUEENCELL_ROOT:-.}/runtime/id ]]; }
@@ -14,8 +15,25 @@ tool_cache() {
   printf '%s' "$folder"
 }
 
-# maven_path: the mvn on the PATH, else the one in the cache; nothing when there is none.
-maven_path() { command -v mvn || command -v "$(tool_cache)/maven/bin/mvn" || true; }
+# maven_path: the mvn on the PATH unless it is too old, else the one in the cache; nothing when there is none.
+maven_path() {
+  local mvn
+  if mvn=$(command -v mvn) && ! is_old_maven "$mvn"; then say "$mvn"; else command -v "$(tool_cache)/maven/bin/mvn" || true; fi
+}
+
+# is_old_maven PROGRAM: false while there is no JDK to ask it with.
+is_old_maven() {
+  local jdk
+  jdk=$(find_jdk javac 2>/dev/null && say "$QUEENCELL_JDK") || return 1
+  [[ $(JAVA_HOME=$jdk "$1" -B --version 2>/dev/null </dev/null) =~ Apache\ Maven\ ([0-9]+)\.([0-9]+) ]] &&
+    ((BASH_REMATCH[1] * 1000 + BASH_REMATCH[2] < ${MAVEN_VERSION_MIN%.*} * 1000 + ${MAVEN_VERSION_MIN#*.}))
+}
+
+# find_maven: sets MVN, or says what to install.
+find_maven() {
+  MVN=$(maven_path)
+  if [[ -z $MVN ]]; then die "Maven $MAVEN_VERSION_MIN or newer is missing; install it with: $(install_command mvn)"; fi
+}
 
 # home_runtime: where the home keeps its copy of this package's runtime.
 home_runtime() { printf '%s/lib/runtime-%s' "${QUEENCELL_HOME:-/nonexistent}" "$(<"$QUEENCELL_ROOT/runtime/id")"; }
@@ -63,7 +81,7 @@ find_jdk() {
     if ((release >= JDK_RELEASE_MIN)); then release="$place, a runtime without the compiler $program"; fi
     if [[ "$found," != *" $release,"* ]]; then found+="${found:+,} $release"; fi
   done
-  if [[ -z $(maven_path) ]]; then missing+=(mvn); fi
+  if ! command -v mvn >/dev/null; then missing+=(mvn); fi
   die "no JDK of release $JDK_RELEASE_MIN or newer${found:+ (found only$found)}; install one or set JAVA_HOME to it
   vm-cell.sh up installs one into $(tool_cache) without root, unless QUEENCELL_INSTALL is 0
   or install with: $(install_command "${missing[@]}")"

@@ -34,7 +34,8 @@ install_missing() {
     exec 8<"$cache/toolchain"
     flock -n 8 || step 'wait for another installation' flock 8
     if [[ -n $jdk ]]; then step 'install the JDK' install_tool "jdk-$JDK_RELEASE_MIN" javac "$conda"; fi
-    if [[ -n $maven ]]; then step 'install Maven' install_tool maven mvn "$conda"; fi
+    # Only with a JDK does an installed Maven tell its version.
+    if [[ $1 == javac && -z $(maven_path) ]]; then step 'install Maven' install_tool maven mvn "$conda"; fi
     rm -rf -- "$cache/toolchain/downloads"
     exec 8<&-
   fi
