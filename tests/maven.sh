@@ -26,7 +26,7 @@ build() {
   tests/install-toolchain.sh
   use_jdk
   printf 'Building, then %d to %d jobs at once; the logs are in %s\n' "$JOBS_AT_ONCE" "$JOBS_MAX" "$JOB_LOGS"
-  start_job build mvn -B --fail-at-end -T2 "$1" dependency:build-classpath -Dmdep.outputFile="$CLASS_PATH_FILE" \
+  start_job build tools/lib/proxied-maven.sh mvn -B --fail-at-end -T2 "$1" dependency:build-classpath -Dmdep.outputFile="$CLASS_PATH_FILE" \
     -DskipTests -Dmaven.compiler.fork=false -Djavac.checks=-proc:none -Dspotless.check.skip
   if [[ -n ${QUEENCELL_TEST_SETUP:-} ]]; then start_job setup "$QUEENCELL_TEST_SETUP"; fi
   # Without a terminal as its output the progress comes as whole lines, which mix with the jobs' lines.
@@ -41,7 +41,7 @@ build() {
 start_spotless_job() {
   local patterns
   patterns=$(IFS=, && printf '%s' "${*/#/.*/}")
-  start_job spotless mvn -B -q spotless:check ${1:+"-DspotlessFiles=$patterns"}
+  start_job spotless tools/lib/proxied-maven.sh mvn -B -q spotless:check ${1:+"-DspotlessFiles=$patterns"}
 }
 
 # class_path MODULE: that of its tests. Other modules are there as folders, whether or not the build has packed them.

@@ -20,7 +20,7 @@ else
 fi | sort | awk -F /java/ '!/^tests\/bench\// && !(/package-info/ && described[$2]++)' >"$WORK/sources"
 if [[ ! -s $WORK/sources ]]; then exit 0; fi
 
-mvn -B -q -N -P error-prone dependency:build-classpath -DincludeScope=runtime -Dmdep.outputFile="$WORK/error-prone"
+tools/lib/proxied-maven.sh mvn -B -q -N -P error-prone dependency:build-classpath -DincludeScope=runtime -Dmdep.outputFile="$WORK/error-prone"
 class_path=$(for module in "${modules[@]}"; do class_path "$module" | tr : '\n'; done | awk '!seen[$0]++' | paste -sd :)
 mapfile -t jvm_flags <.mvn/jvm.config
 # shellcheck disable=SC2206 # a list of flags

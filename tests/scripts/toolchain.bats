@@ -61,6 +61,23 @@ bare() {
   done
 }
 
+@test "Maven follows https_proxy and no_proxy, unless it has a proxy of its own" {
+  real=$(QUEENCELL_CACHE='' kit_shell 'find_jdk javac; echo "$QUEENCELL_JDK"')
+  mkdir .m2
+  # fetch NO-PROXY [SETTINGS]: the only mirror is a closed port.
+  fetch() {
+    echo "<settings>${2:-}<mirrors><mirror><id>m</id><mirrorOf>*</mirrorOf><url>https://127.0.0.1:1/</url></mirror></mirrors></settings>" >.m2/settings.xml
+    JAVA_HOME=$real HOME=$PWD MAVEN_OPTS="-Duser.home=$PWD -XX:TieredStopAtLevel=1" no_proxy=$1 https_proxy="http://ann:a%26b@127.0.0.1:$PORT/" \
+      run "$ROOT/tools/lib/proxied-maven.sh" mvn -B -U a:b:1:c
+    has 'Downloading from m'
+  }
+  fetch 'example.com, 127.0.0.1'
+  fetch '' '<proxies><proxy><host>127.0.0.1</host><port>1</port></proxy></proxies>'
+  [[ ! -s requests ]]
+  fetch .example.com '<!-- <proxy> -->'
+  grep -q 'CONNECT 127.0.0.1:1 ' requests
+}
+
 @test "wget serves where curl is missing, and a cell that is not built again needs no Maven" {
   HIDDEN=curl bare 'OPT_NO_BUILD=1; provide_toolchain; find_jdk'
   grep -q 'URL:' "$QUEENCELL_CACHE/toolchain/jdk-25.log"

@@ -136,7 +136,7 @@ build_jars() {
 run_maven() {
   local modules
   modules=$(IFS=, && printf '%s' "${JAR_MODULES[*]}")
-  (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" "$MVN" -B -T2 -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
+  (cd -- "$QUEENCELL_ROOT" && as_caller env JAVA_HOME="$1" tools/lib/proxied-maven.sh "$MVN" -B -T2 -Dmaven.test.skip=true "${@:3}" -pl "$modules" -am package) >"$2" 2>&1 </dev/null 8<&- 9>&-
 }
 
 # build_without_postgres JDK LOG: builds again where Maven could not fetch the embedded PostgreSQL and
