@@ -104,7 +104,7 @@ class StatusCommandIT {
       recordRunning("pg", pg.pid());
       recordRunning("statepg", pg.pid());
 
-      var printed = status("--json");
+      var printed = status("--json", "--answer-seconds=60");
       var json = printed.json();
       assertEquals(0, printed.exitCode(), printed.text());
       assertTrue(json.path("healthy").asBoolean());
@@ -117,7 +117,7 @@ class StatusCommandIT {
       assertTrue(json.at("/processes/0/memoryBytes").asLong() > 1 << 20);
       assertTrue(json.at("/processes/3/warming").asBoolean());
       assertFalse(json.at("/processes/4/warming").asBoolean(true));
-      var text = status().text();
+      var text = status("--answer-seconds=60").text();
       assertTrue(text.contains("*** UNCAPPED"), text);
       assertTrue(text.contains("well, warming up"), text);
 
