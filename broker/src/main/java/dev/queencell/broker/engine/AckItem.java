@@ -11,6 +11,7 @@ import dev.queencell.broker.store.Slice;
  * @param retriesPerMessage the failures of the messages that the same call completes do not count
  *     against this one
  * @param offset tells open messages with the same transaction id apart; -1 for none
+ * @param retryDelayMs replaces the queue's backoff after this failure; -1 for none
  */
 public record AckItem(
     Slice transactionId,
@@ -19,4 +20,22 @@ public record AckItem(
     String leaseId,
     String error,
     boolean retriesPerMessage,
-    long offset) {}
+    long offset,
+    int retryDelayMs) {
+  /** An acknowledgement that leaves the backoff to its queue. */
+  public AckItem(
+      Slice transactionId,
+      String partitionId,
+      AckStatus status,
+      String leaseId,
+      String error,
+      boolean retriesPerMessage,
+      long offset) {
+    this(transactionId, partitionId, status, leaseId, error, retriesPerMessage, offset, -1);
+  }
+
+  /** How long the message waits after this failure, given the backoff of its queue. */
+  public long backoffMs(long ofQueueMs) {
+    return retryDelayMs < 0 ? ofQueueMs : retryDelayMs;
+  }
+}

@@ -58,9 +58,10 @@ final class ItemReader {
     "consumerGroup",
     "retriesPerMessage",
     "giveBack",
-    "offset"
+    "offset",
+    "retryDelay"
   };
-  private static final int OFFSET_DIGITS_MAX = 18;
+  private static final int NUMBER_DIGITS_MAX = 18;
   private static final int REASON_CHARS_MAX = 4096;
   private static final Slice NO_PAYLOAD = Slice.utf8("{}");
   private static final Slice NO_ID = Slice.of(new byte[0]);
@@ -258,6 +259,7 @@ final class ItemReader {
     boolean perMessage = false;
     boolean givenBack = false;
     long offset = -1;
+    int retryDelayMs = -1;
     scan.open();
     var field = scan.nextField(ACK_FIELDS);
     boolean idFirst = "transactionId".equals(field);
@@ -283,7 +285,8 @@ final class ItemReader {
         case "error" -> error = reason();
         case "retriesPerMessage" -> perMessage = scan.raw().text().equals("true");
         case "giveBack" -> givenBack = scan.raw().text().equals("true");
-        case "offset" -> offset = offset();
+        case "offset" -> offset = wholeNumber();
+        case "retryDelay" -> retryDelayMs = Math.clamp(wholeNumber(), -1, Integer.MAX_VALUE);
         case "consumerGroup" -> group = group(field);
         default -> skipUnknown();
       }
@@ -295,22 +298,29 @@ final class ItemReader {
         new Ack(
             group,
             new AckItem(
-                transactionId, lastPartitionId, status, leaseId, error, perMessage, offset));
+                transactionId,
+                lastPartitionId,
+                status,
+                leaseId,
+                error,
+                perMessage,
+                offset,
+                retryDelayMs));
     lastAck = idFirst ? ack : null;
     lastAckRestFrom = restFrom;
     lastAckRestTo = scan.mark();
     return ack;
   }
 
-  /** An acknowledgement may carry any field, so a value that is no offset counts as none. */
-  private long offset() {
+  /** An acknowledgement may carry any field, so any other value counts as none: -1. */
+  private long wholeNumber() {
     var text = scan.raw();
-    long offset = text.length() > OFFSET_DIGITS_MAX ? -1 : 0;
-    for (int i = 0; i < text.length() && offset >= 0; i++) {
+    long number = text.length() > NUMBER_DIGITS_MAX ? -1 : 0;
+    for (int i = 0; i < text.length() && number >= 0; i++) {
       int digit = text.array()[text.offset() + i] - '0';
-      offset = digit < 0 || digit > 9 ? -1 : 10 * offset + digit;
+      number = digit < 0 || digit > 9 ? -1 : 10 * number + digit;
     }
-    return offset;
+    return number;
   }
 
   private Ack lastAckFor(Slice transactionId) {
@@ -324,7 +334,8 @@ final class ItemReader {
             last.leaseId(),
             last.error(),
             last.retriesPerMessage(),
-            last.offset()));
+            last.offset(),
+            last.retryDelayMs()));
   }
 
   /**

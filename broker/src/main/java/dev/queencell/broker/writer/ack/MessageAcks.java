@@ -447,7 +447,7 @@ final class MessageAcks implements Acks {
       cursor.close(message);
       return;
     }
-    long delayMicros = cursor.options().retryDelayMs(message.deliveries) * 1_000;
+    long delayMicros = item.backoffMs(cursor.options().retryDelayMs(message.deliveries)) * 1_000;
     message.failures = decision.retries();
     message.unanswered = 0;
     message.alone |=

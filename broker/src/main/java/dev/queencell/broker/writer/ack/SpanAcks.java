@@ -287,9 +287,14 @@ final class SpanAcks implements Acks {
     return outcomes;
   }
 
-  /** Suspends the partition after a failed delivery, if its queue has a {@code retryDelay}. */
+  /** Suspends the partition after a failed delivery, if a {@code retryDelay} applies. */
   private void backOff() {
     long millis = cursor.options().retryDelayMs(cursor.attempts);
+    for (int i = 0; i < offsets.length; i++) {
+      if (offsets[i] == decision.signalAt() && offsets[i] > decision.committed()) {
+        millis = items.get(i).backoffMs(millis);
+      }
+    }
     if (millis > 0) {
       leases.suspend(cursor, Suspension.Why.RETRY, leases.nanoTime() + millis * 1_000_000);
     }
