@@ -74,6 +74,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
    * @param frames unpacked, to be read with {@code Frames.Reader}; shared, never to be changed
    * @param deliveries of each of the messages, with this one
    * @param firstDeliveredMicros when they were first delivered; 0 in a span
+   * @param suspect whether they may have crashed a consumer
    */
   public record Run(
       long firstOffset,
@@ -82,7 +83,27 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
       int skip,
       int count,
       int deliveries,
-      long firstDeliveredMicros) {
+      long firstDeliveredMicros,
+      boolean suspect) {
+    public Run(
+        long firstOffset,
+        long createdAtMicros,
+        byte[] frames,
+        int skip,
+        int count,
+        int deliveries,
+        long firstDeliveredMicros) {
+      this(
+          firstOffset,
+          createdAtMicros,
+          frames,
+          skip,
+          count,
+          deliveries,
+          firstDeliveredMicros,
+          false);
+    }
+
     public static Run of(Segment segment, int skip, int count) {
       return new Run(
           segment.base() + skip, segment.createdAtMicros(), segment.frames(), skip, count, 1, 0);
@@ -90,6 +111,20 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
 
     public Run delivered(int times, long firstMicros) {
       return new Run(firstOffset, createdAtMicros, frames, skip, count, times, firstMicros);
+    }
+
+    public Run suspectIf(boolean isSuspect) {
+      return isSuspect == suspect
+          ? this
+          : new Run(
+              firstOffset,
+              createdAtMicros,
+              frames,
+              skip,
+              count,
+              deliveries,
+              firstDeliveredMicros,
+              isSuspect);
     }
   }
 }

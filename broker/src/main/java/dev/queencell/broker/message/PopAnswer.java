@@ -29,6 +29,7 @@ final class PopAnswer {
   private static final byte[] CREATED_AT = JsonOut.ascii(",\"createdAt\":");
   private static final byte[] ATTEMPT = JsonOut.ascii(",\"deliveryAttempt\":");
   private static final byte[] DELIVERY = JsonOut.ascii(",\"delivery\":");
+  private static final byte[] SUSPECT = JsonOut.ascii(",\"suspect\":true");
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
 
@@ -158,6 +159,9 @@ final class PopAnswer {
   private void run(PopResult.Run run, JsonOut shared) {
     var time = new JsonOut(96 + shared.size());
     time.raw(CREATED_AT).time(timeline.wallMicros(run.createdAtMicros())).raw(shared);
+    if (run.suspect()) {
+      time.raw(SUSPECT);
+    }
     time.raw(ATTEMPT).number(run.deliveries()).raw(OFFSET);
     var frames = new Frames.Reader(run.frames());
     frames.skip(run.skip());

@@ -260,6 +260,13 @@ final class SpanOffer implements PopClaims.Offer {
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
     cursor.markReady();
-    return attempt == 1 ? runs : runs.stream().map(run -> run.delivered(attempt, 0)).toList();
+    // A span that counts deliveries does not record whether its last one failed or expired.
+    boolean suspect =
+        start <= cursor.singlyUpTo
+            || cursor.unanswered > 1
+            || (attempt > 1 && cursor.options().countsDeliveries());
+    return attempt == 1 && !suspect
+        ? runs
+        : runs.stream().map(run -> run.delivered(attempt, 0).suspectIf(suspect)).toList();
   }
 }
