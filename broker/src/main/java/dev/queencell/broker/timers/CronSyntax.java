@@ -10,6 +10,7 @@ import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
@@ -23,6 +24,8 @@ final class CronSyntax {
   private static final int WEEKDAY = 4;
   private static final List<Integer> LOWEST = List.of(0, 0, 1, 1, 0);
   private static final List<Integer> HIGHEST = List.of(59, 23, 31, 12, 7);
+  private static final List<Integer> PERIODS = List.of(60, 24, 31, 12, 7);
+  private static final List<String> PERIOD_NAMES = List.of("hour", "day", "month", "year", "week");
   private static final List<String> WEEKDAYS =
       List.of("SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT");
 
@@ -76,6 +79,24 @@ final class CronSyntax {
         (weekdays ^ sundayAsSeven) | (sundayAsSeven >> 7),
         fields.get(DAY).restricted && fields.get(WEEKDAY).restricted,
         fields.get(0).restricted && fields.get(1).restricted);
+  }
+
+  /** A warning if a step is longer than its field's period, and so repeats sooner than it reads. */
+  static Optional<String> warning(Cron cron) {
+    var fields = cron.expression().split(" ", -1);
+    for (int index = 0; index < fields.length; index++) {
+      for (var part : fields[index].split(",", -1)) {
+        var match = PART.matcher(part);
+        if (match.matches()
+            && match.group("step") != null
+            && Integer.parseInt(match.group("step")) > PERIODS.get(index)) {
+          return Optional.of(
+              "%s matches once every %s, because a cron step can't reach beyond its field"
+                  .formatted(part, PERIOD_NAMES.get(index)));
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private static String macro(String name) {

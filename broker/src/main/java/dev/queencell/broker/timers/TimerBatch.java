@@ -230,6 +230,9 @@ public final class TimerBatch implements TransactionParticipant {
     var result =
         Json.object().put("queue", operation.key().space()).put("timerKey", operation.key().key());
     ignored.get(index).forEach(name -> result.withArrayProperty(IgnoredFields.FIELD).add(name));
+    if (operation instanceof Put put && put.rule() != null) {
+      CronSyntax.warning(put.rule().cron()).ifPresent(text -> result.put("warning", text));
+    }
     return switch (operation) {
       case Cancel cancel when !wasPending ->
           result.put("ok", false).put("status", "absent").put("txn", cancel.txn());

@@ -21,6 +21,18 @@ class CronTest {
     return OffsetDateTime.parse(time).toEpochSecond();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "*/120 * * * *,true",
+    "0 */48 * * *,true",
+    "0 0 * * */14,true",
+    "*/60 */24 * */12 */7,false",
+    "@daily,false"
+  })
+  void aStepBeyondItsPeriodGetsAWarning(String expression, boolean warns) {
+    assertEquals(warns, CronSyntax.warning(Cron.parse(expression, ZoneOffset.UTC)).isPresent());
+  }
+
   @ParameterizedTest(name = "{0}")
   @CsvSource(
       delimiter = '|',
