@@ -104,6 +104,7 @@ class PlanLimitIT extends EdgeFixture {
     for (int i = 0; i < 60; i++) {
       assertEquals(200, get(tenant, "/health").status());
     }
+    assertEquals("false", get(tenant, "/health").header("ratelimit-enforced"));
     var metrics =
         new EdgeClient(proxy.adminPort()).get("/metrics/prometheus").host("x").send().text();
     assertTrue(

@@ -47,6 +47,9 @@ public final class Reply {
     if (left != null) {
       http.answerHeader("RateLimit-Policy", exchange.limits.use().ratePolicy());
       http.answerHeader("RateLimit", left);
+      if (!exchange.limits.isEnforced()) {
+        http.answerHeader("RateLimit-Enforced", "false");
+      }
     }
   }
 

@@ -106,6 +106,10 @@ public final class Allowance {
     return use;
   }
 
+  public boolean isEnforced() {
+    return rules.enforced.getAsBoolean();
+  }
+
   public boolean isShadowDenied() {
     return shadowDenied;
   }
