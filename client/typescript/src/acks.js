@@ -1,9 +1,10 @@
 // A worker's outgoing acknowledgements.
+"use strict";
 /** @import { Delivery } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
-import { PermanentFailure } from "./errors.js";
-import { encode } from "./messages.js";
-import { Backoff } from "./transport.js";
+const { PermanentFailure } = require("./errors.js");
+const { encode } = require("./messages.js");
+const { Backoff } = require("./transport.js");
 
 // How long an acknowledgement waits for a pop to carry it, and for others to share its request.
 const LINGER_MS = 50;
@@ -14,16 +15,16 @@ const ERROR_CHARS_MAX = 1000;
 /** @typedef {{ consumerGroup?: string, acknowledgments: Ack[] }} AckBody */
 
 /** @param {Delivery} delivery */
-export const completed = ({ ids }) => ({ ...ids, status: "completed" });
+const completed = ({ ids }) => ({ ...ids, status: "completed" });
 
 /** @param {Delivery} delivery */
-export const givenBack = ({ ids }) => ({ ...ids, status: "retry", giveBack: true });
+const givenBack = ({ ids }) => ({ ...ids, status: "retry", giveBack: true });
 
 /**
  * @param {Delivery} delivery
  * @param {unknown} thrown
  */
-export function failed({ ids }, thrown) {
+function failed({ ids }, thrown) {
   const status = thrown instanceof PermanentFailure ? "dlq" : "failed";
   const error = describe(thrown).slice(0, ERROR_CHARS_MAX).replaceAll("\0", "").toWellFormed();
   return { ...ids, status, error, retriesPerMessage: true };
@@ -39,7 +40,7 @@ function describe(thrown) {
 }
 
 /** Holds acknowledgements for the next pop, and sends them alone if no pop leaves soon. */
-export class Acks {
+class Acks {
   #transport;
   #group;
   #retrySeconds;
@@ -110,3 +111,5 @@ export class Acks {
     return { consumerGroup: this.#group, acknowledgments: this.#waiting.splice(0) };
   }
 }
+
+module.exports = { Acks, completed, failed, givenBack };

@@ -1,15 +1,16 @@
 // The client's calls, which api.d.ts documents.
+"use strict";
 /** @import * as api from "./api.js" */
-import { completed } from "./acks.js";
-import { LeaseLostError, errorOf } from "./errors.js";
-import { Delivery } from "./lease.js";
-import { checkNames, encode, pushItem } from "./messages.js";
-import { Producer, uuid7 } from "./producer.js";
-import { Backoff, Transport } from "./transport.js";
-import { Worker } from "./worker.js";
+const { completed } = require("./acks.js");
+const { LeaseLostError, errorOf } = require("./errors.js");
+const { Delivery } = require("./lease.js");
+const { checkNames, encode, pushItem } = require("./messages.js");
+const { Producer, uuid7 } = require("./producer.js");
+const { Backoff, Transport } = require("./transport.js");
+const { Worker } = require("./worker.js");
 
 /** @implements {api.Queen} */
-export class Queen {
+class Queen {
   #transport;
   #producer;
 
@@ -121,3 +122,5 @@ export class Queen {
     throw error;
   }
 }
+
+module.exports = { Queen };

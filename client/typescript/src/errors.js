@@ -1,12 +1,13 @@
 // The error classes, and which error code throws which.
+"use strict";
 /** @import * as api from "./api.js" */
 
-export class PermanentFailure extends Error {
+class PermanentFailure extends Error {
   name = "PermanentFailure";
 }
 
 /** @implements {api.QueenError} */
-export class QueenError extends Error {
+class QueenError extends Error {
   name = this.constructor.name;
   code = "";
   status = 0;
@@ -18,20 +19,20 @@ export class QueenError extends Error {
   unsent = [];
 }
 
-export class InvalidRequestError extends QueenError {}
-export class UnauthorizedError extends QueenError {}
-export class ForbiddenError extends QueenError {}
-export class QuotaExceededError extends ForbiddenError {}
-export class NotFoundError extends QueenError {}
-export class PayloadTooLargeError extends QueenError {}
-export class LeaseLostError extends QueenError {}
-export class RateLimitedError extends QueenError {
+class InvalidRequestError extends QueenError {}
+class UnauthorizedError extends QueenError {}
+class ForbiddenError extends QueenError {}
+class QuotaExceededError extends ForbiddenError {}
+class NotFoundError extends QueenError {}
+class PayloadTooLargeError extends QueenError {}
+class LeaseLostError extends QueenError {}
+class RateLimitedError extends QueenError {
   temporary = true;
 }
-export class QueueFullError extends QueenError {
+class QueueFullError extends QueenError {
   temporary = true;
 }
-export class UnavailableError extends QueenError {
+class UnavailableError extends QueenError {
   temporary = true;
 }
 
@@ -66,7 +67,7 @@ const BY_CODE_OR_STATUS = {
  * @param {{ error?: string, detail?: string, code?: string, reason?: string }} body
  * @returns {QueenError}
  */
-export function errorOf(status, body) {
+function errorOf(status, body) {
   const reason = body.reason ?? "";
   const code = body.code ?? reason;
   const Kind =
@@ -76,3 +77,19 @@ export function errorOf(status, body) {
   const error = new Kind(`${body.detail ?? body.error} (${code || status})`);
   return Object.assign(error, { code, status, reason, inDoubt: code === "in_doubt" });
 }
+
+module.exports = {
+  ForbiddenError,
+  InvalidRequestError,
+  LeaseLostError,
+  NotFoundError,
+  PayloadTooLargeError,
+  PermanentFailure,
+  QueenError,
+  QueueFullError,
+  QuotaExceededError,
+  RateLimitedError,
+  UnauthorizedError,
+  UnavailableError,
+  errorOf,
+};

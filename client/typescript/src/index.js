@@ -1,5 +1,6 @@
-export { Queen } from "./client.js";
-export {
+"use strict";
+const { Queen } = require("./client.js");
+const {
   ForbiddenError,
   InvalidRequestError,
   LeaseLostError,
@@ -12,4 +13,20 @@ export {
   RateLimitedError,
   UnauthorizedError,
   UnavailableError,
-} from "./errors.js";
+} = require("./errors.js");
+
+module.exports = {
+  ForbiddenError,
+  InvalidRequestError,
+  LeaseLostError,
+  NotFoundError,
+  PayloadTooLargeError,
+  PermanentFailure,
+  Queen,
+  QueenError,
+  QueueFullError,
+  QuotaExceededError,
+  RateLimitedError,
+  UnauthorizedError,
+  UnavailableError,
+};

@@ -1,8 +1,9 @@
 // Delivered jobs, and the lease that holds them.
+"use strict";
 /** @import { Job } from "./api.js" */
 /** @import { Transport } from "./transport.js" */
-import { QueenError, errorOf } from "./errors.js";
-import { Backoff, sleep } from "./transport.js";
+const { QueenError, errorOf } = require("./errors.js");
+const { Backoff, sleep } = require("./transport.js");
 
 /**
  * @typedef {object} PoppedMessage
@@ -19,7 +20,7 @@ import { Backoff, sleep } from "./transport.js";
  */
 
 /** The worker's record of one popped message. */
-export class Delivery {
+class Delivery {
   /** @type {WeakMap<Job, Delivery>} */
   static byJob = new WeakMap();
 
@@ -55,7 +56,7 @@ export class Delivery {
 }
 
 /** Renews the lease of one pop at every third of its length, and tells the jobs when it is lost. */
-export class Lease {
+class Lease {
   #transport;
   #deliveries;
   #lengthMs;
@@ -136,3 +137,5 @@ export class Lease {
     }
   }
 }
+
+module.exports = { Delivery, Lease };

@@ -1,4 +1,5 @@
 // Outgoing messages and their JSON.
+"use strict";
 /** @import { Message } from "./api.js" */
 
 const FIELDS = ["queue", "data", "partition", "delaySeconds", "headers", "transactionId"];
@@ -8,7 +9,7 @@ const FIELDS = ["queue", "data", "partition", "delaySeconds", "headers", "transa
  * @param {object} options
  * @param {string[]} accepted
  */
-export function checkNames(options, accepted) {
+function checkNames(options, accepted) {
   const unknown = Object.keys(options).filter((name) => !accepted.includes(name));
   if (unknown.length > 0) {
     throw new TypeError(`unknown option ${unknown.join(", ")}; accepted: ${accepted.join(", ")}`);
@@ -19,7 +20,7 @@ export function checkNames(options, accepted) {
  * The message as an item of a push. The delay is rounded up, so that a job is never early.
  * @param {Message} message
  */
-export function pushItem(message) {
+function pushItem(message) {
   checkNames(message, FIELDS);
   const { data = null, delaySeconds = 0, ...fields } = message;
   if (!Number.isFinite(delaySeconds)) {
@@ -33,4 +34,6 @@ export function pushItem(message) {
 }
 
 /** @param {unknown} value */
-export const encode = (value) => new TextEncoder().encode(JSON.stringify(value ?? null));
+const encode = (value) => new TextEncoder().encode(JSON.stringify(value ?? null));
+
+module.exports = { checkNames, encode, pushItem };

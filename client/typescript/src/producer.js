@@ -1,9 +1,10 @@
 // Pushes messages in batches that fit the plan.
+"use strict";
 /** @import { Message, Receipt } from "./api.js" */
 /** @import { Transport } from "./transport.js" */
-import { PayloadTooLargeError, QueenError, RateLimitedError, errorOf } from "./errors.js";
-import { pushItem } from "./messages.js";
-import { Backoff } from "./transport.js";
+const { PayloadTooLargeError, QueenError, RateLimitedError, errorOf } = require("./errors.js");
+const { pushItem } = require("./messages.js");
+const { Backoff } = require("./transport.js");
 
 const BATCH_MESSAGES_MAX = 1000;
 const BATCH_CHARS_MAX = 4 << 20;
@@ -16,7 +17,7 @@ const CONCURRENT_SENDS_MAX = 16;
  * @typedef {{ message: Message, json: string, receipt?: Receipt }} Entry
  */
 
-export class Producer {
+class Producer {
   #transport;
   #batchMax = BATCH_MESSAGES_MAX;
   #sends = 0;
@@ -109,7 +110,7 @@ export class Producer {
 }
 
 /** The cell rules out old duplicates by the time in a UUIDv7; other ids may cost an index lookup. */
-export function uuid7() {
+function uuid7() {
   const time = Date.now().toString(16).padStart(12, "0");
   return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }
@@ -129,3 +130,5 @@ function take(waiting, countMax) {
   }
   return waiting.splice(0, count);
 }
+
+module.exports = { Producer, uuid7 };

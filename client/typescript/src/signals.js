@@ -1,5 +1,6 @@
 // SIGTERM and SIGINT stop all workers. The first signal removes the listeners, so that a second one
 // ends the process at once.
+"use strict";
 
 const SIGNALS = ["SIGTERM", "SIGINT"];
 
@@ -14,13 +15,15 @@ function stopAll() {
 }
 
 /** @param {() => void} stop */
-export function subscribe(stop) {
+function subscribe(stop) {
   if (stops.size === 0) SIGNALS.forEach((name) => globalThis.process?.on(name, stopAll));
   stops.add(stop);
 }
 
 /** @param {() => void} stop */
-export function unsubscribe(stop) {
+function unsubscribe(stop) {
   stops.delete(stop);
   if (stops.size === 0) SIGNALS.forEach((name) => globalThis.process?.off(name, stopAll));
 }
+
+module.exports = { subscribe, unsubscribe };

@@ -1,6 +1,7 @@
 // HTTP requests and their retries.
+"use strict";
 /** @import { Logger } from "./api.js" */
-import { QueenError, RateLimitedError, errorOf } from "./errors.js";
+const { QueenError, RateLimitedError, errorOf } = require("./errors.js");
 
 // A cell responds within 35 s, plus the time that a long poll asks for.
 const RESPONSE_MS = 65_000;
@@ -16,7 +17,7 @@ const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
  * @param {AbortSignal} [signal]
  * @returns {Promise<void>}
  */
-export function sleep(ms, signal) {
+function sleep(ms, signal) {
   return new Promise((resolve) => {
     const timer = setTimeout(wake, signal?.aborted ? 0 : Math.max(0, ms));
     signal?.addEventListener("abort", wake);
@@ -29,7 +30,7 @@ export function sleep(ms, signal) {
 }
 
 /** Exponential backoff with jitter for one call. No delay is shorter than `Retry-After`. */
-export class Backoff {
+class Backoff {
   retries = 0;
   inDoubt = false;
   #stepMs = BACKOFF_FIRST_MS;
@@ -62,7 +63,7 @@ export class Backoff {
   }
 }
 
-export class Transport {
+class Transport {
   #url;
   #headers;
   #logger;
@@ -180,3 +181,5 @@ function read({ ok, status, headers }, text) {
   error.inDoubt = status >= 500 && status !== 507 && headers.get("x-queen-done") !== "no";
   throw error;
 }
+
+module.exports = { Backoff, Transport, sleep };
