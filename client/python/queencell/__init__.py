@@ -12,6 +12,7 @@ from ._errors import (
     QueueFull,
     QuotaExceeded,
     RateLimited,
+    RetryLater,
     Unauthorized,
     Unavailable,
 )
@@ -36,6 +37,7 @@ __all__ = [
     "QuotaExceeded",
     "RateLimited",
     "Receipt",
+    "RetryLater",
     "ScheduleOptions",
     "SendOptions",
     "Unauthorized",

@@ -1,10 +1,13 @@
 """A worker's outgoing acknowledgements. Runs on the I/O loop."""
 
 import asyncio
+import math
+import traceback
 from collections.abc import Iterable, Mapping
+from pathlib import PurePath
 from typing import Any
 
-from ._errors import PermanentFailure, QueenError
+from ._errors import PermanentFailure, QueenError, RetryLater
 from ._lease import Delivery
 from ._messages import encode
 from ._transport import Backoff, Transport, log
@@ -13,6 +16,8 @@ from ._transport import Backoff, Transport, log
 LINGER_SECONDS = 0.05
 POP_BODY_BYTES_MAX = 60_000
 ERROR_CHARS_MAX = 1000
+FRAMES_MAX = 5
+RETRY_SECONDS_MAX = 2**31 // 1000
 
 Ack = dict[str, Any]
 
@@ -27,8 +32,26 @@ def given_back(delivery: Delivery) -> Ack:
 
 def failed(delivery: Delivery, error: BaseException) -> Ack:
     status = "dlq" if isinstance(error, PermanentFailure) else "failed"
-    text = f"{type(error).__name__}: {error}"[:ERROR_CHARS_MAX].replace("\0", "").encode(errors="replace").decode()
-    return {**delivery.ids, "status": status, "error": text, "retriesPerMessage": True}
+    text = _describe(error).replace("\0", "").encode(errors="replace").decode()
+    ack = {**delivery.ids, "status": status, "error": text, "retriesPerMessage": True}
+    if isinstance(error, RetryLater):
+        ack["retryDelay"] = math.ceil(min(max(0, error.seconds), RETRY_SECONDS_MAX) * 1000)
+    return ack
+
+
+def _describe(error: BaseException) -> str:
+    """The error, the innermost frames of its traceback, and the frame of the handler."""
+    try:
+        text = f"{type(error).__name__}: {error}"
+    except Exception:
+        text = type(error).__name__
+    frames = [
+        f"\n  at {frame.f_code.co_name} ({'/'.join(PurePath(frame.f_code.co_filename).parts[-2:])}:{line})"
+        for frame, line in traceback.walk_tb(error.__traceback__)
+        if frame.f_globals.get("__package__") != __package__
+    ]
+    del frames[1 : 1 - FRAMES_MAX]
+    return text[:ERROR_CHARS_MAX] + "".join(reversed(frames))
 
 
 def log_refused(results: Iterable[Mapping[str, Any]]) -> None:
@@ -40,40 +63,53 @@ def log_refused(results: Iterable[Mapping[str, Any]]) -> None:
 class Acks:
     """Holds acknowledgements for the next pop, and sends them alone if no pop leaves soon."""
 
-    def __init__(self, transport: Transport, tasks: asyncio.TaskGroup, group: str | None, lease_seconds: int) -> None:
+    def __init__(self, transport: Transport, group: str | None, lease_seconds: int) -> None:
         self._transport = transport
-        self._tasks = tasks
         self._group = group
-        self._retry_seconds = lease_seconds
+        self._lease_seconds = lease_seconds
         self._waiting: list[Ack] = []
-        self._linger: asyncio.Task[None] | None = None
+        self._linger: asyncio.TimerHandle | None = None
+        self._requests: set[asyncio.Task[None]] = set()
 
-    def add(self, acks: list[Ack]) -> None:
-        """The acknowledgements of one call leave in one request."""
+    def add(self, acks: list[Ack], pause_seconds: float) -> None:
+        """The acknowledgements of one call leave in one request. They outwait the pause between pops."""
         self._waiting += acks
         if acks and not self._linger:
-            self._linger = self._tasks.create_task(self._send_soon())
+            # The lease of a finished job is not renewed.
+            seconds = LINGER_SECONDS + min(2 * pause_seconds, self._lease_seconds / 4)
+            self._linger = asyncio.get_running_loop().call_later(seconds, self._send_waiting)
 
     def take_for_pop(self) -> dict[str, Any] | None:
-        if not self._linger or len(encode(self._waiting)) > POP_BODY_BYTES_MAX:
-            return None
-        self._linger.cancel()
-        return self._take()
+        return self._take() if self._waiting and len(encode(self._waiting)) <= POP_BODY_BYTES_MAX else None
 
-    def send_again(self, body: dict[str, Any]) -> None:
-        """For the body of a pop that did not confirm its acknowledgements."""
-        self._tasks.create_task(self._send(body, repeated=True))
+    def send(self, body: dict[str, Any], *, repeated: bool) -> None:
+        request = asyncio.create_task(self._send(body, repeated))
+        self._requests.add(request)
+        request.add_done_callback(self._requests.discard)
+
+    async def flush(self) -> None:
+        """Returns when all acknowledgements are sent, or given up."""
+        self._send_waiting()
+        if self._requests:
+            await asyncio.wait(self._requests)
+
+    def abandon(self) -> None:
+        self._take()
+        for request in self._requests:
+            request.cancel()
 
     def _take(self) -> dict[str, Any]:
+        if self._linger:
+            self._linger.cancel()
         acks, self._waiting, self._linger = self._waiting, [], None
         return {"consumerGroup": self._group, "acknowledgments": acks}
 
-    async def _send_soon(self) -> None:
-        await asyncio.sleep(LINGER_SECONDS)
-        await self._send(self._take(), repeated=False)
+    def _send_waiting(self) -> None:
+        if self._waiting:
+            self.send(self._take(), repeated=False)
 
     async def _send(self, body: dict[str, Any], repeated: bool) -> None:
-        backoff = Backoff(self._retry_seconds)
+        backoff = Backoff(self._lease_seconds)
         try:
             results = await self._transport.request("POST", "ack/batch", body, backoff=backoff)
         except QueenError as error:

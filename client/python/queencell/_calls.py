@@ -8,9 +8,10 @@ from typing import Any
 from ._acks import completed
 from ._errors import LeaseLost, error_of
 from ._lease import Job
-from ._messages import Message, encode, push_item
+from ._messages import Message, Receipt, encode, push_item
 from ._options import QueueOptions, ScheduleOptions, camel_case, check_names
 from ._producer import Producer, uuid7
+from ._push_queue import Entry
 from ._transport import Backoff, Transport
 
 KvOperations = Sequence[Mapping[str, Any]]
@@ -19,21 +20,33 @@ KvOperations = Sequence[Mapping[str, Any]]
 class Calls:
     def __init__(self, transport: Transport) -> None:
         self.transport = transport
-        self.producer = Producer(transport)
+        self._producer = Producer(transport)
+
+    async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
+        return await self._producer.send(entries, timeout_seconds)
+
+    async def close(self) -> None:
+        await self.transport.close()
 
     async def request(self, method: str, path: str, body: Any, idempotent: bool) -> Any:
-        return await self.transport.request(method, path, body, idempotent=idempotent or method.upper() == "GET")
+        return await self.transport.request(
+            method, path, body, idempotent=idempotent or method.upper() == "GET", may_wait=True
+        )
 
     async def declare(self, queue: str, options: QueueOptions) -> None:
         result = await self.transport.request("POST", "configure", {"queue": queue, "options": camel_case(options)})
+        if options.get("delivery"):
+            self._producer.mark_checked(queue)
         if ignored := result.get("ignoredOptions"):
             self.transport.warn_once(f"the cell ignores these queue options: {', '.join(ignored)}")
 
     async def schedule(self, queue: str, key: str, cron: str, data: Any, options: ScheduleOptions) -> datetime:
         check_names(options, ScheduleOptions)
-        payload = b64encode(encode(data)).decode()
+        payload = b64encode(encode(data, self.transport.encoder)).decode()
         operation = {"op": "schedule", "queue": queue, "timerKey": key, "cron": cron, "payload": payload}
         result = await self.transport.request("POST", "timers", {"operations": [operation | camel_case(options)]})
+        if warning := result["results"][0].get("warning"):
+            self.transport.warn_once(f"schedule {key} of queue {queue}: {warning}")
         return datetime.fromisoformat(result["results"][0]["deliverAt"])
 
     async def complete(self, job: Job[Any], results: Sequence[Message], kv: KvOperations) -> None:
@@ -46,7 +59,7 @@ class Calls:
         ]
         body = {"operations": [ack, *pushes], **({"kv": list(kv)} if kv else {})}
         backoff = Backoff(self.transport.retry_seconds)
-        delivery.settling = True
+        delivery.committing = True
         try:
             # Only one transaction can commit for a delivery, so a retry is safe.
             result = await self.transport.request("POST", "transaction", body, backoff=backoff)
@@ -54,7 +67,7 @@ class Calls:
                 delivery.committed = True
                 return
         finally:
-            delivery.settling = delivery.committed
+            delivery.committing = False
         if backoff.in_doubt:
             result["error"] = f"an earlier attempt may have committed; the retry got: {result.get('error')}"
         error = error_of(200, result)

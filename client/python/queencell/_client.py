@@ -2,37 +2,54 @@
 
 import asyncio
 import os
+import re
 from collections.abc import Iterable
 from datetime import datetime
 from typing import Any, Self, Unpack
 
 from ._calls import Calls, KvOperations
+from ._greenlets import private_loop
 from ._io_loop import run, run_blocking
 from ._lease import Job
-from ._messages import Message, Receipt, SendOptions
+from ._messages import Encoder, Message, Receipt, SendOptions
 from ._options import QueueOptions, ScheduleOptions, WorkOptions
+from ._producer import prepare
 from ._runner import Handler, work
 from ._transport import Transport
 
 
+def _unquoted(value: str) -> str:
+    """A secret file ends in a newline, and Docker keeps the quotes of an environment file."""
+    return value.strip().strip("\"'").strip()
+
+
 class _Client:
     def __init__(
-        self, url: str | None = None, key: str | None = None, *, ca_file: str | None = None, retry_seconds: float = 60
+        self,
+        url: str | None = None,
+        key: str | None = None,
+        *,
+        ca_file: str | None = None,
+        retry_seconds: float = 60,
+        encoder: Encoder | None = None,
     ) -> None:
         """
         Args:
             url: The cell's URL; `QUEEN_URL` by default.
             key: The API key; `QUEEN_KEY` by default.
             ca_file: A PEM file with the certificates to trust.
-            retry_seconds: How long a call retries temporary errors before it raises the last one.
+            retry_seconds: How long a call may take, with its waiting and its retries. With 0 it makes one attempt.
+            encoder: Converts a value that `json` can't encode, like `default` of `json.dumps`. `str` suits a UUID, a
+                datetime and a Decimal.
         """
-        url = url or os.environ.get("QUEEN_URL", "")
-        key = (key or os.environ.get("QUEEN_KEY", "")).strip()
+        url = re.sub(r"(?<!/)/(api/v1|console)/?$", "", _unquoted(url or os.environ.get("QUEEN_URL", "")))
+        key = _unquoted(key or os.environ.get("QUEEN_KEY", "")).removeprefix("Bearer ")
         if not url.startswith(("http://", "https://")):
             raise ValueError("pass url or set QUEEN_URL, beginning with https:// or http://")
         if not (key and key.isascii() and key.isprintable()):
             raise ValueError("pass key or set QUEEN_KEY to an API key")
-        self._settings = (url, key, ca_file, retry_seconds)
+        self._encoder = encoder
+        self._settings = (url, key, ca_file, float(retry_seconds), encoder)
         self._by_process = {os.getpid(): Calls(Transport(*self._settings))}
 
     @property
@@ -45,13 +62,15 @@ class _Client:
 class Queen(_Client):
     """A client whose calls block. Threads may share it, and it survives a fork. A failed call raises `QueenError`."""
 
-    def send(self, queue: str, data: Any, **options: Unpack[SendOptions]) -> Receipt:
-        """Sends one message, and returns when it is durable."""
-        return self.send_many([Message(queue, data, **options)])[0]
+    def send(
+        self, queue: str, data: Any, *, timeout_seconds: float | None = None, **options: Unpack[SendOptions]
+    ) -> Receipt:
+        """Sends one message, and returns when it is durable. `timeout_seconds` replaces `retry_seconds`."""
+        return self.send_many([Message(queue, data, **options)], timeout_seconds=timeout_seconds)[0]
 
-    def send_many(self, messages: Iterable[Message]) -> list[Receipt]:
+    def send_many(self, messages: Iterable[Message], *, timeout_seconds: float | None = None) -> list[Receipt]:
         """Sends messages in order, in batches that fit the plan. It is not atomic: see `QueenError.unsent`."""
-        return run_blocking(self._calls.producer.send(list(messages)))
+        return run_blocking(self._calls.send(prepare(messages, self._encoder), timeout_seconds))
 
     def declare(self, queue: str, **options: Unpack[QueueOptions]) -> None:
         """Creates the queue if it is missing, and changes only the named options. Needs the scope `admin`."""
@@ -67,7 +86,9 @@ class Queen(_Client):
         A handler that returns completes its job, and one that raises fails it. At a stop, running handlers finish and
         other jobs are given back. Raises if the API key is revoked, or if the first pop gets a permanent error.
         """
-        asyncio.run(work(self._calls.transport, queue, handler, options))
+        # With a factory, the runner leaves the thread's current event loop as it is.
+        with private_loop(), asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
+            runner.run(work(self._calls.transport, queue, handler, options))
 
     def complete(self, job: Job[Any], results: Iterable[Message] = (), *, kv: KvOperations = ()) -> None:
         """In a handler: completes the job, pushes its results and writes keys, all in one transaction."""
@@ -82,7 +103,7 @@ class Queen(_Client):
 
     def close(self) -> None:
         """Closes the connections."""
-        run_blocking(self._calls.transport.close())
+        run_blocking(self._calls.close())
 
     def __enter__(self) -> Self:
         return self
@@ -94,13 +115,15 @@ class Queen(_Client):
 class AsyncQueen(_Client):
     """The calls of `Queen` as coroutines, for any asyncio event loop."""
 
-    async def send(self, queue: str, data: Any, **options: Unpack[SendOptions]) -> Receipt:
-        """See `Queen.send`."""
-        return (await self.send_many([Message(queue, data, **options)]))[0]
+    async def send(
+        self, queue: str, data: Any, *, timeout_seconds: float | None = None, **options: Unpack[SendOptions]
+    ) -> Receipt:
+        """See `Queen.send`. Cancelling the task withdraws the message, unless it is already on its way."""
+        return (await self.send_many([Message(queue, data, **options)], timeout_seconds=timeout_seconds))[0]
 
-    async def send_many(self, messages: Iterable[Message]) -> list[Receipt]:
+    async def send_many(self, messages: Iterable[Message], *, timeout_seconds: float | None = None) -> list[Receipt]:
         """See `Queen.send_many`."""
-        return await run(self._calls.producer.send(list(messages)))
+        return await run(self._calls.send(prepare(messages, self._encoder), timeout_seconds))
 
     async def declare(self, queue: str, **options: Unpack[QueueOptions]) -> None:
         """See `Queen.declare`."""
@@ -126,7 +149,7 @@ class AsyncQueen(_Client):
 
     async def aclose(self) -> None:
         """Closes the connections."""
-        await run(self._calls.transport.close())
+        await run(self._calls.close())
 
     async def __aenter__(self) -> Self:
         return self

@@ -1,6 +1,8 @@
 """The exceptions, and which error code raises which."""
 
+import math
 from collections.abc import Mapping, Sequence
+from datetime import timedelta
 from typing import Any
 
 from ._messages import Message
@@ -10,11 +12,24 @@ class PermanentFailure(Exception):
     """Raise this in a handler to make the job a dead letter without further retries."""
 
 
+class RetryLater(Exception):
+    """Raise this in a handler to fail the job, and have it retried after `seconds` instead of the queue's backoff."""
+
+    def __init__(self, seconds: float | timedelta, reason: str = "") -> None:
+        super().__init__(seconds, reason)
+        self.seconds = seconds.total_seconds() if isinstance(seconds, timedelta) else float(seconds)
+        if not math.isfinite(self.seconds):
+            raise ValueError(f"seconds must be a finite number, got {seconds}")
+
+    def __str__(self) -> str:
+        return str(self.args[1] or f"retry in {self.seconds:g} s")
+
+
 class QueenError(Exception):
     """A call failed. Decide by the subclass or by `code`; the text is for people."""
 
     code: str = ""
-    """The cell's error code; `connection_failed` if no response came."""
+    """The cell's error code; `connection_failed` or `timeout` if no response came."""
     status: int = 0
     """The HTTP status; 0 if no response came."""
     reason: str = ""
@@ -79,6 +94,7 @@ _BY_CODE: Mapping[str, type[QueenError]] = {
     **dict.fromkeys(("lease_expired", "lease_invalid", "maybe_committed"), LeaseLost),
     "bad_request": InvalidRequest,
     "cluster_unknown": Unauthorized,
+    "timeout": Unavailable,
     "queue_full": QueueFull,
 }
 _BY_STATUS: Mapping[int, type[QueenError]] = {

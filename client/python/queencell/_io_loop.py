@@ -6,21 +6,39 @@ even while a handler blocks the application's event loop.
 
 import asyncio
 import os
+import selectors
 import threading
 from collections.abc import Coroutine
 from concurrent.futures import Future
 from functools import cache
 from typing import Any, TypeVar
 
+from ._greenlets import private_loop
+
 T = TypeVar("T")
 
 _starting = threading.Lock()
 
 
+def _selector() -> selectors.BaseSelector:
+    """Unlike a thread, a greenlet lives on in a forked process. There it must not read the sockets of the parent."""
+    pid = os.getpid()
+
+    class Selector(selectors.DefaultSelector):
+        def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
+            ready = super().select(timeout)
+            if os.getpid() != pid:
+                threading.Event().wait()
+            return ready
+
+    return Selector()
+
+
 @cache
 def _loop() -> asyncio.AbstractEventLoop:
-    loop = asyncio.new_event_loop()
-    threading.Thread(target=loop.run_forever, name="queencell-io", daemon=True).start()
+    # Not the application's kind of loop: uvloop would never yield to other greenlets.
+    loop = asyncio.SelectorEventLoop(_selector())
+    threading.Thread(target=private_loop()(loop.run_forever), name="queencell-io", daemon=True).start()
     return loop
 
 

@@ -25,7 +25,7 @@ class Job(Generic[T]):
     attempt: int = 1
     """1 at the first delivery."""
     lease_lost: threading.Event = field(default_factory=threading.Event, repr=False)
-    """Set when another worker may get this job. The handler should then give up by raising an exception."""
+    """Set when another worker may get this job, as after a time limit. The handler should then raise an exception."""
     _delivery: "Delivery | None" = field(default=None, repr=False)
 
 
@@ -47,10 +47,17 @@ class Delivery:
             message["deliveryAttempt"],
             _delivery=self,
         )
-        self.settling = False
-        """An acknowledgement may have reached the cell, so a renewal need not find the message."""
+        self.suspect: bool = message.get("suspect", False)
+        """The job may have killed its last worker."""
+        self.acknowledged = False
+        self.committing = False
         self.committed = False
         """The handler has completed the job in a transaction."""
+
+    @property
+    def settling(self) -> bool:
+        """An acknowledgement may have reached the cell, so a renewal need not find the message."""
+        return self.acknowledged or self.committing or self.committed
 
 
 class Lease:

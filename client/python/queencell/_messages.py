@@ -2,10 +2,12 @@
 
 import json
 import math
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import KW_ONLY, dataclass
 from datetime import timedelta
 from typing import Any, Literal, TypedDict
+
+Encoder = Callable[[Any], Any]
 
 
 class SendOptions(TypedDict, total=False):
@@ -19,7 +21,7 @@ class SendOptions(TypedDict, total=False):
 
 @dataclass(frozen=True)
 class Message:
-    """A message to send. `data` is any value that `json` can encode."""
+    """A message to send. `data` is any value that `json` or the client's encoder can encode."""
 
     queue: str
     data: Any
@@ -52,7 +54,7 @@ def push_item(message: Message) -> dict[str, Any]:
     return {"queue": message.queue, "payload": message.data, **given}
 
 
-def encode(value: Any) -> bytes:
+def encode(value: Any, encoder: Encoder | None = None) -> bytes:
     # backslashreplace writes a lone surrogate as its JSON escape.
-    text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+    text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=encoder)
     return text.encode(errors="backslashreplace")

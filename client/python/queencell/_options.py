@@ -4,7 +4,7 @@ import asyncio
 import re
 import threading
 from collections.abc import Mapping
-from typing import Any, Literal, TypedDict
+from typing import Any, Literal, TypedDict, cast
 
 
 class QueueOptions(TypedDict, total=False):
@@ -65,6 +65,12 @@ class WorkOptions(TypedDict, total=False):
     """In a queue that keeps order: how many jobs one pop may take; 10 by default, and one for each idle handler."""
     max_jobs: int
     """Return after so many calls of the handler."""
+    until_empty: bool
+    """Return when no job is running or due."""
+    timeout_seconds: float | None
+    """A job that runs longer fails: `job.lease_lost` is set, and an async handler is cancelled."""
+    stop_timeout_seconds: float | None
+    """So long after a stop, running handlers are signalled in the same way, and their jobs are given back."""
     stop: threading.Event | asyncio.Event
     """Stop when this event is set, and leave SIGTERM and SIGINT to the application."""
 
@@ -73,6 +79,22 @@ def check_names(options: Mapping[str, Any], kind: type) -> None:
     """Rejects a misspelt keyword argument, as a plain signature would."""
     if unknown := options.keys() - kind.__annotations__.keys():
         raise TypeError(f"unknown option {', '.join(sorted(unknown))}; accepted: {', '.join(kind.__annotations__)}")
+
+
+def checked_work_options(options: WorkOptions) -> WorkOptions:
+    """Numbers may be text, as they come from the environment."""
+    check_names(options, WorkOptions)
+    checked: dict[str, Any] = dict(options)
+    for name, value in checked.items():
+        if name in ("concurrency", "batch", "lease_seconds", "max_jobs"):
+            checked[name] = int(value) if isinstance(value, str) and value.strip().isdecimal() else value
+            if not isinstance(checked[name], int) or checked[name] < 1:
+                raise ValueError(f"{name} must be an integer of at least 1, got {value!r}")
+        elif name in ("timeout_seconds", "stop_timeout_seconds") and value is not None:
+            checked[name] = float(value)
+            if not checked[name] > 0:
+                raise ValueError(f"{name} must be above 0, got {value!r}")
+    return cast(WorkOptions, checked)
 
 
 def camel_case(options: Mapping[str, Any]) -> dict[str, Any]:

@@ -1,99 +1,76 @@
-"""Pushes messages in batches that fit the plan. Runs on the I/O loop."""
+"""Prepares a call's messages, and chooses their push queue."""
 
 import asyncio
+import math
 import time
 import uuid
-from collections import deque
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable
+from contextlib import suppress
+from dataclasses import replace
+from urllib.parse import quote
 
-from ._errors import PayloadTooLarge, QueenError, RateLimited, error_of
-from ._messages import Message, Receipt, encode, push_item
-from ._transport import Backoff, Transport
+from ._errors import QueenError
+from ._messages import Encoder, Message, Receipt, encode, push_item
+from ._push_queue import Entry, PushQueue
+from ._transport import WARNINGS_MAX, Transport
 
-BATCH_MESSAGES_MAX = 1000
-BATCH_BYTES_MAX = 4 << 20
-# Further sends wait for their turn, so that they don't use up their retry time competing for the rate limit.
-CONCURRENT_SENDS_MAX = 16
+SMALL_SEND_MESSAGES_MAX = 50
+SMALL_SEND_BYTES_MAX = 1 << 20
+# All small sends wait behind a push on a dead connection, so it is given up early.
+SMALL_FIRST_ATTEMPT_SECONDS = 10
+MODE_LOOKUP_SECONDS = 5
 
 
-@dataclass
-class _Entry:
-    message: Message
-    size_bytes: int
-    receipt: Receipt | None = None
+def prepare(messages: Iterable[Message], encoder: Encoder | None) -> list[Entry]:
+    """Runs on the caller's thread, so that the data is sent as it was at the call."""
+    with_ids = (replace(each, transaction_id=each.transaction_id or uuid7()) for each in messages)
+    return [Entry(each, encode(push_item(each), encoder)) for each in with_ids]
 
 
 class Producer:
+    """Large sends have a queue of their own, so that an import delays no web request. Runs on the I/O loop."""
+
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
-        self._permits = asyncio.Semaphore(CONCURRENT_SENDS_MAX)
-        self._batch_max = BATCH_MESSAGES_MAX
+        self._small = PushQueue(transport, first_attempt_seconds=SMALL_FIRST_ATTEMPT_SECONDS, takes_turns=False)
+        self._large = PushQueue(transport, first_attempt_seconds=math.inf, takes_turns=True)
+        self._checked_queues: set[str] = set()
 
-    async def send(self, messages: Sequence[Message]) -> list[Receipt]:
-        entries = [
-            _Entry(replace(each, transaction_id=each.transaction_id or uuid7()), len(encode(push_item(each))))
-            for each in messages
-        ]
-        try:
-            async with self._permits:
-                await self._push_all(deque(entries))
-        except QueenError as error:
-            error.unsent = [entry.message for entry in entries if not entry.receipt]
-            raise
+    async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
+        if not entries:
+            return []
+        seconds = self._transport.retry_seconds if timeout_seconds is None else float(timeout_seconds)
+        deadline = time.monotonic() + seconds
+        size_bytes = sum(len(entry.json) for entry in entries)
+        is_small = len(entries) <= SMALL_SEND_MESSAGES_MAX and size_bytes <= SMALL_SEND_BYTES_MAX
+        await (self._small if is_small else self._large).send(entries, seconds)
+        delayed = (each.message for each in entries if each.message.delay_seconds and not each.message.partition)
+        if (message := next(delayed, None)) and (left := deadline - time.monotonic()) > 0:
+            await self._warn_if_delay_blocks(message.queue, min(left, MODE_LOOKUP_SECONDS))
         return [entry.receipt for entry in entries if entry.receipt]
 
-    async def _push_all(self, waiting: deque[_Entry]) -> None:
-        """Sends one batch at a time, which keeps the order. The retry time starts again with any progress."""
-        size = self._batch_max
-        backoff = Backoff(self._transport.retry_seconds)
-        while batch := _take(waiting, size):
-            half = (len(batch) + 1) // 2
-            try:
-                await self._push(batch)
-            except QueenError as error:
-                if isinstance(error, PayloadTooLarge) and len(batch) > 1:
-                    size = half
-                    if error.reason == "too_many_messages":
-                        self._batch_max = half
-                else:
-                    # While other clients draw on the same rate limit, a large batch may never find enough tokens.
-                    if isinstance(error, RateLimited) and backoff.retries:
-                        size = half
-                    await backoff.wait_or_raise(error)
-            else:
-                size = min(self._batch_max, size + 1)
-            waiting.extendleft(entry for entry in reversed(batch) if not entry.receipt)
-            if any(entry.receipt for entry in batch):
-                backoff = Backoff(self._transport.retry_seconds)
+    def mark_checked(self, queue: str) -> bool:
+        """Returns whether the queue's delivery mode was still to be checked."""
+        is_new = queue not in self._checked_queues and len(self._checked_queues) < WARNINGS_MAX
+        if is_new:
+            self._checked_queues.add(queue)
+        return is_new
 
-    async def _push(self, batch: list[_Entry]) -> None:
-        """Gives each stored message its receipt, and raises if an item has failed."""
-        results = await self._transport.attempt("POST", "push", {"items": [push_item(each.message) for each in batch]})
-        errors: dict[tuple[str, str], QueenError] = {}
-        for entry, result in zip(batch, results, strict=True):
-            partition = (entry.message.queue, entry.message.partition or "Default")
-            if result["status"] == "failed":
-                errors.setdefault(partition, error_of(201, result))
-                continue
-            entry.receipt = Receipt(result["transaction_id"], result["status"])
-            if partition in errors and result["status"] != "duplicate":
-                errors[partition].temporary = False  # A retry would store the failed message out of order.
-            if "warning" in result:
-                self._transport.warn_once(result["warning"])
-        if errors:
-            raise min(errors.values(), key=lambda error: error.temporary)
+    async def _warn_if_delay_blocks(self, queue: str, seconds: float) -> None:
+        if not self.mark_checked(queue):
+            return
+        # The message is stored, so nothing here may fail its send. The key may lack the scope `read`.
+        with suppress(QueenError, TimeoutError, LookupError, RuntimeError):
+            async with asyncio.timeout(seconds):
+                found = await self._transport.attempt(
+                    "GET", f"resources/queues/{quote(queue, safe='')}?partitionLimit=1"
+                )
+            if found["options"].get("delivery", "span") == "span":
+                self._transport.warn_once(
+                    f'a delayed job holds back all later jobs of queue {queue}; declare it with delivery="shared"'
+                )
 
 
 def uuid7() -> str:
     """The cell rules out old duplicates by the time in a UUIDv7, where any other id may cost an index lookup."""
     return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{uuid.uuid4().hex[13:]}"))
-
-
-def _take(waiting: deque[_Entry], count: int) -> list[_Entry]:
-    batch: list[_Entry] = []
-    size_bytes = 0
-    while waiting and len(batch) < count and size_bytes < BATCH_BYTES_MAX:
-        batch.append(waiting.popleft())
-        size_bytes += batch[-1].size_bytes
-    return batch

@@ -3,6 +3,7 @@
 import asyncio
 import logging
 import random
+import re
 import ssl
 import time
 from collections.abc import Callable
@@ -11,13 +12,20 @@ from typing import Any
 import httpx
 
 from ._errors import QueenError, RateLimited, error_of
-from ._messages import encode
+from ._messages import Encoder, encode
 
 log = logging.getLogger("queencell")
 
 # A cell responds within 35 s, plus the time that a long poll asks for.
 RESPONSE_SECONDS = 65
 CONNECT_SECONDS = 10
+SLOW_UPLOAD_BYTES_PER_SECOND = 64_000
+ATTEMPT_SECONDS_MIN = 2
+# A busy cell may hold a response back for 28 s.
+ATTEMPT_SECONDS_MAX = 30
+# Pushes and pops slow down when less than this part of the plan's burst of requests is left.
+RESERVE_OF_BURST = 0.4
+RATE_LIMIT_WARNING = "the plan's rate limit is reached, so sends and jobs wait; batches and concurrency save requests"
 BACKOFF_FIRST_SECONDS = 0.1
 BACKOFF_MAX_SECONDS = 5
 WARNINGS_MAX = 100
@@ -28,26 +36,36 @@ class Backoff:
 
     def __init__(self, seconds: float) -> None:
         self._deadline = time.monotonic() + seconds
+        self._has_retries = seconds > 0
         self._step = BACKOFF_FIRST_SECONDS
-        self.retries = 0
         self.in_doubt = False
+
+    def attempt_seconds(self) -> float:
+        """How long an attempt waits for its response. Time remains for another, in case the connection is dead."""
+        half = (self._deadline - time.monotonic()) / 2
+        return min(max(half, ATTEMPT_SECONDS_MIN), ATTEMPT_SECONDS_MAX) if self._has_retries else RESPONSE_SECONDS
+
+    def allows_retry(self, error: QueenError) -> bool:
+        return error.temporary and time.monotonic() + error.retry_after < self._deadline
 
     def delay(self, error: QueenError) -> float:
         delay = error.retry_after + random.uniform(self._step / 2, self._step)
         self._step = min(self._step * 2, error.retry_after or BACKOFF_MAX_SECONDS)
-        self.retries += 1
         log.log(logging.DEBUG if isinstance(error, RateLimited) else logging.WARNING, "request failed: %s", error)
         return delay
 
     async def wait_or_raise(self, error: QueenError) -> None:
         self.in_doubt = error.in_doubt = error.in_doubt or self.in_doubt
-        if not error.temporary or time.monotonic() + error.retry_after >= self._deadline:
+        if not self.allows_retry(error):
             raise error
-        await asyncio.sleep(self.delay(error))
+        await asyncio.sleep(min(self.delay(error), self._deadline - time.monotonic()))
 
 
 class Transport:
-    def __init__(self, url: str, key: str, ca_file: str | None, retry_seconds: float) -> None:
+    def __init__(self, url: str, key: str, ca_file: str | None, retry_seconds: float, encoder: Encoder | None) -> None:
+        self.shortfall_seconds = 0.0
+        """How long the rate limit needs to refill its reserve of requests, as of the latest response."""
+        self.encoder = encoder
         self.retry_seconds = retry_seconds
         self._url = url.rstrip("/")
         self._warned: set[str] = set()
@@ -55,20 +73,32 @@ class Transport:
             headers={"Authorization": f"Bearer {key}", "Content-Type": "application/json"},
             verify=ssl.create_default_context(cafile=ca_file) if ca_file else True,
             # A lease renewal must never wait for a connection that a long poll holds.
-            limits=httpx.Limits(max_connections=None, max_keepalive_connections=20),
+            limits=httpx.Limits(max_connections=None, max_keepalive_connections=None),
         )
 
     async def close(self) -> None:
         await self._http.aclose()
 
     async def request(
-        self, method: str, path: str, body: Any = None, *, idempotent: bool = True, backoff: Backoff | None = None
+        self,
+        method: str,
+        path: str,
+        body: Any = None,
+        *,
+        idempotent: bool = True,
+        backoff: Backoff | None = None,
+        may_wait: bool = False,
     ) -> Any:
-        """Retries temporary errors. A request that may have been carried out is retried only if it is idempotent."""
+        """Retries temporary errors. A request that may have been carried out is retried only if it is idempotent.
+
+        A request that `may_wait`, as a long poll does, gets the full time for each response.
+        """
         backoff = backoff or Backoff(self.retry_seconds)
         while True:
             try:
-                return await self.attempt(method, path, body)
+                return await self.attempt(
+                    method, path, body, RESPONSE_SECONDS if may_wait else backoff.attempt_seconds()
+                )
             except QueenError as error:
                 if error.in_doubt and not idempotent:
                     raise
@@ -83,11 +113,13 @@ class Transport:
         on_headers: Callable[[], None] = lambda: None,
     ) -> Any:
         """Sends one request, and returns the JSON of the response, or None if the response has no body."""
+        content = body if body is None or isinstance(body, bytes) else encode(body, self.encoder)
+        seconds += len(content or b"") / SLOW_UPLOAD_BYTES_PER_SECOND
         try:
             async with self._http.stream(
                 method,
                 self._url + (path if path.startswith("/") else f"/api/v1/{path}"),
-                content=None if body is None else encode(body),
+                content=content,
                 timeout=httpx.Timeout(seconds, connect=min(seconds, CONNECT_SECONDS)),
             ) as response:
                 on_headers()
@@ -97,6 +129,9 @@ class Transport:
             error.in_doubt = not isinstance(cause, httpx.ConnectError | httpx.ConnectTimeout)
             error.temporary = "CERTIFICATE_VERIFY_FAILED" not in str(cause)
             raise error from cause
+        self.shortfall_seconds = _shortfall_seconds(response.headers)
+        if self.shortfall_seconds or (response.status_code == 429 and b"rate_limited" in response.content):
+            self.warn_once(RATE_LIMIT_WARNING)
         result = _read(response)
         if ignored := response.headers.get("x-queen-ignored"):
             self.warn_once(f"the cell ignores these fields: {ignored}")
@@ -106,6 +141,15 @@ class Transport:
         if text not in self._warned and len(self._warned) < WARNINGS_MAX:
             self._warned.add(text)
             log.warning("%s", text)
+
+
+def _shortfall_seconds(headers: httpx.Headers) -> float:
+    policy = re.search(r'"requests";q=([1-9]\d*);w=(\d+)', headers.get("ratelimit-policy", ""))
+    state = re.search(r'"requests";r=(\d+);t=(\d+)', headers.get("ratelimit", ""))
+    if not policy or not state or headers.get("ratelimit-enforced") == "false":
+        return 0
+    burst, refill_seconds, left, debt_seconds = map(int, policy.groups() + state.groups())
+    return max(0, int(RESERVE_OF_BURST * burst) - left) * refill_seconds / burst + max(0, debt_seconds - 1)
 
 
 def _read(response: httpx.Response) -> Any:

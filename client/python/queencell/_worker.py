@@ -10,6 +10,7 @@ import math
 import sys
 import time
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from typing import Any
 from urllib.parse import quote, urlencode
 
@@ -26,6 +27,10 @@ LONG_POLL_BODY_BYTES_MAX = 2048
 EMPTY_POLL_INTERVAL_SECONDS = 0.5
 # At a stop, a pop gets this long to respond, so that jobs that are on their way can be given back.
 STOP_GRACE_SECONDS = 1
+# After the time limit of a stop, the last acknowledgements get this long.
+LAST_ACKS_SECONDS = 3
+PAUSE_SECONDS_MAX = 4
+LONG_JOB_LEASES = 5
 
 Invoke = Callable[[Job[Any]], Awaitable[BaseException | None]]
 
@@ -38,11 +43,16 @@ class Worker:
         self._group = options.get("group") or None
         self._batch = options.get("batch", 10)
         self._lease_seconds = options.get("lease_seconds", 60)
-        self._idle = options.get("concurrency", 1)
+        self._concurrency = options.get("concurrency", 1)
         self._jobs_left = options.get("max_jobs", sys.maxsize)
-        numbers = (self._idle, self._batch, self._lease_seconds, self._jobs_left)
-        if not all(isinstance(number, int) and number >= 1 for number in numbers):
-            raise ValueError("concurrency, batch, lease_seconds and max_jobs must be integers of at least 1")
+        self._until_empty = options.get("until_empty", False)
+        self._timeout_seconds = options.get("timeout_seconds")
+        self._stop_timeout_seconds = options.get("stop_timeout_seconds")
+        self._stop_limit: asyncio.Timeout | None = None
+        self._job_limits: set[asyncio.Timeout] = set()
+        self._abandoned = False
+        self._lanes: set[asyncio.Task[None]] = set()
+        self._pause_seconds = 0.0
         self._stop_requested = options["stop"]
         self._keeps_order = False
         self._fatal: Exception | None = None
@@ -51,13 +61,35 @@ class Worker:
         self._between_responses = asyncio.Event()
         self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
-        self._acks = Acks(transport, self._tasks, self._group, self._lease_seconds)
+        self._acks = Acks(transport, self._group, self._lease_seconds)
 
     async def stop(self) -> None:
         self._stopped.set()
+        if self._stop_timeout_seconds and self._stop_limit:
+            timer = asyncio.get_running_loop().call_later(self._stop_timeout_seconds, self._abandon_jobs)
+            self._stop_limit.reschedule(timer.when() + LAST_ACKS_SECONDS)
+
+    def _abandon_jobs(self) -> None:
+        self._abandoned = True
+        for limit in self._job_limits:
+            if not limit.expired():
+                limit.reschedule(0)
 
     async def run(self) -> None:
         """Returns after a stop, once all handlers have ended and their acknowledgements are sent."""
+        try:
+            async with asyncio.timeout(None) as self._stop_limit:
+                await self._work()
+                await self._acks.flush()
+        except TimeoutError:
+            self._acks.abandon()
+            log.warning("stopped without a response from the cell, so jobs of queue %s may run again", self._queue)
+        finally:
+            self._stop_limit = None
+        if self._fatal:
+            raise self._fatal
+
+    async def _work(self) -> None:
         async with self._tasks:
             polling = self._tasks.create_task(self._poll())
             await self._stopped.wait()
@@ -65,8 +97,10 @@ class Worker:
             await asyncio.wait([polling], timeout=STOP_GRACE_SECONDS)
             await self._between_responses.wait()  # A response that has begun may hold leased jobs.
             polling.cancel()
-        if self._fatal:
-            raise self._fatal
+
+    @property
+    def _idle(self) -> int:
+        return self._concurrency - len(self._lanes)
 
     def _is_stopping(self) -> bool:
         return self._stopped.is_set() or self._stop_requested.is_set()
@@ -103,39 +137,92 @@ class Worker:
 
     async def _pop(self) -> None:
         acks = self._acks.take_for_pop()
-        path = self._pop_path(wait=len(encode(acks)) <= LONG_POLL_BODY_BYTES_MAX)
+        wanted, may_be_last = self._idle, self._until_empty and not self._lanes and not acks
+        if may_be_last:
+            await self._acks.flush()  # An acknowledgement can make further jobs due.
+        path = self._pop_path(wait=not self._until_empty and len(encode(acks)) <= LONG_POLL_BODY_BYTES_MAX)
         sent_at = time.monotonic()
         try:
             method = "POST" if acks else "GET"
             result = await self._transport.attempt(method, path, acks, on_headers=self._between_responses.clear)
         except (QueenError, asyncio.CancelledError):
             if acks:
-                self._acks.send_again(acks)
+                self._acks.send(acks, repeated=True)
             raise
         finally:
             self._between_responses.set()
         if acks and not result["acknowledged"].get("repeated"):
             log_refused(result["acknowledged"]["refused"])
-        if result and result["messages"]:
-            self._start([Delivery(self._queue, message) for message in result["messages"]], sent_at)
-            await asyncio.sleep(0)  # The lanes count their first jobs towards max_jobs before the next pop.
+        deliveries = [Delivery(self._queue, message) for message in (result["messages"] if result else ())]
+        # Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.
+        pause = self._transport.shortfall_seconds * (1 if len(deliveries) >= wanted else 2)
+        self._pause_seconds = min(pause, PAUSE_SECONDS_MAX)
+        if deliveries:
+            await self._start(deliveries, sent_at)
+        elif may_be_last:
+            self._stopped.set()
+        elif self._until_empty:
+            await self._wait_for_lanes(self._lanes, EMPTY_POLL_INTERVAL_SECONDS)
         elif not acks:
             await asyncio.sleep(sent_at + EMPTY_POLL_INTERVAL_SECONDS - time.monotonic())
+        await self._pause()
 
-    def _start(self, deliveries: list[Delivery], popped_at: float) -> None:
+    async def _pause(self) -> None:
+        await asyncio.sleep(0)  # The lanes count their first jobs towards max_jobs before the next pop.
+        if self._pause_seconds:
+            with suppress(TimeoutError):
+                await asyncio.wait_for(self._stopped.wait(), self._pause_seconds)
+
+    @staticmethod
+    async def _wait_for_lanes(lanes: set[asyncio.Task[None]], seconds: float) -> None:
+        if lanes:
+            await asyncio.wait(lanes, timeout=seconds)
+
+    def _split(self, deliveries: list[Delivery]) -> list[list[Delivery]]:
+        """The lanes of a pop, with suspects first."""
         self._keeps_order = deliveries[0].mode != "shared"
         lanes: dict[object, list[Delivery]] = {}
         for each in deliveries:
             lanes.setdefault(each.ids["partitionId"] if self._keeps_order else each, []).append(each)
+        if self._concurrency > 1 and all(
+            each.mode == "span" and each.job.partition == "Default" for each in deliveries
+        ):
+            self._transport.warn_once(
+                f"concurrency has no effect on jobs without a partition in queue {self._queue}; "
+                'declare it with delivery="shared" before its first pop'
+            )
+        return sorted(lanes.values(), key=lambda lane: not lane[0].suspect)
+
+    async def _start(self, deliveries: list[Delivery], popped_at: float) -> None:
+        """Starts the lanes of a pop, and returns when the next pop may follow."""
+        lanes = self._split(deliveries)
         lease = Lease(self._transport, deliveries, self._lease_seconds, popped_at)
-        running = []
-        for lane in lanes.values():
-            if self._idle > 0:
-                self._idle -= 1
-                running.append(self._tasks.create_task(self._run_lane(lane, lease)))
-            else:  # The queue was recreated as `shared` since the last pop.
-                self._settle(lane, [given_back(each) for each in lane])
-        asyncio.gather(*running, return_exceptions=True).add_done_callback(lambda _: lease.close())
+        is_suspect = lanes[0][0].suspect
+        # There are also too many lanes if the queue was recreated as `shared` since the last pop.
+        count = 1 if is_suspect else self._idle
+        for lane in lanes[count:]:
+            self._settle(lane, [given_back(each) for each in lane])
+        run = self._run_alone if is_suspect else self._run_lane
+        running = {self._tasks.create_task(run(lane, lease)) for lane in lanes[:count]}
+        self._lanes |= running
+
+        def end(task: asyncio.Task[None]) -> None:
+            self._lanes.remove(task)
+            self._lane_ended.set()
+            running.remove(task)
+            if not running:
+                lease.close()
+
+        for task in running:
+            task.add_done_callback(end)
+        if is_suspect:
+            await self._wait_for_lanes(running, LONG_JOB_LEASES * self._lease_seconds)
+
+    async def _run_alone(self, lane: list[Delivery], lease: Lease) -> None:
+        """If a suspect kills the process, no other job may lose a retry. A hung job must not block it for ever."""
+        await self._wait_for_lanes(self._lanes - {asyncio.current_task()}, self._lease_seconds)
+        await self._acks.flush()
+        await self._run_lane(lane, lease)
 
     async def _run_lane(self, lane: list[Delivery], lease: Lease) -> None:
         """Runs jobs in order until one is not completed, and gives back the rest.
@@ -155,8 +242,6 @@ class Worker:
                 self._settle([delivery], acks)
                 acks = []
         self._settle(lane, acks)
-        self._idle += 1
-        self._lane_ended.set()
 
     async def _run_job(self, delivery: Delivery, lease: Lease) -> Ack:
         job = delivery.job
@@ -166,7 +251,9 @@ class Worker:
         if self._jobs_left == 0:
             self._stopped.set()
         try:
-            error = await self._invoke(job)
+            error = await self._invoke_in_time(job)
+        except TimeoutError:
+            return self._give_up(delivery)
         except RuntimeError as cause:  # No handler can start, as after the end of the main thread.
             self._fatal = cause
             self._stopped.set()
@@ -176,7 +263,30 @@ class Worker:
         log.warning("job %s of queue %s failed", job.transaction_id, job.queue, exc_info=error)
         return given_back(delivery) if job.lease_lost.is_set() else failed(delivery, error)
 
+    async def _invoke_in_time(self, job: Job[Any]) -> BaseException | None:
+        seconds = LONG_JOB_LEASES * self._lease_seconds
+        text = "job %s of queue %s is still running after %d s; timeout_seconds sets a time limit"
+        warning = asyncio.get_running_loop().call_later(
+            seconds, log.warning, text, job.transaction_id, job.queue, seconds
+        )
+        if self._timeout_seconds:
+            warning.cancel()
+        async with asyncio.timeout(self._timeout_seconds) as limit:
+            self._job_limits.add(limit)
+            try:
+                return await self._invoke(job)
+            finally:
+                self._job_limits.remove(limit)
+                warning.cancel()
+
+    def _give_up(self, delivery: Delivery) -> Ack:
+        job = delivery.job
+        job.lease_lost.set()
+        limit = "the time limit of the stop" if self._abandoned else f"its time limit of {self._timeout_seconds:g} s"
+        log.warning("job %s of queue %s exceeded %s", job.transaction_id, job.queue, limit)
+        return given_back(delivery) if self._abandoned else failed(delivery, TimeoutError(f"the job exceeded {limit}"))
+
     def _settle(self, deliveries: list[Delivery], acks: list[Ack]) -> None:
         for each in deliveries:
-            each.settling = True
-        self._acks.add(acks)
+            each.acknowledged = True
+        self._acks.add(acks, self._pause_seconds)

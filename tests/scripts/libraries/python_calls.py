@@ -2,15 +2,18 @@
 
 import asyncio
 import os
+import signal
 import threading
 import unittest
 from datetime import timedelta
+from decimal import Decimal
 
 import certifi
 import queencell
-from queencell import AsyncQueen, Message, Queen
+from queencell import AsyncQueen, Job, Message, Queen
+from queencell.testing import RecordingQueen
 
-from cell import Relay, Tenant, eventually
+from cell import URL, Relay, Tenant, eventually
 
 
 class Calls(unittest.TestCase):
@@ -93,7 +96,8 @@ class Calls(unittest.TestCase):
         self.queen.send("jobs", 1)
         with self.assertLogs("queencell"):
             self.queen.work("jobs", handle, max_jobs=len(errors))
-        self.assertEqual(self.tenant.call("dlq?queue=jobs")["messages"][0]["errorMessage"], "PermanentFailure: ?")
+        [letter] = self.tenant.call("dlq?queue=jobs")["messages"]
+        self.assertRegex(letter["errorMessage"], r"^PermanentFailure: \?\n  at handle \(.*python_calls.py:\d+\)$")
 
     def test_a_cancelled_worker_finishes_its_job(self):
         async def main():
@@ -117,6 +121,72 @@ class Calls(unittest.TestCase):
         self.queen.send("jobs", 1)
         eventually(lambda: not worker.is_alive(), "the worker has ended")
         self.assertTrue(self.tenant.is_drained())
+
+    def test_pasted_settings_and_an_encoder(self):
+        with Queen(f'"{URL}/api/v1/"\r\n', f" 'Bearer {self.tenant.key}'", encoder=str) as queen:
+            queen.send("jobs", Decimal("1.10"))
+            queen.work("jobs", lambda job: queen.complete(job, [Message("results", Decimal(job.data))]), max_jobs=1)
+        self.assertEqual(self.tenant.stored("results"), ["1.10"])
+
+    def test_a_recording_client_keeps_data_as_a_handler_would_get_it(self):
+        with RecordingQueen(encoder=str) as queen:
+            queen.send("jobs", (Decimal(1),))
+            queen.complete(job := Job(2), [Message("results", job.data)])
+        self.assertEqual(([each.data for each in queen.sent], queen.completed), ([["1"], 2], [job]))
+
+    def test_until_empty_includes_the_jobs_that_handlers_send(self):
+        self.queen.send("jobs", 2)
+        self.queen.work("jobs", lambda job: job.data and self.queen.send("jobs", job.data - 1), until_empty=True)
+        self.assertEqual(self.tenant.stored("jobs"), [2, 1, 0])
+        self.assertTrue(self.tenant.is_drained())
+
+    def test_useless_settings_are_logged_once(self):
+        self.tenant.push(1, 2)
+        with self.assertLogs("queencell") as logs:
+            for _ in range(2):
+                self.queen.schedule("reports", "k", "*/120 * * * *", 1)
+                self.queen.work("jobs", id, concurrency=2, max_jobs=1)
+                self.queen.send("later", 1, delay_seconds=60)
+        for text in ("every hour", "no effect", "holds back"):
+            self.assertEqual(sum(text in line for line in logs.output), 1, text)
+
+    def test_a_full_queue_holds_back_no_other_and_a_cancelled_send_is_withdrawn(self):
+        async def main():
+            async with AsyncQueen(key=self.tenant.key) as queen:
+                blocked = asyncio.create_task(queen.send("jobs", "cancelled"))
+                await asyncio.create_task(queen.send("other", 1))
+                self.assertTrue(blocked.cancel())
+                await queen.send("other", 2)
+                await queen.declare("jobs", max_size=9)
+                await queen.send("jobs", "last")
+
+        self.tenant.configure(maxSize=1, backPressure=True)
+        self.tenant.push("first")
+        asyncio.run(main())
+        self.assertEqual(self.tenant.stored("jobs"), ["first", "last"])
+
+    def test_a_doubled_signal_stops_once_and_reaches_the_application(self):
+        async def handle(_):
+            signal.raise_signal(signal.SIGTERM)
+            signal.raise_signal(signal.SIGTERM)
+
+        received = []
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, lambda *_: received.append(1)))
+        self.queen.send("jobs", 1)
+        self.queen.work("jobs", handle)
+        self.assertEqual(received, [1])
+        self.assertTrue(self.tenant.is_drained())
+
+    def test_a_process_that_a_handler_forks_can_be_terminated(self):
+        def handle(_):
+            if (child := os.fork()) == 0:
+                os._exit(signal.getsignal(signal.SIGTERM) != signal.SIG_DFL)
+            statuses.append(os.waitpid(child, 0)[1])
+
+        statuses = []
+        self.queen.send("jobs", 1)
+        self.queen.work("jobs", handle, max_jobs=1)
+        self.assertEqual(statuses, [0])
 
     def test_a_client_survives_a_fork(self):
         self.queen.send("jobs", "before")

@@ -1,0 +1,66 @@
+"""Clients for unit tests. They record messages, and need no cell."""
+
+import json
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Any
+
+from ._calls import Calls, KvOperations
+from ._client import AsyncQueen, Queen, _Client
+from ._lease import Job
+from ._messages import Encoder, Message, Receipt
+from ._options import QueueOptions, ScheduleOptions, check_names
+from ._producer import prepare
+from ._push_queue import Entry
+
+__all__ = ["AsyncRecordingQueen", "RecordingQueen"]
+
+
+class _RecordedCalls(Calls):
+    def __init__(self, client: "_Recording") -> None:
+        self._client = client
+
+    def __getattr__(self, name: str) -> Any:
+        raise AttributeError(f"a recording client has no {name}: work and request need a cell")
+
+    async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
+        self._client.sent += [replace(each.message, data=json.loads(each.json)["payload"]) for each in entries]
+        return [Receipt(str(each.message.transaction_id), "queued") for each in entries]
+
+    async def complete(self, job: Job[Any], results: Sequence[Message], kv: KvOperations) -> None:
+        if job in self._client.completed:
+            raise ValueError("a job can be completed once")
+        await self.send(prepare(results, self._client._encoder), None)
+        self._client.completed.append(job)
+
+    async def declare(self, queue: str, options: QueueOptions) -> None:
+        pass
+
+    async def schedule(self, queue: str, key: str, cron: str, data: Any, options: ScheduleOptions) -> datetime:
+        check_names(options, ScheduleOptions)
+        return datetime.now(UTC)
+
+    async def close(self) -> None:
+        pass
+
+
+class _Recording(_Client):
+    def __init__(self, *, encoder: Encoder | None = None) -> None:
+        self._encoder = encoder
+        self.sent: list[Message] = []
+        """The messages of `send`, `send_many` and `complete`, with their data as a handler would get it."""
+        self.completed: list[Job[Any]] = []
+        """The jobs that were passed to `complete`."""
+
+    @property
+    def _calls(self) -> Calls:
+        return _RecordedCalls(self)
+
+
+class RecordingQueen(_Recording, Queen):
+    """A `Queen` that records what is sent. `declare` and `schedule` do nothing; `work` and `request` raise."""
+
+
+class AsyncRecordingQueen(_Recording, AsyncQueen):
+    """The `RecordingQueen` for code that uses `AsyncQueen`."""
