@@ -2,7 +2,7 @@
 "use strict";
 /** @import { Delivery } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
-const { PermanentFailure } = require("./errors.js");
+const { PermanentFailure, RetryLater } = require("./errors.js");
 const { encode } = require("./messages.js");
 const { Backoff } = require("./transport.js");
 
@@ -10,6 +10,8 @@ const { Backoff } = require("./transport.js");
 const LINGER_MS = 50;
 const POP_BODY_BYTES_MAX = 60_000;
 const ERROR_CHARS_MAX = 1000;
+const FRAMES_MAX = 5;
+const RETRY_MS_MAX = 2 ** 31 - 1;
 
 /** @typedef {Delivery["ids"] & { status: string }} Ack */
 /** @typedef {{ consumerGroup?: string, acknowledgments: Ack[] }} AckBody */
@@ -26,14 +28,28 @@ const givenBack = ({ ids }) => ({ ...ids, status: "retry", giveBack: true });
  */
 function failed({ ids }, thrown) {
   const status = thrown instanceof PermanentFailure ? "dlq" : "failed";
-  const error = describe(thrown).slice(0, ERROR_CHARS_MAX).replaceAll("\0", "").toWellFormed();
-  return { ...ids, status, error, retriesPerMessage: true };
+  const error = describe(thrown).replaceAll("\0", "").toWellFormed();
+  const ack = { ...ids, status, error, retriesPerMessage: true };
+  if (!(thrown instanceof RetryLater)) return ack;
+  return {
+    ...ack,
+    retryDelay: Math.min(Math.max(0, Math.ceil(thrown.seconds * 1000)), RETRY_MS_MAX),
+  };
 }
 
-/** @param {unknown} thrown */
+/**
+ * The error, and the innermost frames of its stack outside Node and this library.
+ * @param {any} thrown
+ */
 function describe(thrown) {
   try {
-    return thrown?.constructor === Object ? JSON.stringify(thrown) : String(thrown);
+    const text = thrown?.constructor === Object ? JSON.stringify(thrown) : String(thrown);
+    const frames = (String(thrown?.stack).match(/^ +at .*/gm) ?? [])
+      .filter((frame) => !/[ (]node:|<anonymous>\)|queencell.src/.test(frame))
+      .slice(0, FRAMES_MAX)
+      // Dead letters are grouped by their text, which the folder of a deployment must not change.
+      .map((frame) => `\n  ${frame.trim().replace(/[^ (]*\/(?=[^/]+\/)/, "")}`);
+    return text.slice(0, ERROR_CHARS_MAX) + frames.join("");
   } catch {
     return "the handler threw a value that has no text";
   }
@@ -43,13 +59,13 @@ function describe(thrown) {
 class Acks {
   #transport;
   #group;
-  #retrySeconds;
+  #leaseSeconds;
   /** @type {Ack[]} */
   #waiting = [];
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #linger;
-  /** @type {Set<Promise<void>>} */
-  #requests = new Set();
+  /** @type {Map<Promise<void>, AbortController>} */
+  #requests = new Map();
 
   /**
    * @param {Transport} transport
@@ -59,14 +75,19 @@ class Acks {
   constructor(transport, group, leaseSeconds) {
     this.#transport = transport;
     this.#group = group;
-    this.#retrySeconds = leaseSeconds;
+    this.#leaseSeconds = leaseSeconds;
   }
 
-  /** @param {Ack[]} acks these leave in one request */
-  add(acks) {
+  /**
+   * @param {Ack[]} acks these leave in one request
+   * @param {number} pauseMs the pause between pops, which they outwait
+   */
+  add(acks, pauseMs) {
     if (acks.length === 0) return;
     this.#waiting.push(...acks);
-    this.#linger ??= setTimeout(() => this.send(this.#take()), LINGER_MS);
+    // The lease of a finished job is not renewed.
+    const lingerMs = LINGER_MS + Math.min(2 * pauseMs, (this.#leaseSeconds * 1000) / 4);
+    this.#linger ??= setTimeout(() => this.send(this.#take()), lingerMs);
   }
 
   takeForPop() {
@@ -77,14 +98,19 @@ class Acks {
   /** Resolves when all acknowledgements are sent, or given up. */
   async flush() {
     if (this.#waiting.length > 0) this.send(this.#take());
-    await Promise.all(this.#requests);
+    await Promise.all(this.#requests.keys());
+  }
+
+  abandon() {
+    for (const request of this.#requests.values()) request.abort();
   }
 
   /** @param {AckBody} body */
   send(body, { repeated = false } = {}) {
-    const backoff = new Backoff(this.#transport, this.#retrySeconds);
+    const backoff = new Backoff(this.#transport, this.#leaseSeconds);
+    const controller = new AbortController();
     const request = this.#transport
-      .request("POST", "ack/batch", body, { backoff })
+      .request("POST", "ack/batch", body, { backoff, signal: controller.signal })
       .then((results) => {
         // The cell also refuses an acknowledgement that an earlier attempt has carried out.
         if (!repeated && !backoff.inDoubt) this.logRefused(results);
@@ -94,7 +120,7 @@ class Acks {
         this.#transport.warn(`could not acknowledge ${count} jobs, which may run again: ${error}`);
       })
       .finally(() => this.#requests.delete(request));
-    this.#requests.add(request);
+    this.#requests.set(request, controller);
   }
 
   /** @param {{ success?: boolean, error?: string }[]} results */

@@ -6,10 +6,14 @@ export class Queen {
   constructor(options?: QueenOptions);
 
   /** Sends one message, and resolves when it is durable. */
-  send<T>(queue: string, data: T, options?: SendOptions): Promise<Receipt>;
+  send<T>(
+    queue: string,
+    data: T,
+    options?: SendOptions | (SendOptions & CallOptions),
+  ): Promise<Receipt>;
 
   /** Sends messages in order, in batches that fit the plan. Not atomic: see {@link QueenError.unsent}. */
-  sendMany(messages: Iterable<Message>): Promise<Receipt[]>;
+  sendMany(messages: Iterable<Message>, options?: CallOptions): Promise<Receipt[]>;
 
   /** Creates the queue if it is missing, and changes only the named options. Needs the scope `admin`. */
   declare(queue: string, options?: QueueOptions): Promise<void>;
@@ -45,12 +49,24 @@ export class Queen {
   ): Promise<T>;
 }
 
+/** For unit tests. `declare` and `schedule` do nothing; `work` and `request` reject. */
+export class RecordingQueen extends Queen {
+  constructor();
+  /** The messages of `send`, `sendMany` and `complete`, with their data as a handler would get it. */
+  sent: Message<any>[];
+  /** The jobs that were passed to `complete`. */
+  completed: Job[];
+}
+
+/** A job for a unit test of its handler. */
+export function makeJob<T>(data: T, fields?: Partial<Omit<Job, "data">>): Job<T>;
+
 export interface QueenOptions {
   /** The cell's URL; `QUEEN_URL` by default. */
   url?: string;
   /** The API key; `QUEEN_KEY` by default. */
   key?: string;
-  /** How long a call retries temporary errors before it throws the last one; 60 by default. */
+  /** How long a call may take, with waiting and retries; 60 by default. With 0 it makes one attempt. */
   retrySeconds?: number;
   /** Gets failed jobs, retries, lost leases and ignored fields; `console` by default. */
   logger?: Logger;
@@ -58,6 +74,13 @@ export interface QueenOptions {
 
 export interface Logger {
   warn(message: string, error?: unknown): void;
+}
+
+export interface CallOptions {
+  /** Replaces the client's `retrySeconds`. */
+  timeoutSeconds?: number;
+  /** Ends the send with the code `cancelled`. See {@link QueenError.inDoubt}. */
+  signal?: AbortSignal;
 }
 
 export interface SendOptions {
@@ -89,7 +112,7 @@ export interface Job<T = unknown> {
   readonly transactionId: string;
   /** 1 at the first delivery. */
   readonly attempt: number;
-  /** Aborted with a {@link LeaseLostError} when another worker may get this job. */
+  /** Aborted when another worker may get this job: with a {@link LeaseLostError} or a `TimeoutError`. */
   readonly signal: AbortSignal;
 }
 
@@ -106,6 +129,12 @@ export interface WorkOptions {
   batch?: number;
   /** Resolve after so many calls of the handler. */
   maxJobs?: number;
+  /** Resolve when no job is running or due. */
+  untilEmpty?: boolean;
+  /** A job that runs longer fails, and its `signal` aborts. */
+  timeoutSeconds?: number;
+  /** So long after a stop, the running jobs' signals abort, and the jobs are given back. */
+  stopTimeoutSeconds?: number;
   /** Stop when this signal aborts, and leave SIGTERM and SIGINT to the application. */
   signal?: AbortSignal;
 }
@@ -159,9 +188,15 @@ export interface QueueOptions {
 /** Throw this in a handler to make the job a dead letter without further retries. */
 export class PermanentFailure extends Error {}
 
+/** Throw this in a handler to fail the job, and have it retried after `seconds`. */
+export class RetryLater extends Error {
+  constructor(seconds: number, reason?: string);
+  seconds: number;
+}
+
 /** A call failed. Decide by the subclass or by `code`; the message is for people. */
 export class QueenError extends Error {
-  /** The cell's error code; `connection_failed` if no response came. */
+  /** The cell's error code; `connection_failed`, `timeout` or `cancelled` if no response came. */
   code: string;
   /** The HTTP status; 0 if no response came. */
   status: number;

@@ -9,6 +9,12 @@ const { Producer, uuid7 } = require("./producer.js");
 const { Backoff, Transport } = require("./transport.js");
 const { Worker } = require("./worker.js");
 
+/**
+ * A secret file ends in a newline, and Docker keeps the quotes of an environment file.
+ * @param {string} value
+ */
+const unquoted = (value) => value.replace(/^[\s"']+|[\s"']+$/g, "");
+
 /** @implements {api.Queen} */
 class Queen {
   #transport;
@@ -18,8 +24,12 @@ class Queen {
   constructor(options = {}) {
     checkNames(options, ["url", "key", "retrySeconds", "logger"]);
     const env = globalThis.process?.env ?? {};
-    const { url = env.QUEEN_URL ?? "", retrySeconds = 60, logger = console } = options;
-    const key = (options.key ?? env.QUEEN_KEY ?? "").trim();
+    const { retrySeconds = 60, logger = console } = options;
+    const url = unquoted(options.url ?? env.QUEEN_URL ?? "").replace(
+      /(?<!\/)\/(api\/v1|console)\/?$/,
+      "",
+    );
+    const key = unquoted(options.key ?? env.QUEEN_KEY ?? "").replace(/^Bearer /, "");
     if (!/^https?:\/\//.test(url)) {
       throw new TypeError("pass url or set QUEEN_URL, beginning with https:// or http://");
     }
@@ -30,13 +40,14 @@ class Queen {
 
   /** @type {api.Queen["send"]} */
   async send(queue, data, options) {
-    const [receipt] = await this.#producer.send([{ ...options, queue, data }]);
+    const { timeoutSeconds, signal, ...fields } = /** @type {api.CallOptions} */ (options ?? {});
+    const [receipt] = await this.sendMany([{ ...fields, queue, data }], { timeoutSeconds, signal });
     return receipt;
   }
 
   /** @type {api.Queen["sendMany"]} */
-  async sendMany(messages) {
-    return this.#producer.send(messages);
+  async sendMany(messages, options = {}) {
+    return this.#producer.send(messages, options);
   }
 
   /** @type {api.Queen["declare"]} */
@@ -45,6 +56,7 @@ class Queen {
       queue,
       options,
     });
+    if (options?.delivery) this.#producer.markChecked(queue);
     if (ignoredOptions?.length > 0) {
       this.#transport.warnOnce(
         `the cell ignores these queue options: ${ignoredOptions.join(", ")}`,
@@ -58,7 +70,9 @@ class Queen {
     const payload = btoa(Array.from(encode(data), (byte) => String.fromCharCode(byte)).join(""));
     const operations = [{ op: "schedule", queue, timerKey: key, cron, payload, ...options }];
     const { results } = await this.#transport.request("POST", "timers", { operations });
-    return new Date(results[0].deliverAt);
+    const [{ deliverAt, warning }] = results;
+    if (warning) this.#transport.warnOnce(`schedule ${key} of queue ${queue}: ${warning}`);
+    return new Date(deliverAt);
   }
 
   /** @type {api.Queen["work"]} */
@@ -82,12 +96,10 @@ class Queen {
     }));
     const hasNewId = [false, ...items.map((item) => !item.transactionId)];
     const body = { operations: [ack, ...pushes], ...options };
-    delivery.settling = true;
     delivery.transaction = this.#commit(delivery, body, hasNewId);
     try {
       await delivery.transaction;
     } finally {
-      delivery.settling = delivery.committed;
       delivery.transaction = undefined;
     }
   }
@@ -95,7 +107,7 @@ class Queen {
   /** @type {api.Queen["request"]} */
   async request(method, path, body, options) {
     const idempotent = options?.idempotent || method.toUpperCase() === "GET";
-    return this.#transport.request(method, path, body, { idempotent });
+    return this.#transport.request(method, path, body, { idempotent, mayWait: true });
   }
 
   /**

@@ -6,6 +6,18 @@ class PermanentFailure extends Error {
   name = "PermanentFailure";
 }
 
+class RetryLater extends Error {
+  name = "RetryLater";
+
+  /** @param {number} seconds */
+  constructor(seconds, reason = `retry in ${seconds} s`) {
+    super(reason);
+    this.seconds = Number(seconds);
+    if (!Number.isFinite(this.seconds))
+      throw new TypeError(`seconds must be a finite number, got ${seconds}`);
+  }
+}
+
 /** @implements {api.QueenError} */
 class QueenError extends Error {
   name = this.constructor.name;
@@ -45,6 +57,7 @@ const BY_CODE_OR_STATUS = {
   ephemeral_quota_exceeded: QuotaExceededError,
   queue_full: QueueFullError,
   connection_failed: UnavailableError,
+  timeout: UnavailableError,
   in_doubt: UnavailableError,
   not_committed: UnavailableError,
   spool_full: UnavailableError,
@@ -78,6 +91,12 @@ function errorOf(status, body) {
   return Object.assign(error, { code, status, reason, inDoubt: code === "in_doubt" });
 }
 
+/** @param {QueenError} error */
+function copyOf(error) {
+  const Kind = /** @type {typeof QueenError} */ (error.constructor);
+  return Object.assign(new Kind(error.message), error);
+}
+
 module.exports = {
   ForbiddenError,
   InvalidRequestError,
@@ -89,7 +108,9 @@ module.exports = {
   QueueFullError,
   QuotaExceededError,
   RateLimitedError,
+  RetryLater,
   UnauthorizedError,
   UnavailableError,
+  copyOf,
   errorOf,
 };

@@ -11,9 +11,11 @@ const {
   QueueFullError,
   QuotaExceededError,
   RateLimitedError,
+  RetryLater,
   UnauthorizedError,
   UnavailableError,
 } = require("./errors.js");
+const { RecordingQueen, makeJob } = require("./testing.js");
 
 module.exports = {
   ForbiddenError,
@@ -27,6 +29,9 @@ module.exports = {
   QueueFullError,
   QuotaExceededError,
   RateLimitedError,
+  RecordingQueen,
+  RetryLater,
   UnauthorizedError,
   UnavailableError,
+  makeJob,
 };

@@ -13,6 +13,9 @@ export const {
   QueueFullError,
   QuotaExceededError,
   RateLimitedError,
+  RecordingQueen,
+  RetryLater,
   UnauthorizedError,
   UnavailableError,
+  makeJob,
 } = queencell;

@@ -3,7 +3,7 @@
 /** @import { Job } from "./api.js" */
 /** @import { Transport } from "./transport.js" */
 const { QueenError, errorOf } = require("./errors.js");
-const { Backoff, sleep } = require("./transport.js");
+const { Backoff, sleep, startTimer } = require("./transport.js");
 
 /**
  * @typedef {object} PoppedMessage
@@ -17,6 +17,7 @@ const { Backoff, sleep } = require("./transport.js");
  * @property {number} offset
  * @property {number} deliveryAttempt
  * @property {string} [delivery]
+ * @property {boolean} [suspect]
  */
 
 /** The worker's record of one popped message. */
@@ -24,8 +25,7 @@ class Delivery {
   /** @type {WeakMap<Job, Delivery>} */
   static byJob = new WeakMap();
 
-  /** An acknowledgement may have reached the cell, so a renewal need not find the message. */
-  settling = false;
+  acknowledged = false;
   /** The handler has completed the job in a transaction. */
   committed = false;
   /** @type {Promise<void> | undefined} The transaction that is under way. */
@@ -39,6 +39,8 @@ class Delivery {
   constructor(queue, message) {
     const { data, partition, transactionId, partitionId, leaseId, offset } = message;
     this.mode = message.delivery ?? "span";
+    /** The job may have killed its last worker. */
+    this.suspect = message.suspect ?? false;
     this.group = message.consumerGroup;
     this.ids = { transactionId, partitionId, leaseId, ...(this.mode !== "span" && { offset }) };
     /** @type {Job} */
@@ -53,6 +55,15 @@ class Delivery {
     };
     Delivery.byJob.set(this.job, this);
   }
+
+  /** An acknowledgement may have reached the cell, so a renewal need not find the message. */
+  get settling() {
+    return this.acknowledged || this.committed || this.transaction !== undefined;
+  }
+
+  toString() {
+    return `job ${this.job.transactionId} of queue ${this.job.queue}`;
+  }
 }
 
 /** Renews the lease of one pop at every third of its length, and tells the jobs when it is lost. */
@@ -63,7 +74,9 @@ class Lease {
   #deadline = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #expiry;
-  #closed = new AbortController();
+  #firstRenewal;
+  /** @type {AbortController | undefined} Most leases end before they need one. */
+  #closed;
 
   /**
    * @param {Transport} transport
@@ -77,11 +90,12 @@ class Lease {
     this.#lengthMs = seconds * 1000;
     // The lease began before the response arrived. A long poll hides by how much, so allow a third.
     this.#expireFrom(Math.max(poppedAt, performance.now() - this.#lengthMs / 3));
-    void this.#renew();
+    this.#firstRenewal = startTimer(() => this.#renew(), this.#lengthMs / 3);
   }
 
   close() {
-    this.#closed.abort();
+    this.#closed?.abort();
+    clearTimeout(this.#firstRenewal);
     clearTimeout(this.#expiry);
   }
 
@@ -112,13 +126,12 @@ class Lease {
   }
 
   async #renew() {
-    const { signal } = this.#closed;
+    const { signal } = (this.#closed = new AbortController());
     const path = `lease/${this.#deliveries[0].ids.leaseId}/extend`;
     const body = { seconds: this.#lengthMs / 1000 };
     const intervalMs = this.#lengthMs / 3;
     const options = { signal, timeoutMs: Math.max(intervalMs, 2000) };
     let backoff = new Backoff(this.#transport);
-    await sleep(intervalMs, signal);
     while (!signal.aborted) {
       const sentAt = performance.now();
       try {

@@ -1,111 +1,92 @@
-// Pushes messages in batches that fit the plan.
+// Prepares a call's messages, and chooses their push queue.
 "use strict";
-/** @import { Message, Receipt } from "./api.js" */
+/** @import { CallOptions, Message } from "./api.js" */
+/** @import { Entry } from "./push-queue.js" */
 /** @import { Transport } from "./transport.js" */
-const { PayloadTooLargeError, QueenError, RateLimitedError, errorOf } = require("./errors.js");
-const { pushItem } = require("./messages.js");
-const { Backoff } = require("./transport.js");
+const { checkNames, pushItem } = require("./messages.js");
+const { PushQueue } = require("./push-queue.js");
+const { WARNINGS_MAX } = require("./transport.js");
 
-const BATCH_MESSAGES_MAX = 1000;
-const BATCH_CHARS_MAX = 4 << 20;
-// Further sends wait for their turn, so that they don't use up their retry time competing for the
-// rate limit.
-const CONCURRENT_SENDS_MAX = 16;
+const SMALL_SEND_MESSAGES_MAX = 50;
+const SMALL_SEND_CHARS_MAX = 1 << 20;
+// All small sends wait behind a push on a dead connection, so it is given up early.
+const SMALL_FIRST_ATTEMPT_MS = 10_000;
+const MODE_LOOKUP_MS = 5000;
 
 /**
- * `json` is the item as it was at the call, whatever the caller changes afterwards.
- * @typedef {{ message: Message, json: string, receipt?: Receipt }} Entry
+ * @param {Iterable<Message>} messages
+ * @returns {Entry[]}
  */
+function prepare(messages) {
+  return Array.from(messages, (each) => {
+    const message = { ...each, transactionId: each.transactionId || uuid7() };
+    return { message, json: JSON.stringify(pushItem(message)) };
+  });
+}
 
+/** Large sends have a queue of their own, so that an import delays no web request. */
 class Producer {
   #transport;
-  #batchMax = BATCH_MESSAGES_MAX;
-  #sends = 0;
-  /** @type {((value?: unknown) => void)[]} */
-  #waitingSends = [];
+  #small;
+  #large;
+  /** @type {Set<string>} */
+  #checkedQueues = new Set();
 
   /** @param {Transport} transport */
   constructor(transport) {
     this.#transport = transport;
-  }
-
-  /** @param {Iterable<Message>} messages */
-  async send(messages) {
-    /** @type {Entry[]} */
-    const entries = Array.from(messages, (each) => {
-      const message = { ...each, transactionId: each.transactionId || uuid7() };
-      return { message, json: JSON.stringify(pushItem(message)) };
+    this.#small = new PushQueue(transport, {
+      firstAttemptMs: SMALL_FIRST_ATTEMPT_MS,
+      takesTurns: false,
     });
-    if (++this.#sends > CONCURRENT_SENDS_MAX)
-      await new Promise((resolve) => this.#waitingSends.push(resolve));
-    try {
-      await this.#pushAll([...entries]);
-      return entries.flatMap((entry) => entry.receipt ?? []);
-    } catch (error) {
-      if (error instanceof QueenError) {
-        const value = entries.filter((entry) => !entry.receipt).map((entry) => entry.message);
-        // Not enumerable, so that a logged error shows no payloads.
-        Object.defineProperty(error, "unsent", { value, enumerable: false });
-      }
-      throw error;
-    } finally {
-      this.#sends--;
-      this.#waitingSends.shift()?.();
-    }
+    this.#large = new PushQueue(transport, { firstAttemptMs: Infinity, takesTurns: true });
   }
 
   /**
-   * Sends one batch at a time, which keeps the order. The retry time starts again with any progress.
-   * @param {Entry[]} waiting
+   * @param {Iterable<Message>} messages
+   * @param {CallOptions} options
    */
-  async #pushAll(waiting) {
-    let size = this.#batchMax;
-    let backoff = new Backoff(this.#transport);
-    while (waiting.length > 0) {
-      const batch = take(waiting, size);
-      const half = Math.ceil(batch.length / 2);
-      try {
-        await this.#push(batch);
-        size = Math.min(this.#batchMax, size + 1);
-      } catch (error) {
-        if (error instanceof PayloadTooLargeError && batch.length > 1) {
-          size = half;
-          if (error.reason === "too_many_messages") this.#batchMax = half;
-        } else {
-          // While other clients draw on the same rate limit, a large batch may never find enough tokens.
-          if (error instanceof RateLimitedError && backoff.retries > 0) size = half;
-          await backoff.waitOrThrow(error);
-        }
-      }
-      waiting.unshift(...batch.filter((entry) => !entry.receipt));
-      if (batch.some((entry) => entry.receipt)) backoff = new Backoff(this.#transport);
+  async send(messages, options) {
+    checkNames(options, ["timeoutSeconds", "signal"]);
+    const seconds = Number(options.timeoutSeconds ?? this.#transport.retrySeconds);
+    const deadline = performance.now() + seconds * 1000;
+    const entries = prepare(messages);
+    if (entries.length === 0) return [];
+    const chars = entries.reduce((sum, entry) => sum + entry.json.length, 0);
+    const isSmall = entries.length <= SMALL_SEND_MESSAGES_MAX && chars <= SMALL_SEND_CHARS_MAX;
+    await (isSmall ? this.#small : this.#large).send(entries, seconds, options.signal);
+    const delayed = entries.find(({ message }) => message.delaySeconds && !message.partition);
+    const lookupMs = Math.min(deadline - performance.now(), MODE_LOOKUP_MS);
+    if (delayed && lookupMs > 0) {
+      await this.#warnIfDelayBlocks(delayed.message.queue, lookupMs);
     }
+    return entries.flatMap((entry) => entry.receipt ?? []);
   }
 
   /**
-   * Gives each stored message its receipt, and throws if an item has failed.
-   * @param {Entry[]} batch
+   * Returns whether the queue's delivery mode was still to be checked.
+   * @param {string} queue
    */
-  async #push(batch) {
-    const items = batch.map((entry) => JSON.parse(entry.json));
-    const results = await this.#transport.attempt("POST", "push", { items });
-    /** @type {Map<string, QueenError>} */
-    const byPartition = new Map();
-    for (const [index, entry] of batch.entries()) {
-      const result = results[index];
-      const partition = `${entry.message.queue}\n${entry.message.partition || "Default"}`;
-      const earlier = byPartition.get(partition);
-      if (result.status === "failed") {
-        byPartition.set(partition, earlier ?? errorOf(201, result));
-        continue;
-      }
-      entry.receipt = { transactionId: result.transaction_id, status: result.status };
-      // A retry would store the failed message out of order.
-      if (earlier && result.status !== "duplicate") earlier.temporary = false;
-      if (result.warning) this.#transport.warnOnce(result.warning);
+  markChecked(queue) {
+    const isNew = !this.#checkedQueues.has(queue) && this.#checkedQueues.size < WARNINGS_MAX;
+    if (isNew) this.#checkedQueues.add(queue);
+    return isNew;
+  }
+
+  /**
+   * @param {string} queue
+   * @param {number} timeoutMs
+   */
+  async #warnIfDelayBlocks(queue, timeoutMs) {
+    if (!this.markChecked(queue)) return;
+    const path = `resources/queues/${encodeURIComponent(queue)}?partitionLimit=1`;
+    // The message is stored, so nothing here may fail its send. The key may lack the scope `read`.
+    const found = await this.#transport.attempt("GET", path, null, { timeoutMs }).catch(() => null);
+    if (found?.options && (found.options.delivery ?? "span") === "span") {
+      this.#transport.warnOnce(
+        `a delayed job holds back all later jobs of queue ${queue}; declare it with delivery: "shared"`,
+      );
     }
-    const errors = [...byPartition.values()];
-    if (errors.length > 0) throw errors.find((error) => !error.temporary) ?? errors[0];
   }
 }
 
@@ -115,20 +96,4 @@ function uuid7() {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }
 
-/**
- * @param {Entry[]} waiting
- * @param {number} countMax
- */
-function take(waiting, countMax) {
-  let count = 0;
-  for (
-    let chars = 0;
-    count < Math.min(countMax, waiting.length) && chars < BATCH_CHARS_MAX;
-    count++
-  ) {
-    chars += waiting[count].json.length;
-  }
-  return waiting.splice(0, count);
-}
-
-module.exports = { Producer, uuid7 };
+module.exports = { Producer, prepare, uuid7 };

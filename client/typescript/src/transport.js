@@ -5,11 +5,29 @@ const { QueenError, RateLimitedError, errorOf } = require("./errors.js");
 
 // A cell responds within 35 s, plus the time that a long poll asks for.
 const RESPONSE_MS = 65_000;
+const SLOW_UPLOAD_BYTES_PER_MS = 64;
+const ATTEMPT_MS_MIN = 2000;
+// A busy cell may hold a response back for 28 s.
+const ATTEMPT_MS_MAX = 30_000;
+// Pushes and pops slow down when less than this part of the plan's burst of requests is left.
+const RESERVE_OF_BURST = 0.4;
+const RATE_LIMIT_WARNING =
+  "the plan's rate limit is reached, so sends and jobs wait; batches and concurrency save requests";
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 5_000;
 const WARNINGS_MAX = 100;
 const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$/;
 const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
+
+/**
+ * `setTimeout` alone fires at once if the time is beyond 24.8 days.
+ * @param {() => void} action
+ * @param {number} ms
+ */
+const startTimer = (action, ms) => setTimeout(action, Math.min(ms, 2 ** 31 - 1));
+
+/** Lets the event loop run once. A timer would take a millisecond. */
+const nextTurn = () => new Promise((resolve) => (globalThis.setImmediate ?? setTimeout)(resolve));
 
 /**
  * Resolves after the time, or as soon as the signal aborts.
@@ -18,8 +36,9 @@ const UNTRUSTED = /CERT|UNABLE_TO_VERIFY/;
  * @returns {Promise<void>}
  */
 function sleep(ms, signal) {
+  if (ms <= 0 || signal?.aborted) return Promise.resolve();
   return new Promise((resolve) => {
-    const timer = setTimeout(wake, signal?.aborted ? 0 : Math.max(0, ms));
+    const timer = startTimer(wake, ms);
     signal?.addEventListener("abort", wake);
     function wake() {
       clearTimeout(timer);
@@ -31,39 +50,57 @@ function sleep(ms, signal) {
 
 /** Exponential backoff with jitter for one call. No delay is shorter than `Retry-After`. */
 class Backoff {
-  retries = 0;
   inDoubt = false;
   #stepMs = BACKOFF_FIRST_MS;
   #transport;
   #deadline;
+  #hasRetries;
 
   /** @param {Transport} transport */
   constructor(transport, seconds = transport.retrySeconds) {
     this.#transport = transport;
     this.#deadline = performance.now() + seconds * 1000;
+    this.#hasRetries = seconds > 0;
+  }
+
+  /** How long an attempt may take. Time remains for another, in case the connection is dead. */
+  attemptMs() {
+    const half = (this.#deadline - performance.now()) / 2;
+    return this.#hasRetries
+      ? Math.min(Math.max(half, ATTEMPT_MS_MIN), ATTEMPT_MS_MAX)
+      : RESPONSE_MS;
+  }
+
+  /** @param {QueenError} error */
+  allowsRetry(error) {
+    return error.temporary && performance.now() + error.retryAfter * 1000 < this.#deadline;
   }
 
   /** @param {QueenError} error */
   delayMs(error) {
     const delayMs = error.retryAfter * 1000 + (this.#stepMs * (1 + Math.random())) / 2;
     this.#stepMs = Math.min(this.#stepMs * 2, error.retryAfter * 1000 || BACKOFF_MAX_MS);
-    this.retries++;
     if (!(error instanceof RateLimitedError))
       this.#transport.warn(`request failed: ${error.message}`);
     return delayMs;
   }
 
-  /** @param {unknown} error */
-  async waitOrThrow(error) {
+  /**
+   * @param {unknown} error
+   * @param {AbortSignal} [signal]
+   */
+  async waitOrThrow(error, signal) {
     if (!(error instanceof QueenError)) throw error;
     this.inDoubt = error.inDoubt ||= this.inDoubt;
-    if (!error.temporary || performance.now() + error.retryAfter * 1000 >= this.#deadline)
-      throw error;
-    await sleep(this.delayMs(error));
+    if (!this.allowsRetry(error)) throw error;
+    await sleep(Math.min(this.delayMs(error), this.#deadline - performance.now()), signal);
+    if (signal?.aborted) throw error;
   }
 }
 
 class Transport {
+  /** How long the rate limit needs to refill its reserve of requests, as of the latest response. */
+  shortfallMs = 0;
   #url;
   #headers;
   #logger;
@@ -80,18 +117,21 @@ class Transport {
 
   /**
    * Retries temporary errors. A request that may have been carried out must be idempotent for that.
+   * One that `mayWait`, as a long poll does, gets the full time for each response.
    * @param {string} method
    * @param {string} path
    * @param {unknown} body
-   * @param {{ idempotent?: boolean, backoff?: Backoff }} options
+   * @param {{ idempotent?: boolean, backoff?: Backoff, mayWait?: boolean, signal?: AbortSignal }} options
    */
-  async request(method, path, body, { idempotent = true, backoff = new Backoff(this) } = {}) {
+  async request(method, path, body, options = {}) {
+    const { idempotent = true, backoff = new Backoff(this), mayWait, signal } = options;
     for (;;) {
       try {
-        return await this.attempt(method, path, body);
+        const timeoutMs = mayWait ? RESPONSE_MS : backoff.attemptMs();
+        return await this.attempt(method, path, body, { timeoutMs, signal });
       } catch (error) {
         if (error instanceof QueenError && error.inDoubt && !idempotent) throw error;
-        await backoff.waitOrThrow(error);
+        await backoff.waitOrThrow(error, signal);
       }
     }
   }
@@ -105,27 +145,35 @@ class Transport {
    * @returns {Promise<any>}
    */
   async attempt(method, path, body, { timeoutMs = RESPONSE_MS, signal } = {}) {
-    const request = new Request(this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`), {
+    const url = this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`);
+    const json = body == null ? null : JSON.stringify(body);
+    /** @type {RequestInit} */
+    const request = {
       method,
       headers: this.#headers,
-      body: body == null ? null : JSON.stringify(body),
+      body: json,
       redirect: "manual",
-    });
+    };
     const controller = new AbortController();
     const abort = () => controller.abort(new Error("timed out"));
-    const timer = setTimeout(abort, timeoutMs);
+    const timer = setTimeout(abort, timeoutMs + (json?.length ?? 0) / SLOW_UPLOAD_BYTES_PER_MS);
     signal?.addEventListener("abort", abort);
     let response, text;
     try {
-      response = await fetch(request, { signal: controller.signal });
+      response = await fetch(url, { ...request, signal: controller.signal });
       // A response that has begun may hold leased jobs, so only the time-out ends it.
       signal?.removeEventListener("abort", abort);
       text = await response.text();
     } catch (failure) {
+      void new Request(url, request); // Throws if the fault is in the arguments.
       throw connectionError(this.#url, failure);
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
+    }
+    this.shortfallMs = shortfallMs(response.headers);
+    if (this.shortfallMs > 0 || (response.status === 429 && text.includes("rate_limited"))) {
+      this.warnOnce(RATE_LIMIT_WARNING);
     }
     const result = read(response, text);
     const ignored = response.headers.get("x-queen-ignored");
@@ -147,6 +195,18 @@ class Transport {
     this.#warned.add(text);
     this.warn(text);
   }
+}
+
+/** @param {Headers} headers */
+function shortfallMs(headers) {
+  const policy = headers.get("ratelimit-policy")?.match(/"requests";q=([1-9]\d*);w=(\d+)/);
+  const state = headers.get("ratelimit")?.match(/"requests";r=(\d+);t=(\d+)/);
+  if (!policy || !state || headers.get("ratelimit-enforced") === "false") return 0;
+  const [burst, refillSeconds, left, debtSeconds] = [...policy.slice(1), ...state.slice(1)].map(
+    Number,
+  );
+  const missing = Math.max(0, Math.floor(RESERVE_OF_BURST * burst) - left);
+  return 1000 * ((missing * refillSeconds) / burst + Math.max(0, debtSeconds - 1));
 }
 
 /**
@@ -182,4 +242,4 @@ function read({ ok, status, headers }, text) {
   throw error;
 }
 
-module.exports = { Backoff, Transport, sleep };
+module.exports = { Backoff, RESPONSE_MS, Transport, WARNINGS_MAX, nextTurn, sleep, startTimer };

@@ -14,7 +14,7 @@ const { QueenError, UnauthorizedError } = require("./errors.js");
 const { Delivery, Lease } = require("./lease.js");
 const { checkNames, encode } = require("./messages.js");
 const { subscribe, unsubscribe } = require("./signals.js");
-const { Backoff, sleep } = require("./transport.js");
+const { Backoff, nextTurn, sleep, startTimer } = require("./transport.js");
 
 const LONG_POLL_MS = 20_000;
 // The cell holds a request's body for as long as the request waits, so a larger body goes with a
@@ -24,6 +24,43 @@ const EMPTY_POLL_INTERVAL_MS = 500;
 // At a stop, a pop gets this long to respond, so that jobs that are on their way can be given back.
 const STOP_GRACE_MS = 1000;
 const LAST_READ_MS = 20;
+// After the time limit of a stop, the last acknowledgements get this long.
+const LAST_ACKS_MS = 3000;
+const PAUSE_MS_MAX = 4000;
+const LONG_JOB_LEASES = 5;
+const COUNTS = /** @type {const} */ (["concurrency", "batch", "leaseSeconds", "maxJobs"]);
+const LIMITS = /** @type {const} */ (["timeoutSeconds", "stopTimeoutSeconds"]);
+
+/**
+ * Adds the defaults. Numbers may be text, as they come from the environment.
+ * @param {WorkOptions} options
+ */
+function checked(options) {
+  checkNames(options, [...COUNTS, ...LIMITS, "group", "untilEmpty", "signal"]);
+  const result = { ...options, concurrency: 1, batch: 10, leaseSeconds: 60, maxJobs: Infinity };
+  for (const name of COUNTS.filter((each) => options[each] != null)) {
+    result[name] = Number(options[name]);
+    if (!Number.isInteger(result[name]) || result[name] < 1) {
+      throw new RangeError(`${name} must be an integer of at least 1, got ${options[name]}`);
+    }
+  }
+  for (const name of LIMITS.filter((each) => options[each] != null)) {
+    result[name] = Number(options[name]);
+    if (!(result[name] > 0)) throw new RangeError(`${name} must be above 0, got ${options[name]}`);
+  }
+  return result;
+}
+
+/**
+ * Resolves when the lanes have ended, or after the time.
+ * @param {Iterable<Promise<void>>} lanes
+ * @param {number} ms
+ */
+function waitForLanes(lanes, ms) {
+  const ended = new AbortController();
+  void Promise.allSettled(lanes).then(() => ended.abort());
+  return sleep(ms, ended.signal);
+}
 
 class Worker {
   #transport;
@@ -41,6 +78,11 @@ class Worker {
   #hangUp = new AbortController();
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #grace;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #stopLimit;
+  /** @type {Map<Delivery, (ack: Ack) => void>} Each running job, and how to stop waiting for it. */
+  #running = new Map();
+  #pauseMs = 0;
 
   /**
    * @param {Transport} transport
@@ -49,30 +91,21 @@ class Worker {
    * @param {WorkOptions} options
    */
   constructor(transport, queue, handler, options) {
-    checkNames(options, ["concurrency", "group", "leaseSeconds", "batch", "maxJobs", "signal"]);
-    const { concurrency = 1, batch = 10, leaseSeconds = 60, maxJobs } = options;
-    if (
-      ![concurrency, batch, leaseSeconds, maxJobs ?? 1].every((n) => Number.isInteger(n) && n >= 1)
-    ) {
-      throw new RangeError(
-        "concurrency, batch, leaseSeconds and maxJobs must be integers of at least 1",
-      );
-    }
+    this.#options = checked(options);
     if (typeof handler !== "function") throw new TypeError("the handler must be a function");
     this.#transport = transport;
     this.#queue = queue;
     this.#handler = handler;
-    this.#options = { ...options, concurrency, batch, leaseSeconds };
-    this.#acks = new Acks(transport, options.group || undefined, leaseSeconds);
-    this.#jobsLeft = maxJobs ?? Infinity;
+    this.#acks = new Acks(transport, options.group || undefined, this.#options.leaseSeconds);
+    this.#jobsLeft = this.#options.maxJobs;
   }
 
   /** Settles after a stop, once all handlers have ended and their acknowledgements are sent. */
   async run() {
     const { signal } = this.#options;
     if (signal?.aborted) return;
-    if (signal) signal.addEventListener("abort", this.#stop);
-    else subscribe(this.#stop);
+    if (signal) signal.addEventListener("abort", this.#stopInTime);
+    else subscribe(this.#stopInTime);
     try {
       await this.#poll();
     } finally {
@@ -80,18 +113,31 @@ class Worker {
       clearTimeout(this.#grace);
       await Promise.all(this.#lanes);
       await this.#acks.flush();
-      signal?.removeEventListener("abort", this.#stop);
-      unsubscribe(this.#stop);
+      clearTimeout(this.#stopLimit);
+      signal?.removeEventListener("abort", this.#stopInTime);
+      unsubscribe(this.#stopInTime);
     }
   }
 
-  #stop = () => {
+  #stopInTime = () => {
+    this.#stop();
+    const { stopTimeoutSeconds } = this.#options;
+    if (!stopTimeoutSeconds) return;
+    this.#stopLimit = startTimer(() => {
+      for (const delivery of this.#running.keys()) {
+        this.#giveUp(delivery, "the time limit of the stop", givenBack);
+      }
+      this.#stopLimit = setTimeout(() => this.#acks.abandon(), LAST_ACKS_MS);
+    }, stopTimeoutSeconds * 1000);
+  };
+
+  #stop() {
     this.#stopped.abort();
     this.#grace ??= setTimeout(() => {
       // Timers run before I/O: after a blocking handler, a response may still lie unread.
       this.#grace = setTimeout(() => this.#hangUp.abort(), LAST_READ_MS);
     }, STOP_GRACE_MS);
-  };
+  }
 
   get #idle() {
     return this.#options.concurrency - this.#lanes.size;
@@ -114,7 +160,7 @@ class Worker {
         await sleep(backoff.delayMs(error), signal);
       }
       if (this.#idle === 0) await new Promise((resolve) => (this.#laneEnded = resolve));
-      await sleep(0); // Jobs that end at the same moment share the next pop.
+      await nextTurn(); // Jobs that end at the same moment share the next pop.
     }
   }
 
@@ -134,7 +180,12 @@ class Worker {
 
   async #pop() {
     const acks = this.#acks.takeForPop();
-    const path = this.#popPath(encode(acks).length <= LONG_POLL_BODY_BYTES_MAX);
+    const { untilEmpty } = this.#options;
+    const wanted = this.#idle;
+    const mayBeLast = untilEmpty && this.#lanes.size === 0 && !acks;
+    if (mayBeLast) await this.#acks.flush(); // An acknowledgement can make further jobs due.
+    if (mayBeLast && this.#stopped.signal.aborted) return;
+    const path = this.#popPath(!untilEmpty && encode(acks).length <= LONG_POLL_BODY_BYTES_MAX);
     const { signal } = this.#hangUp;
     const sentAt = performance.now();
     let result;
@@ -145,19 +196,25 @@ class Worker {
       throw error;
     }
     if (acks && !result.acknowledged.repeated) this.#acks.logRefused(result.acknowledged.refused);
-    if (result?.messages.length > 0) {
-      this.#start(result.messages, sentAt);
-    } else if (!acks) {
+    /** @type {PoppedMessage[]} */
+    const messages = result?.messages ?? [];
+    // Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.
+    const pauseMs = this.#transport.shortfallMs * (messages.length >= wanted ? 1 : 2);
+    this.#pauseMs = Math.min(pauseMs, PAUSE_MS_MAX);
+    if (messages.length > 0) await this.#start(messages, sentAt);
+    else if (mayBeLast) this.#stop();
+    else if (untilEmpty) await waitForLanes(this.#lanes, EMPTY_POLL_INTERVAL_MS);
+    else if (!acks) {
       await sleep(sentAt + EMPTY_POLL_INTERVAL_MS - performance.now(), this.#stopped.signal);
     }
+    await sleep(this.#pauseMs, this.#stopped.signal);
   }
 
   /**
-   * @param {PoppedMessage[]} messages
-   * @param {number} poppedAt
+   * The lanes of a pop, with suspects first.
+   * @param {Delivery[]} deliveries
    */
-  #start(messages, poppedAt) {
-    const deliveries = messages.map((message) => new Delivery(this.#queue, message));
+  #split(deliveries) {
     this.#keepsOrder = deliveries[0].mode !== "shared";
     /** @type {Map<unknown, Delivery[]>} */
     const lanes = new Map();
@@ -167,11 +224,36 @@ class Worker {
       lane.push(each);
       lanes.set(key, lane);
     }
-    const lease = new Lease(this.#transport, deliveries, this.#options.leaseSeconds, poppedAt);
-    const running = Array.from(lanes.values(), (lane) => {
-      // There are too many lanes if the queue was recreated as `shared` since the last pop.
-      if (this.#idle === 0) return this.#settle(lane, lane.map(givenBack));
-      const task = this.#runLane(lane, lease).finally(() => {
+    const isSerial = deliveries.every(
+      ({ mode, job }) => mode === "span" && job.partition === "Default",
+    );
+    if (isSerial && this.#options.concurrency > 1) {
+      this.#transport.warnOnce(
+        `concurrency has no effect on jobs without a partition in queue ${this.#queue}; ` +
+          'declare it with delivery: "shared" before its first pop',
+      );
+    }
+    return [...lanes.values()].sort((a, b) => Number(b[0].suspect) - Number(a[0].suspect));
+  }
+
+  /**
+   * Starts the lanes of a pop, and resolves when the next pop may follow.
+   * @param {PoppedMessage[]} messages
+   * @param {number} poppedAt
+   */
+  async #start(messages, poppedAt) {
+    const { leaseSeconds } = this.#options;
+    const deliveries = messages.map((message) => new Delivery(this.#queue, message));
+    const lanes = this.#split(deliveries);
+    const lease = new Lease(this.#transport, deliveries, leaseSeconds, poppedAt);
+    const { suspect } = lanes[0][0];
+    // There are also too many lanes if the queue was recreated as `shared` since the last pop.
+    for (const lane of lanes.splice(suspect ? 1 : this.#idle)) {
+      this.#settle(lane, lane.map(givenBack));
+    }
+    const running = lanes.map((lane) => {
+      const run = suspect ? this.#runAlone(lane, lease) : this.#runLane(lane, lease);
+      const task = run.finally(() => {
         this.#lanes.delete(task);
         this.#laneEnded();
       });
@@ -179,6 +261,19 @@ class Worker {
       return task;
     });
     void Promise.all(running).finally(() => lease.close());
+    if (suspect) await waitForLanes(running, LONG_JOB_LEASES * leaseSeconds * 1000);
+  }
+
+  /**
+   * If a suspect kills the process, no other job may lose a retry. A hung job must not block it for
+   * ever.
+   * @param {Delivery[]} lane
+   * @param {Lease} lease
+   */
+  async #runAlone(lane, lease) {
+    await waitForLanes(this.#lanes, this.#options.leaseSeconds * 1000);
+    if (!this.#stopped.signal.aborted) await this.#acks.flush();
+    await this.#runLane(lane, lease);
   }
 
   /**
@@ -195,7 +290,7 @@ class Worker {
     /** @type {Ack[]} */
     let acks = [];
     for (const [index, delivery] of lane.entries()) {
-      if (index > 0) await sleep(0); // Renewals and signals get a turn between synchronous handlers.
+      if (index > 0) await nextTurn(); // Renewals and signals get a turn between synchronous handlers.
       const ack = await this.#runJob(delivery, lease);
       acks = delivery.committed ? [] : [...acks, ack];
       if (!delivery.committed && ack.status !== "completed") {
@@ -217,13 +312,52 @@ class Worker {
     if (this.#stopped.signal.aborted || job.signal.aborted || !lease.isValid())
       return givenBack(delivery);
     if (--this.#jobsLeft === 0) this.#stop();
+    const timer = this.#watch(delivery);
+    try {
+      return await new Promise((resolve, reject) => {
+        this.#running.set(delivery, resolve);
+        this.#invoke(delivery).then(resolve, reject);
+      });
+    } finally {
+      this.#running.delete(delivery);
+      clearTimeout(timer);
+    }
+  }
+
+  /** @param {Delivery} delivery */
+  #watch(delivery) {
+    const { timeoutSeconds, leaseSeconds } = this.#options;
+    const seconds = timeoutSeconds ?? LONG_JOB_LEASES * leaseSeconds;
+    return startTimer(() => {
+      if (timeoutSeconds) return this.#giveUp(delivery, `its time limit of ${seconds} s`, failed);
+      this.#transport.warn(
+        `${delivery} is still running after ${seconds} s; timeoutSeconds sets a time limit`,
+      );
+    }, seconds * 1000);
+  }
+
+  /**
+   * @param {Delivery} delivery
+   * @param {string} limit
+   * @param {(delivery: Delivery, error: unknown) => Ack} ackOf
+   */
+  #giveUp(delivery, limit, ackOf) {
+    const error = new DOMException(`the job exceeded ${limit}`, "TimeoutError");
+    this.#transport.warn(`${delivery} exceeded ${limit}`);
+    this.#running.get(delivery)?.(ackOf(delivery, String(error)));
+    delivery.lost.abort(error);
+  }
+
+  /** @param {Delivery} delivery */
+  async #invoke(delivery) {
+    const { job } = delivery;
     try {
       await this.#handler.call(undefined, job);
       // If the handler did not await `complete`, an acknowledgement could overtake it and lose its results.
       await delivery.transaction;
       return completed(delivery);
     } catch (error) {
-      this.#transport.warn(`job ${job.transactionId} of queue ${job.queue} failed`, error);
+      this.#transport.warn(`${delivery} failed`, error);
       return job.signal.aborted ? givenBack(delivery) : failed(delivery, error);
     }
   }
@@ -233,8 +367,8 @@ class Worker {
    * @param {Ack[]} acks
    */
   #settle(deliveries, acks) {
-    for (const each of deliveries) each.settling = true;
-    this.#acks.add(acks);
+    for (const each of deliveries) each.acknowledged = true;
+    this.#acks.add(acks, this.#pauseMs);
   }
 }
 

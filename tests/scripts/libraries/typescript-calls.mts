@@ -14,7 +14,22 @@ async function stored(queue: string) {
 
 test("the package exports the classes that it declares", () => {
   const types = readFileSync("node_modules/queencell/src/api.d.ts", "utf8");
-  assert.deepEqual(Object.keys(queencell), types.match(/(?<=^export class )\w+/gm)?.sort());
+  assert.deepEqual(
+    Object.keys(queencell),
+    types.match(/(?<=^export (?:class|function) )\w+/gm)?.sort(),
+  );
+});
+
+test("useless settings are logged once", async () => {
+  for (const data of [1, 2]) {
+    await queen.send("j", data, { delaySeconds: 60 });
+    await queen.schedule("j", "k", "*/120 * * * *", data);
+    await queen.send("k", data);
+    await queen.work("k", () => {}, { concurrency: 2, maxJobs: 1 });
+  }
+  for (const part of ["holds back", "every hour", "no effect"]) {
+    assert.equal(warnings.filter((text) => text.includes(part)).length, 1, part);
+  }
 });
 
 test("a job keeps its fields, and a delayed job waits", async () => {
@@ -82,7 +97,10 @@ test("any thrown value fails only its job", async () => {
   await queen.send("f", 1);
   await queen.work("f", (job) => Promise.reject(values[job.attempt - 1]), { maxJobs: 3 });
   const { messages } = await queen.request("GET", "dlq?queue=f");
-  assert.equal(messages[0].errorMessage, "PermanentFailure: \ufffd");
+  assert.match(
+    messages[0].errorMessage,
+    /^PermanentFailure: \ufffd\n  at .*typescript-calls.mjs:\d+/,
+  );
 });
 
 test("a worker stops at its signal, after a transaction that its handler did not await", async () => {
@@ -94,6 +112,41 @@ test("a worker stops at its signal, after a transaction that its handler did not
   }
   await queen.work("g", handle, { signal: stop.signal });
   assert.deepEqual(await stored("h"), [1]);
+});
+
+test("a full queue holds back no other, and a cancelled send is withdrawn", async () => {
+  const cancel = new AbortController();
+  await queen.declare("l", { maxSize: 1, backPressure: true });
+  await queen.send("l", "first");
+  const blocked = queen.send("l", "cancelled", { signal: cancel.signal });
+  await queen.send("m", 1);
+  cancel.abort();
+  await assert.rejects(blocked, { code: "cancelled", inDoubt: false });
+  await queen.declare("l", { maxSize: 9 });
+  await queen.send("l", "last");
+  assert.deepEqual(await stored("l"), ["first", "last"]);
+});
+
+test("untilEmpty includes the jobs that handlers send", async () => {
+  await queen.send("n", 2);
+  await queen.work("n", ({ data }) => data && queen.send("n", data - 1), { untilEmpty: true });
+  assert.deepEqual(await stored("n"), [2, 1, 0]);
+});
+
+test("a doubled signal lets the job finish", async () => {
+  await queen.send("o", 1);
+  await queen.work("o", () => {
+    process.emit("SIGTERM", "SIGTERM");
+    process.kill(process.pid);
+    return queen.send("o", 2);
+  });
+  assert.deepEqual(await stored("o"), [1, 2]);
+});
+
+test("settings work as they are pasted", async () => {
+  const { QUEEN_URL, QUEEN_KEY } = process.env;
+  const pasted = new queencell.Queen({ url: `"${QUEEN_URL}/api/v1/"\r\n`, key: `'${QUEEN_KEY}'` });
+  assert.equal((await pasted.send("m", 1)).status, "queued");
 });
 
 test("many concurrent sends all pass the rate limit", async () => {

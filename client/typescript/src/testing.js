@@ -1,0 +1,62 @@
+// A job and a client for unit tests, which need no cell.
+"use strict";
+/** @import * as api from "./api.js" */
+const { Queen } = require("./client.js");
+const { prepare } = require("./producer.js");
+
+/** @type {typeof api.makeJob} */
+const makeJob = (data, fields) => ({
+  queue: "",
+  partition: "Default",
+  headers: {},
+  transactionId: "",
+  attempt: 1,
+  signal: new AbortController().signal,
+  ...fields,
+  data,
+});
+
+const needsCell = () => Promise.reject(new TypeError("work and request need a cell"));
+
+/** @implements {api.RecordingQueen} */
+class RecordingQueen extends Queen {
+  /** @type {api.Message<any>[]} */
+  sent = [];
+  /** @type {api.Job[]} */
+  completed = [];
+
+  constructor() {
+    super({ url: "http://recording.invalid", key: "none" });
+  }
+
+  /** @type {api.Queen["sendMany"]} */
+  async sendMany(messages) {
+    return prepare(messages).map(({ message, json }) => {
+      this.sent.push({ ...message, data: JSON.parse(json).payload });
+      return { transactionId: String(message.transactionId), status: "queued" };
+    });
+  }
+
+  /** @type {api.Queen["complete"]} */
+  async complete(job, results = []) {
+    if (this.completed.includes(job)) throw new TypeError("a job can be completed once");
+    await this.sendMany(results);
+    this.completed.push(job);
+  }
+
+  async declare() {}
+
+  async schedule() {
+    return new Date();
+  }
+
+  work() {
+    return needsCell();
+  }
+
+  request() {
+    return needsCell();
+  }
+}
+
+module.exports = { RecordingQueen, makeJob };
