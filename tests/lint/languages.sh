@@ -58,7 +58,7 @@ check_python() {
 check_javascript() {
   local file
   local -a others=()
-  find_files 'js|mjs|cjs|ts|mts'
+  find_files 'js|mjs|cjs|ts|mts|cts'
   if $FIX; then "${PRETTIER[@]}" --write console/src/main/resources "${FILES[@]}"; fi
   check prettier "${PRETTIER[@]}" --check console/src/main/resources "${FILES[@]}"
   check 'tsc of the console' "${TSC[@]}" 'tsc --checkJs --project console'

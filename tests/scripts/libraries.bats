@@ -23,7 +23,7 @@ setup_file() {
   ADMIN_TOKEN_FILE=$(setting QUEENCELL_ADMIN_TOKEN_FILE) DRIVER_JAVA=$QUICK_JDK/real/bin/java
   export QUEEN_URL STATE_URL ADMIN_TOKEN_FILE DRIVER_JAVA DRIVER_CLASSPATH=$ROOT/loader/target/loader.jar:$APP/driver.jar
   cd "$APP" || return
-  cp -- "$ROOT"/tests/scripts/libraries/*.{py,mts} .
+  cp -- "$ROOT"/tests/scripts/libraries/*.{py,mts,cts} .
   "${DRIVER_JAVA}c" -J-XX:TieredStopAtLevel=1 -cp "$ROOT/loader/target/loader.jar" -d classes "$ROOT/client/src/test/java/dev/queencell/client/ScenarioDriver.java"
   "$QUICK_JDK/bin/jar" --create --file driver.jar -C classes .
   # The scenarios start dozens of drivers, each from the class archive that this one leaves.
@@ -37,7 +37,7 @@ setup_file() {
   blocks js <"$ROOT/docs/developers/README.md" >tutorial.mts
   blocks python <"$ROOT/docs/developers/libraries.md" >manual.py
   blocks ts <"$ROOT/docs/developers/libraries.md" >manual.mts
-  "$NODE_TOOLS/.bin/tsc" --strict --skipLibCheck --module nodenext --target es2022 --types node ./*.mts
+  "$NODE_TOOLS/.bin/tsc" --strict --skipLibCheck --module node16 --target es2022 --types node ./*.{mts,cts}
 }
 
 teardown_file() { kit down --purge; }
@@ -116,6 +116,8 @@ tutorial_worker() {
 }
 
 @test "the calls of the Python library" { python python_calls.py; }
+@test "the Python library shows no event loop to other greenlets" { new_tenant && python greenlets.py; }
+@test "a CommonJS program tests its handler without a cell" { env -u QUEEN_URL -u QUEEN_KEY node unit-test.cjs; }
 @test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
 
 @test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }
@@ -130,4 +132,11 @@ tutorial_worker() {
 @test "a push whose response is lost is stored once" { scenario lost_push_response; }
 @test "a transaction whose response is lost pushes its results once" { scenario lost_transaction_response shared span; }
 @test "a handler is told that its lease is lost" { scenario lost_lease shared span; }
+@test "a send on a silent connection ends at its deadline, or goes out on a new one" { scenario silent_connection; }
+@test "waiting sends share pushes in order, and a refused one fails alone" { scenario waiting_sends; }
+@test "a worker at the rate limit leaves requests for producers" { scenario spare_requests; }
+@test "a hung job fails at its time limit" { scenario time_limit; }
+@test "a hung job is given back at the time limit of a stop" { scenario stop_limit; }
+@test "a job that may have killed its worker runs alone" { scenario suspects shared span; }
+@test "a handler chooses its retry time" { scenario chosen_retry_time shared span; }
 @test "workers and producers outlive a killed proxy and a killed broker" { scenario killed_service proxy broker; }

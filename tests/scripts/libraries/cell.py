@@ -75,6 +75,7 @@ class Relay(ThreadingHTTPServer):
         self.url = f"http://127.0.0.1:{self.server_port}"
         self.drop = {f"/api/v1/{path}" for path in drop}
         self.requests = []
+        self.before_response = lambda: None
         self.before_body = lambda _response: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -86,6 +87,7 @@ class Forwarder(BaseHTTPRequestHandler):
         headers = {"Authorization": self.headers["Authorization"]}
         response = http.request(self.command, URL + self.path, content=body, headers=headers)
         self.server.requests.append(SimpleNamespace(line=self.requestline, came=came, response=response))
+        self.server.before_response()
         if response.is_success and self.path in self.server.drop:
             self.server.drop.remove(self.path)
             return

@@ -1,10 +1,12 @@
 // The TypeScript library's driver for scenarios.py.
 import { existsSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
-import { type Job, Queen, QueenError } from "queencell";
+import { type Job, Queen, QueenError, RetryLater } from "queencell";
 
 const queen = new Queen();
-const [count, leaseSeconds] = process.argv.slice(3).map(Number);
+const [count, leaseSeconds, timeoutSeconds, stopTimeoutSeconds] = process.argv
+  .slice(3)
+  .map((text) => Number(text) || undefined);
 let flakyRuns = 0;
 
 async function handle(job: Job<string>) {
@@ -12,6 +14,8 @@ async function handle(job: Job<string>) {
   console.log("start", data);
   signal.onabort = () => console.log("lost", data);
   if (data === "poison" || (data === "flaky" && ++flakyRuns <= 2)) throw new Error("card declined");
+  if (data === "later" && job.attempt === 1) throw new RetryLater(1);
+  if (data === "hang") await new Promise(() => {});
   do await setTimeout(20, null, { signal });
   while (data === "hold" && !existsSync("release"));
   if (data === "chain") await queen.complete(job, [{ queue: "results", data }]);
@@ -21,11 +25,26 @@ async function handle(job: Job<string>) {
 try {
   if (process.argv[2] === "send") {
     await queen.sendMany(
-      Array.from({ length: count }, (_, n) => ({ queue: "jobs", data: `${n}` })),
+      Array.from({ length: count! }, (_, n) => ({ queue: "jobs", data: `${n}` })),
     );
+  } else if (process.argv[2] === "each") {
+    for (const name of process.argv.slice(4)) {
+      queen
+        .send("jobs", name === "huge" ? "x".repeat(300_000) : name, { timeoutSeconds: count })
+        .then(
+          () => console.log("sent", name),
+          (error) => console.log(`unsent ${name} ${error.code} ${error.inDoubt}`),
+        );
+    }
   } else {
     process.once("SIGTERM", () => console.log("stopping"));
-    await queen.work("jobs", handle, { group: "workers", concurrency: count, leaseSeconds });
+    await queen.work("jobs", handle, {
+      group: "workers",
+      concurrency: count,
+      leaseSeconds,
+      timeoutSeconds,
+      stopTimeoutSeconds,
+    });
   }
 } catch (error) {
   console.log("error", error instanceof QueenError ? error.code : error);

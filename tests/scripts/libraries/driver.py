@@ -4,9 +4,10 @@ import asyncio
 import os
 import signal
 import sys
+import threading
 from collections import Counter
 
-from queencell import AsyncQueen, Message, Queen, QueenError
+from queencell import AsyncQueen, Message, Queen, QueenError, RetryLater
 
 style, command, *numbers = sys.argv[1:]
 queen = AsyncQueen() if style == "async" else Queen()
@@ -32,12 +33,16 @@ def begin(job):
     runs[job.data] += 1
     if job.data == "poison" or (job.data == "flaky" and runs["flaky"] <= 2):
         raise RuntimeError("card declined")
+    if job.data == "later" and job.attempt == 1:
+        raise RetryLater(1)
 
 
 def handle(job):
     begin(job)
     if job.data == "hold":
         hold(job)
+    if job.data == "hang":
+        threading.Event().wait()
     if job.data == "chain":
         queen.complete(job, [Message("results", job.data)])
     say(f"end {job.data}")
@@ -46,15 +51,34 @@ def handle(job):
 async def handle_async(job):
     begin(job)
     await (asyncio.to_thread(hold, job) if job.data == "hold" else asyncio.sleep(0))
+    if job.data == "hang":
+        await asyncio.Event().wait()
     if job.data == "chain":
         await queen.complete(job, [Message("results", job.data)])
     say(f"end {job.data}")
 
 
+async def send_each(seconds, *names):
+    client = AsyncQueen()
+
+    async def send(name):
+        try:
+            await client.send("jobs", "x" * 300_000 if name == "huge" else name, timeout_seconds=int(seconds))
+            say(f"sent {name}")
+        except QueenError as error:
+            say(f"unsent {name} {error.code} {str(error.in_doubt).lower()}")
+
+    await asyncio.gather(*map(send, names))
+
+
 def call(handler):
+    if command == "each":
+        return send_each(*numbers) if style == "async" else asyncio.run(send_each(*numbers))
     if command == "send":
         return queen.send_many(Message("jobs", str(number)) for number in range(int(numbers[0])))
-    return queen.work("jobs", handler, group="workers", concurrency=int(numbers[0]), lease_seconds=int(numbers[1]))
+    names = ("concurrency", "lease_seconds", "timeout_seconds", "stop_timeout_seconds")
+    options = {name: number for name, number in zip(names, numbers, strict=False) if number != "0"}
+    return queen.work("jobs", handler, group="workers", **options)
 
 
 try:

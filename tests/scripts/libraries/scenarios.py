@@ -1,12 +1,15 @@
 """The scenarios that every job library must pass. `scenarios.py NAME VARIANT…` runs one with all libraries.
 
-Each library has a tenant of its own, and a driver program with two commands on the queue `jobs`:
+Each library has a tenant of its own, and a driver program with these commands on the queue `jobs`:
 
     send COUNT                       sends the jobs "0", "1" and so on
+    each TIMEOUT NAME…               sends each job by a concurrent call; prints "sent NAME" or "unsent NAME CODE DOUBT"
     work CONCURRENCY LEASE_SECONDS   prints "start NAME" and "end NAME" for each job, and "stopping" after SIGTERM
+         [TIMEOUT [STOP_TIMEOUT]]    the time limits in seconds; 0 for none
 
 A job is its name. "poison" always fails, "flaky" fails twice, "hold" runs until the file `release` exists, and "chain"
 is completed in a transaction that pushes to `results`. An error that ends a driver is printed as "error CODE".
+"hang" never ends, "later" asks once for a retry after a second, and "huge" is too large to send.
 """
 
 import os
@@ -104,6 +107,7 @@ def poison_job(trial, mode):
     [letter] = trial.call("dlq?queue=jobs")["messages"]
     equal(letter["data"], "poison")
     assert "card declined" in letter["errorMessage"]
+    assert trial.library == "java" or "driver." in letter["errorMessage"], "no frame of the handler"
 
 
 def long_job(trial):
@@ -259,9 +263,86 @@ def lost_lease(trial, mode):
     assert "purged" not in worker.jobs("start")
 
 
+def silent_connection(trial):
+    """No response comes for the first send. The second loses only its first connection."""
+    relay = Relay()
+    relay.before_response = threading.Event().wait
+    impatient = trial.start("each", 1, "a", url=relay.url)
+    impatient.prints("unsent a timeout true")
+    impatient.ends()
+    relay, first = Relay(), threading.Lock()
+    relay.before_response = lambda: first.acquire(blocking=False) and threading.Event().wait()
+    trial.start("each", 60, "b", url=relay.url).prints("sent b")
+    equal(trial.stored("jobs").count("b"), 1)
+
+
+def waiting_sends(trial):
+    relay, names = Relay(), numbers(60)
+    sender = trial.start("each", 60, *names[:30], "huge", *names[30:], url=relay.url)
+    sender.ends()
+    sender.prints("unsent huge payload_too_large false")
+    equal(sorted(sender.jobs("sent"), key=int), names)
+    equal(trial.stored("jobs"), names)
+    assert len(relay.requests) < 30, f"{len(relay.requests)} pushes"
+
+
+def spare_requests(trial):
+    """Pushed messages entitle a worker to overdraw the rate limit, which would stall its producers."""
+    trial.configure(delivery="shared")
+    trial.push(*numbers(35))
+    relay = Relay()
+    worker = trial.work(url=relay.url)
+    worker.prints("end 34")
+    equal([each.line for each in relay.requests if '"requests";r=0' in each.response.headers["ratelimit"]], [])
+
+
+def time_limit(trial):
+    trial.configure(delivery="ordered", retryLimit=0)
+    trial.push("hang", "next")
+    worker = trial.start("work", 1, 600, 2)
+    worker.prints("start next")
+    letters = {each["data"]: each["errorMessage"] for each in trial.call("dlq?queue=jobs")["messages"]}
+    assert "time limit" in letters["hang"]
+    worker.terminate()
+    worker.ends()
+
+
+def stop_limit(trial):
+    trial.configure(delivery="shared", retryLimit=0)
+    trial.push("hang")
+    worker = trial.start("work", 1, 600, 0, 1)
+    worker.prints("start hang")
+    worker.terminate()
+    worker.ends()
+    equal([job["data"] for job in trial.pop(wait_seconds=20)], ["hang"])
+
+
+def suspects(trial, mode):
+    """A lease on several jobs expires, as after a crash."""
+    trial.configure(delivery=mode, retryLimitCounts="deliveries")
+    for name in ("hold", "a", "b"):
+        trial.push(name, partition=name)
+    trial.call("pop/queue/jobs?consumerGroup=workers&subscriptionMode=all&partitions=3&leaseSeconds=1")
+    worker = trial.work(concurrency=5)
+    worker.prints("start hold")
+    trial.push("new")
+    assert "new" in [job["data"] for _ in range(3) for job in trial.pop()], "the worker pops beside a suspect"
+    equal(worker.jobs("start"), [*worker.jobs("end"), "hold"])
+    worker.release()
+    trial.push("last", partition="last")
+    worker.prints("end last")
+
+
+def chosen_retry_time(trial, mode):
+    trial.configure(delivery=mode, retryDelay=3_600_000)
+    trial.push("later")
+    trial.work().prints("end later")
+
+
 # A handler of the Java library has no notice of a lost lease, and no transaction on its own job. A stopping Java
 # worker half-closes its long poll instead, and waits 2 s for the response.
 WITHOUT_JAVA = (lost_transaction_response, lost_lease, stop_during_pop)
+WITHOUT_JAVA += (silent_connection, waiting_sends, spare_requests, time_limit, stop_limit, suspects, chosen_retry_time)
 
 
 def passes(scenario, library, arguments):

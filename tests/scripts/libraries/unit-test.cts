@@ -1,0 +1,20 @@
+// A user's unit test, compiled to CommonJS.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { QueenError, RecordingQueen, makeJob } from "queencell";
+
+test("a recording client keeps data as a handler would get it", async () => {
+  const queen = new RecordingQueen();
+  const job = makeJob("a.png", { attempt: 2 });
+  await queen.send("mails", new Date(0), { timeoutSeconds: 1 });
+  await queen.complete(job, [{ queue: "results", data: job.attempt }]);
+  assert.deepEqual(
+    queen.sent.map(({ data }) => data),
+    ["1970-01-01T00:00:00.000Z", 2],
+  );
+  assert.deepEqual(queen.completed, [job]);
+});
+
+test("import and require share their classes", async () => {
+  assert.equal((await import("queencell")).QueenError, QueenError);
+});
