@@ -54,7 +54,7 @@ class FailingMailIT {
     int attempts = 0;
     for (var reply :
         List.of(
-            "550 5.1.1 <relay@5.7.1.test> unknown",
+            "550 5.1.1 <sender@5.7.1.test> unknown",
             "450 4.1.2 domain not found",
             "550 no such user")) {
       signUp("stranger" + attempts + "@new.test", reply);
@@ -76,7 +76,7 @@ class FailingMailIT {
     var health = afterAttempts(attempts);
     assertEquals(3, health.body().get("consecutive_failures").intValue());
     assertEquals(
-        "the mail is rejected permanently: 550 relay not permitted", health.text("last_error"));
+        "the SMTP server refuses the mail: 550 relay not permitted", health.text("last_error"));
   }
 
   @Test
@@ -99,23 +99,33 @@ class FailingMailIT {
   }
 
   @Test
-  void aPermanentRejectionIsNotRetriedAndOtherMailIsDroppedAfterADay() throws Exception {
-    int attempts = 0;
-    for (var command : List.of("MAIL", "RCPT", ".")) {
-      invite(command, "550 no link#0123456789abcdef0123");
-      assertEquals(
-          "the mail is rejected permanently: 550 no link#…",
-          afterAttempts(++attempts).text("last_error"));
-      assertEquals("rejected", mailStatus());
-      assertEquals(0, state.count(QUEUED));
+  void onlyABadRecipientDropsAMailAtOnceAndOtherMailIsDroppedAfterADay() throws Exception {
+    invite("RCPT", "550 5.1.1 no link#0123456789abcdef0123");
+    assertEquals(
+        "the mail is rejected permanently: 550 5.1.1 no link#…",
+        afterAttempts(1).text("last_error"));
+    assertEquals("rejected", mailStatus());
+    assertEquals(0, state.count(QUEUED));
+
+    invite("MAIL", "550 5.7.1 unverified identity");
+    int attempts = 2;
+    afterAttempts(attempts);
+    for (var replies :
+        List.of(
+            Map.of(".", "550 5.4.5 over today's quota"),
+            Map.of("RCPT", "451 too many messages this hour"),
+            Map.of("RCPT", "550 log in first"),
+            Map.of("RCPT", "550 5.1.1 sender address rejected: user unknown"))) {
+      assertEquals("retrying", mailStatus());
+      retry(replies);
+      var health = afterAttempts(++attempts).body();
+      assertEquals(attempts - 1, health.get("consecutive_failures").intValue(), replies::toString);
     }
-    invite("RCPT", "450 mailbox busy");
-    afterAttempts(4);
     state.age(2);
     state.restart();
     Await.until("the mail is dropped", () -> state.count(QUEUED) == 0);
     assertEquals("dropped", mailStatus());
-    assertEquals(4, afterAttempts(4).body().get("dropped").intValue());
+    assertEquals(2, afterAttempts(attempts).body().get("dropped").intValue());
   }
 
   private void signUp(String email, String reply) {

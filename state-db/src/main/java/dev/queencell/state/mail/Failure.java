@@ -22,6 +22,8 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
     /** The mail is retried, because it is the cell's settings that the server rejects. */
     LOGIN("the SMTP server rejects the login"),
     DEFERRED("the SMTP server defers the mail"),
+    /** Retried too: a sending quota ends, and the operator can correct a sender. */
+    REFUSED("the SMTP server refuses the mail"),
     REJECTED("the mail is rejected permanently");
 
     final String text;
@@ -37,13 +39,22 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
   /** A server that rejects a mail may quote the link in it. */
   private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{16,}");
 
+  /** A reply may quote the recipient, whose words a stranger chooses. */
+  private static final Pattern ADDRESS = Pattern.compile("\\S*@\\S*");
+
   /**
-   * Replies to RCPT that concern every mail: a shutdown, an enhanced status code (RFC 3463) for the
-   * sender, the mail system or its policy, or such a text. Only the start counts, because the rest
-   * may quote the recipient.
+   * Replies to RCPT that blame the recipient: by an enhanced status code (RFC 3463) for its address
+   * or mailbox, or else in the usual words. Servers report a bad sender in the same way.
    */
-  private static final Pattern SERVER_WIDE =
-      Pattern.compile("(?i)421|\\d{3}[ -]([45]\\.([37]\\.|1\\.[78]\\b)|(relay|relaying|sender) )");
+  private static final Pattern BAD_RECIPIENT =
+      Pattern.compile(
+          "(?i)(?!421|.*\\bsender\\b)\\d{3}[ -]"
+              + "([45]\\.(1\\.([1-46]|10)|2\\.[12])\\b"
+              + "|(?![45]\\.[37]\\.).*\\b("
+              + "(no such|unknown|invalid|bad|unroute?able) (user|mailbox|recipient|address|domain)"
+              + "|(user|mailbox|recipient|address|domain) (is )?"
+              + "(unknown|unavailable|full|busy|not found|does not exist)"
+              + "|fully-qualified address))");
 
   private static final int DETAIL_CHARS_MAX = 300;
 
@@ -54,13 +65,15 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
     }
     var text = Objects.requireNonNullElse(error.getMessage(), error.getClass().getSimpleName());
     var line = TOKEN.matcher(text).replaceAll("…").replaceAll("\\p{Cc}+", " ").strip();
+    var detail = line.substring(0, Math.min(line.length(), DETAIL_CHARS_MAX));
+    var cause = causeOf(error);
     boolean ofRecipient =
         error instanceof AddressException
             || (error instanceof SMTPAddressFailedException
-                && causeOf(error) != Cause.LOGIN
-                && !SERVER_WIDE.matcher(line).lookingAt());
+                && cause != Cause.LOGIN
+                && BAD_RECIPIENT.matcher(ADDRESS.matcher(line).replaceAll("")).lookingAt());
     return new Failure(
-        causeOf(error), line.substring(0, Math.min(line.length(), DETAIL_CHARS_MAX)), ofRecipient);
+        ofRecipient && cause == Cause.REFUSED ? Cause.REJECTED : cause, detail, ofRecipient);
   }
 
   boolean isPermanent() {
@@ -80,7 +93,7 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
   private static Cause causeOfReply(int code) {
     return switch (code / 100) {
       case 4 -> Cause.DEFERRED;
-      case 5 -> LOGIN_REPLIES.contains(code) ? Cause.LOGIN : Cause.REJECTED;
+      case 5 -> LOGIN_REPLIES.contains(code) ? Cause.LOGIN : Cause.REFUSED;
       default -> Cause.UNAVAILABLE;
     };
   }
