@@ -203,7 +203,10 @@ groups:
           summary: "The last {{ $value }} attempts to send mail have failed; tools/tenant.sh mail shows the error"
 
       - alert: QueenCellCertificateExpiring
-        expr: queencell_proxy_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 > 0
+        expr: >-
+          queencell_proxy_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400 > 0
+          unless queencell_proxy_tls_certificate_expiry_timestamp_seconds - time()
+          > (queencell_proxy_tls_certificate_expiry_timestamp_seconds - queencell_proxy_tls_certificate_start_timestamp_seconds) / 4
         for: 5m
         labels: {severity: warning}
         annotations:

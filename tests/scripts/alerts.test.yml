@@ -86,11 +86,14 @@ tests:
           - exp_labels: {severity: critical, instance: b}
             exp_annotations: {summary: "The proxy at b gets no response from the tenant-state service"}
 
-  # Certificates that end after 20 minutes and after a year.
+  # Certificates that end after 20 minutes, a year and six days. The first and the last live six days.
   - interval: 1m
     input_series:
       - {series: 'queencell_proxy_tls_certificate_expiry_timestamp_seconds{instance="a"}', values: "1200+0x30"}
       - {series: 'queencell_proxy_tls_certificate_expiry_timestamp_seconds{instance="b"}', values: "31536000+0x30"}
+      - {series: 'queencell_proxy_tls_certificate_expiry_timestamp_seconds{instance="c"}', values: "518400+0x30"}
+      - {series: 'queencell_proxy_tls_certificate_start_timestamp_seconds{instance="a"}', values: "-517200+0x30"}
+      - {series: 'queencell_proxy_tls_certificate_start_timestamp_seconds{instance="c"}', values: "0+0x30"}
     alert_rule_test:
       - eval_time: 10m
         alertname: QueenCellCertificateExpiring

@@ -210,6 +210,10 @@ public final class ProxyMain implements AutoCloseable {
         () -> follower.isConnected() ? 1 : 0);
     if (tls != null) {
       metrics.gauge(
+          "tls_certificate_start_timestamp_seconds",
+          "When the certificate in use became valid",
+          () -> tls.notBefore().getEpochSecond());
+      metrics.gauge(
           "tls_certificate_expiry_timestamp_seconds",
           "When the certificate in use expires",
           () -> tls.notAfter().getEpochSecond());

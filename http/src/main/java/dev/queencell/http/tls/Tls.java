@@ -27,14 +27,17 @@ import org.slf4j.LoggerFactory;
  * TLS of a listener, from two PEM files. The files are read every second, since a renewal may swap
  * links or whole folders. New connections get a renewed certificate, and open ones go on. While the
  * files are unusable, for example between the writing of the two, the last good pair stays. The log
- * tells the end of each certificate, and warns daily from two weeks before that end.
+ * tells the end of each certificate, and warns daily once its renewal is overdue.
  *
  * <p>Thread-safe.
  */
 public final class Tls implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
   private static final int FILE_BYTES_MAX = 64 * 1024;
-  private static final Duration WARNING_AHEAD = Duration.ofDays(14);
+  private static final Duration WARNING_AHEAD_MAX = Duration.ofDays(14);
+
+  /** Automatic renewal usually starts with a third of the lifetime left. */
+  private static final int WARNING_LIFETIME_PARTS = 4;
 
   private final Path certificate;
   private final Path key;
@@ -44,6 +47,7 @@ public final class Tls implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().name("tls-renewal").factory());
   private List<String> inUse;
   private volatile Engines engines;
+  private volatile Instant notBefore;
   private volatile Instant notAfter;
   private Instant nextWarning;
 
@@ -66,6 +70,11 @@ public final class Tls implements AutoCloseable {
     var _ = renewal.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
   }
 
+  /** The start of the certificate in use. */
+  public Instant notBefore() {
+    return notBefore;
+  }
+
   /** The end of the certificate in use. */
   public Instant notAfter() {
     return notAfter;
@@ -85,10 +94,17 @@ public final class Tls implements AutoCloseable {
     var identity = PemIdentity.read(texts.getFirst(), texts.getLast());
     engines = Engines.of(identity, prefersNative);
     inUse = texts;
+    notBefore = identity.chain().getFirst().getNotBefore().toInstant();
     notAfter = identity.chain().getFirst().getNotAfter().toInstant();
-    nextWarning = notAfter.minus(WARNING_AHEAD);
+    nextWarning = firstWarning(notBefore, notAfter);
     LOG.info("the TLS certificate in {} is valid until {}", certificate, notAfter);
     warnOfEnd();
+  }
+
+  /** When renewal is overdue: in the last quarter of the lifetime, and its last two weeks. */
+  static Instant firstWarning(Instant notBefore, Instant notAfter) {
+    var share = Duration.between(notBefore, notAfter).dividedBy(WARNING_LIFETIME_PARTS);
+    return notAfter.minus(share.compareTo(WARNING_AHEAD_MAX) < 0 ? share : WARNING_AHEAD_MAX);
   }
 
   private void warnOfEnd() {

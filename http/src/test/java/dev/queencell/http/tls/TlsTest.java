@@ -1,0 +1,18 @@
+package dev.queencell.http.tls;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** When the log asks for a new certificate. */
+class TlsTest {
+  @ParameterizedTest
+  @CsvSource({"P6D, PT36H", "P44D, P11D", "P90D, P14D", "P3650D, P14D"})
+  void aShortLivedCertificateWarnsByItsLifetime(Duration lifetime, Duration ahead) {
+    var end = Instant.EPOCH.plus(lifetime);
+    assertEquals(end.minus(ahead), Tls.firstWarning(Instant.EPOCH, end));
+  }
+}
