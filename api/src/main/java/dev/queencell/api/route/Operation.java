@@ -27,6 +27,8 @@ public enum Operation {
   EPHEMERAL_ACK,
   /** The proxy asks the broker for the tenant's view of the OpenAPI document. */
   API_DOCUMENT,
+  /** A monitoring system reads the tenant's metrics. */
+  SCRAPE,
   /** The proxy only forwards it. */
   NONE;
 

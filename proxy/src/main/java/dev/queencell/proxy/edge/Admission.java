@@ -171,6 +171,7 @@ public final class Admission {
       case ACK, RENEWAL, EPHEMERAL_ACK -> Purpose.SETTLE;
       case POP, EPHEMERAL_POP -> exchange.route.acksAndPops() ? Purpose.SETTLE : Purpose.CONSUME;
       case PUSH, EPHEMERAL_PUSH, TRANSACTION, TIMERS_BATCH -> Purpose.PRODUCE;
+      case SCRAPE -> Purpose.SCRAPE;
       default -> Purpose.OTHER;
     };
   }

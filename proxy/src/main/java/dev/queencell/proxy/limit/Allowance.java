@@ -55,6 +55,8 @@ public final class Allowance {
     CONSUME,
     /** Acknowledges, renews or releases: always passes. */
     SETTLE,
+    /** Reads metrics: passes at a low rate, since Prometheus retries no scrape. */
+    SCRAPE,
     /** Anything else: denied. */
     OTHER
   }
@@ -80,6 +82,7 @@ public final class Allowance {
   private LongSupplier tokenWaitMs = () -> 0;
   private boolean shadowDenied;
   private boolean isOnProducerShare;
+  private boolean isAssuredScrape;
   private Slot slot = Slot.NONE;
   private long promisedBatch;
   private long advanceBytes;
@@ -132,6 +135,7 @@ public final class Allowance {
     if (purpose == Purpose.SETTLE) {
       use.noteWork();
     }
+    isAssuredScrape = purpose == Purpose.SCRAPE && use.takeScrape();
     int waitSeconds = use.awaitTokens(() -> tryRequest(purpose), tokenWaitMs);
     if (waitSeconds == ClusterUse.GRANTED) {
       if (purpose == Purpose.PRODUCE) {
@@ -158,7 +162,7 @@ public final class Allowance {
     }
     isOnProducerShare = purpose == Purpose.PRODUCE && use.takeRequestOfShare();
     boolean isOnCredit = purpose == Purpose.CONSUME && use.takeRequestOnCredit();
-    return isOnProducerShare || isOnCredit ? ClusterUse.GRANTED : waitSeconds;
+    return isOnProducerShare || isOnCredit || isAssuredScrape ? ClusterUse.GRANTED : waitSeconds;
   }
 
   /**
@@ -166,7 +170,7 @@ public final class Allowance {
    * moved before it. {@link #resume} follows the pause. A pause beyond the deadline is denied.
    */
   public long bytesPauseMs() {
-    long pauseMs = shadowDenied ? 0 : use.bytesPauseMs();
+    long pauseMs = shadowDenied || isAssuredScrape ? 0 : use.bytesPauseMs();
     if (pauseMs == 0) {
       return 0;
     }

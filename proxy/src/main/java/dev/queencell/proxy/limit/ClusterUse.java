@@ -28,6 +28,11 @@ public final class ClusterUse {
 
   private static final long EXCESS_BURST = 200;
 
+  /** Scrapes that pass whatever else the cluster has used. */
+  private static final double SCRAPES_PER_SECOND = 0.5;
+
+  private static final long SCRAPES_BURST = 5;
+
   /** Settlements leave the bucket of requests at most so many bursts below zero. */
   private static final long OVERDRAFT_BURSTS = 2;
 
@@ -70,8 +75,9 @@ public final class ClusterUse {
   private volatile long largeAnswerBytes;
   private volatile Holdings holdings;
 
-  // Made when it is first needed, which is never for most clusters.
+  // Made when first needed, which is never for most clusters.
   private Throttle excess;
+  private Throttle scrapes;
 
   ClusterUse(ClusterView cluster, CellUse cell) {
     this.cell = cell;
@@ -200,6 +206,14 @@ public final class ClusterUse {
     }
     bucket.takeRegardless(1);
     return true;
+  }
+
+  /** Whether a scrape is within the rate that passes even at the cluster's limits. */
+  synchronized boolean takeScrape() {
+    if (scrapes == null) {
+      scrapes = new Throttle(SCRAPES_PER_SECOND, SCRAPES_BURST, cell.clock.getAsLong());
+    }
+    return scrapes.tryTake(1, cell.clock.getAsLong());
   }
 
   /** Takes a settlement's token from an empty bucket. */

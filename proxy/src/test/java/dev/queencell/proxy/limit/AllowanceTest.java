@@ -65,6 +65,26 @@ class AllowanceTest implements Allowance.Notes {
     assertEquals(25 + 5 * 60, pushed + 2 * acknowledged, 5, "requests keep the plan's rate");
   }
 
+  @Test
+  void aClusterAtItsLimitsIsScrapedEveryTwoSecondsAndNoMoreOften() {
+    int scraped = 0;
+    for (int second = 0; second <= 60; second++) {
+      while (passes(Purpose.PRODUCE)) {
+        request().moved(MIB);
+      }
+      while (passes(Purpose.SCRAPE)) {
+        scraped++;
+      }
+      clock.pass(Duration.ofSeconds(1));
+    }
+    assertEquals(5 + 30, scraped);
+
+    clock.pass(Duration.ofSeconds(1));
+    var scrape = request();
+    scrape.takeRequest(Purpose.SCRAPE);
+    assertEquals(0, scrape.bytesPauseMs());
+  }
+
   @ParameterizedTest
   @CsvSource({"1, 1, 1", "1, 1, 8", "10, 10, 1", "100, 1, 8"})
   void workersWithABacklogLeaveASlowProducerItsPushes(int batch, int acks, int pushSize) {
