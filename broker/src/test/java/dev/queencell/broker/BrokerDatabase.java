@@ -15,7 +15,22 @@ public final class BrokerDatabase {
 
   /** A test class's own copy of the migrated template. */
   public static TestDatabase migrated() {
-    return TestDatabase.migrated("broker", MIGRATIONS);
+    return Boolean.getBoolean("queencell.clocksApart")
+        ? withClocksApart()
+        : TestDatabase.migrated("broker", MIGRATIONS);
+  }
+
+  /** The same after a forward step of the wall clock: broker time is two hours behind. */
+  public static TestDatabase withClocksApart() {
+    return TestDatabase.of(
+        "broker_stepped",
+        database -> {
+          migrate(database);
+          try (var session = database.getConnection();
+              var statement = session.createStatement()) {
+            statement.execute("UPDATE queen.clock SET periods = '{0, -7200000000, 0}'");
+          }
+        });
   }
 
   /** Runs the broker's migrations in a database. */

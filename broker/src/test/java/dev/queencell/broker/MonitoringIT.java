@@ -24,7 +24,7 @@ import tools.jackson.databind.JsonNode;
 /** A tenant's incidents and metrics, also while the tenant is unloaded. */
 @Timeout(120)
 class MonitoringIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.withClocksApart();
 
   private static final SkippingHost HOST = new SkippingHost();
   private static StateFixture cell;

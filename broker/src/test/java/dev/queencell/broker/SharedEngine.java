@@ -8,7 +8,7 @@ public record SharedEngine(OwnerEngine engine, ApiFixture api) implements AutoCl
   /** For the tests of the API that restart nothing and read no count of the whole broker. */
   public static final SharedService<SharedEngine> OF_JVM =
       new SharedService<>(
-          BrokerDatabase.migrated(),
+          BrokerDatabase.withClocksApart(),
           database -> {
             var engine = ApiFixture.engineOn(database);
             return new SharedEngine(engine, new ApiFixture(engine, true));

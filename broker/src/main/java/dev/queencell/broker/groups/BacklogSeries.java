@@ -92,7 +92,7 @@ public final class BacklogSeries {
     try {
       if (term.epoch != epoch) {
         epoch = term.epoch;
-        watchedSince = Instant.now();
+        watchedSince = term.wallTime();
       }
       var measured = Backlog.of(GroupCalls.listedBacklogs(term, all));
       var groups = measured.stream().map(Backlog::group).filter(Objects::nonNull).toList();

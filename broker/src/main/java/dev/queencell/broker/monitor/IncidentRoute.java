@@ -38,7 +38,7 @@ public record IncidentRoute(
     var counts =
         engine.queues(tenant).stream()
             .collect(Collectors.toMap(QueueView::name, QueueView::deadLetters));
-    var scan = new IncidentScan(Times.instant(store.nowMicros()), Duration.ofSeconds(seconds));
+    var scan = new IncidentScan(calls.term().wallTime(), Duration.ofSeconds(seconds));
     new Groups(calls).list(tenant, null).forEach(scan::addGroup);
     for (var newest : new DeadLetters(calls).newestByQueue(tenant, IncidentScan.OF_EACH_KIND_MAX)) {
       scan.addDeadLetters(

@@ -4,12 +4,12 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.entries.DueEntries;
 import dev.queencell.broker.http.Meters;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.ParticipantContext;
-import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.TransactionParticipant;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.ArrayList;
@@ -82,17 +82,13 @@ public final class Firing implements TransactionParticipant {
             calls,
             EntryKey.Kind.TIMER,
             () -> !maintenance.known() || maintenance.paused(Switches.Kind.TIMERS_FIRE),
-            entries -> new Firing(entries, wallMicros(calls.term()), cipher, counts));
+            entries -> new Firing(entries, Times.micros(calls.term().wallTime()), cipher, counts));
 
     meters.gauge(
         "queencell.timers.lag.seconds",
         "How long the oldest due timer has waited",
         due::lagSeconds);
     return due;
-  }
-
-  private static long wallMicros(Term term) {
-    return term.nowMicros() - term.timeline().offsetMicros();
   }
 
   @Override

@@ -123,7 +123,7 @@ public record GroupCalls(WriterCalls calls) {
    */
   public static Optional<QueueBacklog> copiedBacklog(
       Term term, UUID tenant, TenantSummary summary) {
-    var now = term.timeline().instant(term.nowMicros());
+    var now = term.wallTime();
     long deadLetters = summary.deadLetters().count();
     return term.parts
         .backlogs

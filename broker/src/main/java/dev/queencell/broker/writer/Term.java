@@ -27,6 +27,7 @@ import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -211,6 +212,11 @@ public final class Term {
   /** The time by which messages and entries are due; no later message is older. */
   public long nowMicros() {
     return parts.clock.now();
+  }
+
+  /** The present by the wall clock. Compare it, and never broker time, with a response's times. */
+  public Instant wallTime() {
+    return timeline().instant(nowMicros());
   }
 
   /** How broker time relates to the wall clock. */
