@@ -55,14 +55,14 @@ public final class CursorView {
     }
   }
 
-  /** Why a person should look at a cursor. */
-  enum Alarm {
-    PAUSED,
-    FAILING,
+  /** Why a person should look at a cursor; the most urgent first. */
+  public enum Alarm {
     NO_CONSUMER,
+    FAILING,
+    PAUSED,
     BEHIND;
 
-    String word() {
+    public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
@@ -131,11 +131,19 @@ public final class CursorView {
     return delivery.leaseId() != null;
   }
 
+  private boolean isRepeated() {
+    return delivery.failures() > 0
+        || delivery.retryAt() != null
+        || delivery.attempts() > (isLeased() ? 1 : 0);
+  }
+
+  /** Whether the next message has failed more often than is routine. */
+  boolean isFailing() {
+    return group.options.leasesSpans() ? isRepeated() : delivery.attempts() > (isLeased() ? 2 : 1);
+  }
+
   Reason reason() {
-    boolean repeated =
-        delivery.failures() > 0
-            || delivery.retryAt() != null
-            || delivery.attempts() > (isLeased() ? 1 : 0);
+    boolean repeated = isRepeated();
     if (delivery.limited() && !repeated && group.hasConsumer()) {
       return Reason.LIMITED;
     }
@@ -179,7 +187,7 @@ public final class CursorView {
     }
     return delivery.attempts() == 0
         ? reason() == Reason.DELAYED
-        : reason() != Reason.NO_CONSUMER && delivery.attempts() <= (isLeased() ? 2 : 1);
+        : reason() != Reason.NO_CONSUMER && !isFailing();
   }
 
   /** Whether the first message that was never delivered has waited long. */

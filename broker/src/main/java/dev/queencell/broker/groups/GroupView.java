@@ -122,12 +122,9 @@ public final class GroupView {
     return alarming().map(cursor -> cursor.alarm().word());
   }
 
-  /**
-   * When the oldest message with an alarm was due; without an alarm, when the next message was or
-   * is due.
-   */
+  /** When the next message was or is due. */
   public Optional<Instant> waitingSince() {
-    return alarming().or(() -> oldest(lagging())).map(cursor -> cursor.dueAt);
+    return oldest(lagging()).map(cursor -> cursor.dueAt);
   }
 
   /** The fields of the group's row that describe one cursor. */

@@ -1,6 +1,8 @@
 package dev.queencell.broker.monitor;
 
+import dev.queencell.broker.groups.CursorView.Alarm;
 import dev.queencell.broker.groups.GroupView;
+import dev.queencell.broker.groups.Stall;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.timers.SkippingSchedules;
 import java.time.Duration;
@@ -27,6 +29,8 @@ final class IncidentScan {
   record Incident(
       String kind, String queue, String name, String reason, long count, Instant since) {}
 
+  private record Stalled(Alarm cause, Incident incident) {}
+
   static final int OF_EACH_KIND_MAX = 20;
 
   /** Dead letters that follow each other within this time are one incident. */
@@ -36,9 +40,12 @@ final class IncidentScan {
   private final Duration threshold;
   private final List<Incident> others = new ArrayList<>();
 
-  /** Keeps the newest, so that abandoned groups do not hide a consumer that has just died. */
-  private final PriorityQueue<Incident> stalled =
-      new PriorityQueue<>(Comparator.comparing(Incident::since));
+  /**
+   * Keeps the most urgent and newest, so that no other groups hide a consumer that has just died.
+   */
+  private final PriorityQueue<Stalled> stalled =
+      new PriorityQueue<>(
+          Comparator.comparing(Stalled::cause).reversed().thenComparing(one -> one.incident.since));
 
   private Instant recheckAt;
 
@@ -51,17 +58,23 @@ final class IncidentScan {
   }
 
   void addGroup(GroupView group) {
-    var since = group.waitingSince().orElse(null);
-    if (since == null) {
+    var stall = Stall.of(group, threshold).orElse(null);
+    if (stall == null || !stall.isSettled()) {
+      // A consumer can die without any change of the backlog.
+      group.waitingSince().ifPresent(since -> recheckBy(since.plus(threshold)));
+    }
+    if (stall == null) {
       return;
     }
-    var alarm = group.alarm();
-    if (alarm.isEmpty() || isRecent(since)) {
-      recheckBy(since.plus(threshold));
-      return;
-    }
-    stalled.add(
-        new Incident("stalled_group", group.queue, group.name, alarm.get(), group.lag(), since));
+    var incident =
+        new Incident(
+            "stalled_group",
+            group.queue,
+            group.name,
+            stall.cause().word(),
+            group.lag(),
+            stall.since());
+    stalled.add(new Stalled(stall.cause(), incident));
     if (stalled.size() > OF_EACH_KIND_MAX) {
       stalled.remove();
     }
@@ -93,7 +106,9 @@ final class IncidentScan {
     var seconds =
         Optional.ofNullable(recheckAt)
             .map(at -> Math.max(0, Duration.between(now, at).toSeconds() + 1));
-    return Document.of("incidents", Stream.concat(stalled.stream(), others.stream()).toList())
+    return Document.of(
+            "incidents",
+            Stream.concat(stalled.stream().map(Stalled::incident), others.stream()).toList())
         .put("recheckInSeconds", seconds);
   }
 

@@ -1,0 +1,53 @@
+package dev.queencell.broker.groups;
+
+import dev.queencell.broker.groups.CursorView.Alarm;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * An alarm of a group that has lasted, and that neither a pause between two polls, a long job nor a
+ * limit of the queue explains.
+ *
+ * @param since when the waiting message became due
+ */
+public record Stall(Alarm cause, Instant since) {
+  /** The most urgent stall among a group's messages that have been due for the threshold. */
+  public static Optional<Stall> of(GroupView group, Duration threshold) {
+    long seconds = threshold.toSeconds();
+    boolean isSilent = !group.hasConsumer() && group.idleSeconds(Instant.EPOCH) >= seconds;
+    boolean isGone = isSilent && group.lagging().noneMatch(one -> one.state.open().leased() > 0);
+    return group
+        .lagging()
+        .filter(one -> one.alarm() != null && one.dueAt != null && one.lagSeconds() >= seconds)
+        .flatMap(
+            one ->
+                causeAt(one, isSilent, isGone).map(cause -> new Stall(cause, one.dueAt)).stream())
+        .min(Comparator.comparing(Stall::cause).thenComparing(Stall::since));
+  }
+
+  private static Optional<Alarm> causeAt(CursorView cursor, boolean isSilent, boolean isGone) {
+    if (cursor.alarm() == Alarm.PAUSED) {
+      return Optional.of(Alarm.PAUSED);
+    }
+    if (isGone) {
+      return Optional.of(Alarm.NO_CONSUMER);
+    }
+    if (cursor.isFailing()) {
+      return Optional.of(Alarm.FAILING);
+    }
+    var state = cursor.state;
+    var options = cursor.group.options;
+    // A rate also holds back a partition that has a permit at this instant.
+    boolean isThrottled =
+        state.delivery().limited() || (options.partitionRate() > 0 && !options.leasesSpans());
+    boolean waits = state.lag() > state.open().leased() && (isSilent || !isThrottled);
+    return waits ? Optional.of(Alarm.BEHIND) : Optional.empty();
+  }
+
+  /** Whether the stall stays as it is until somebody acts. */
+  public boolean isSettled() {
+    return cause == Alarm.NO_CONSUMER || cause == Alarm.PAUSED;
+  }
+}
