@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 class IncidentsIT extends FrontFixture {
   private TransactionRunner transactions;
   private IncidentWatch watch;
+  private String reason = "paused";
 
   @BeforeEach
   void watch() {
@@ -41,10 +42,14 @@ class IncidentsIT extends FrontFixture {
 
     report(7, false);
     report(7, true);
-    assertTrue(dueAfter(10_000).isEmpty(), "an abandoned tenant is not loaded again");
+    assertTrue(dueAfter(23 * 60).isEmpty(), "an abandoned tenant is loaded only for its reminder");
     state.client().put("/api/cp/tenants/acme/status", "{\"status\": \"suspended\"}");
-    report(0, false);
-    assertFalse(dueAfter(6).orElseThrow().served());
+    assertFalse(dueAfter(61).orElseThrow().served());
+    report(7, true);
+    assertTrue(dueAfter(10_000).isEmpty(), "a suspended tenant costs no check");
+    state.client().put("/api/cp/tenants/acme/status", "{\"status\": \"active\"}");
+    report(7, true);
+    assertTrue(dueAfter(6).orElseThrow().served());
   }
 
   @Test
@@ -67,6 +72,47 @@ class IncidentsIT extends FrontFixture {
     assertEquals(1, store(check, "g"));
     assertEquals(
         List.of("g"), json(console("GET", "/incidents", null, viewer)).findValuesAsString("name"));
+  }
+
+  @Test
+  void theDailyLimitOfLesserNoticesHoldsBackNoDeadConsumer() throws Exception {
+    report(1, true);
+    var check = dueAfter(6).orElseThrow();
+    List.of("a", "b", "c", "d", "e").forEach(group -> store(check, group));
+    assertEquals(5, store(check, "f"));
+    reason = "no_consumer";
+    assertEquals(6, store(check, "f"));
+    List.of("g", "h", "i", "j").forEach(group -> store(check, group));
+    assertEquals(10, store(check, "k"));
+  }
+
+  @Test
+  void aMutedQueueIsListedAndMailedOnlyOnceItIsUnmuted() throws Exception {
+    var ann = session("ann@acme.test");
+    assertEquals(403, mute("q", true, session("vic@acme.test")));
+    assertEquals(400, mute("", true, ann));
+    assertEquals(200, mute("q", true, ann));
+    assertEquals(200, mute("q", true, ann));
+    report(1, true);
+    assertEquals(0, store(dueAfter(6).orElseThrow(), "a"));
+    var listed = json(console("GET", "/incidents", null, ann));
+    assertEquals("[\"q\"]", listed.get("muted_queues").toString());
+    assertEquals(List.of("a"), listed.findValuesAsString("name"));
+    assertTrue(dueAfter(10_000).isEmpty(), "a muted queue has no reminder");
+
+    mute("another", true, ann);
+    mute("q", false, ann);
+    assertEquals(1, store(dueAfter(1).orElseThrow(), "a"));
+
+    state.execute(
+        "UPDATE queen_proxy.incident_watches SET muted_queues ="
+            + " (SELECT jsonb_agg('q' || n) FROM generate_series(1, 100) n)");
+    assertEquals(400, mute("q", true, ann));
+  }
+
+  private int mute(String queue, boolean muted, String session) throws Exception {
+    var body = Json.object().put("queue", queue).put("muted", muted);
+    return console("PUT", "/incidents", body.toString(), session).statusCode();
   }
 
   private void report(long backlog, boolean unattended) {
@@ -96,7 +142,11 @@ class IncidentsIT extends FrontFixture {
         Stream.of(groups)
             .map(
                 name ->
-                    Json.object().put("kind", "stalled_group").put("queue", "q").put("name", name))
+                    Json.object()
+                        .put("kind", "stalled_group")
+                        .put("queue", "q")
+                        .put("name", name)
+                        .put("reason", reason))
             .toList();
     transactions.change(tx -> Incidents.store(tx, check, found, null));
     return state.count("SELECT notices FROM queen_proxy.incident_watches");

@@ -55,10 +55,14 @@ final class NoticeCommands {
               : commands.plane.put(path, Json.object().put("mail_enabled", mail.equals("on")));
       var table =
           Table.of(answer.get("incidents"), "kind", "queue", "name", "count", "since", "reason");
+      var muted = answer.path("muted_queues");
       commands.print(
           answer,
-          "email notifications are %s\n\n%s"
-              .formatted(answer.get("mail_enabled").asBoolean() ? "on" : "off", table));
+          "email notifications are %s%s\n\n%s"
+              .formatted(
+                  answer.get("mail_enabled").asBoolean() ? "on" : "off",
+                  muted.isEmpty() ? "" : "; muted queues: " + muted,
+                  table));
     }
   }
 }

@@ -9,10 +9,13 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.util.UUID;
 
-/** A cluster's open incidents and the switch of their mails, for its members and for operators. */
+/**
+ * A cluster's open incidents and the settings of their mails, for its members and for operators.
+ */
 record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private static final String OF_MEMBERS = Caller.FRONT + "/api/console/incidents";
   private static final String OF_OPERATORS = "/api/cp/clusters/{cluster}/incidents";
+  private static final int QUEUE_CHARS_MAX = 255;
 
   void addTo(RoutesConfig routes) {
     routes.get(OF_MEMBERS, json(ctx -> show(console.enter(ctx, false).clusterId())));
@@ -31,8 +34,21 @@ record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   }
 
   private static Object setMail(TransactionRunner transactions, Context ctx, UUID clusterId) {
-    boolean enabled = Field.body(ctx).required("mail_enabled").flag();
-    return transactions.write(tx -> Incidents.setMail(tx, clusterId, enabled));
+    var body = Field.body(ctx);
+    var muted = body.optional("muted").flag();
+    var queue = muted == null ? null : body.required("queue").shortText(QUEUE_CHARS_MAX);
+    var enabled =
+        (muted == null ? body.required("mail_enabled") : body.optional("mail_enabled")).flag();
+    return transactions.write(
+        tx -> {
+          if (enabled != null) {
+            Incidents.setMail(tx, clusterId, enabled);
+          }
+          if (muted != null) {
+            Incidents.setMuted(tx, clusterId, queue, muted);
+          }
+          return Incidents.of(tx, clusterId);
+        });
   }
 
   private UUID clusterId(Context ctx) {

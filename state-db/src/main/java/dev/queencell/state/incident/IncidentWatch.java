@@ -18,7 +18,8 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Finds the tenants' incidents in two steps. One call for each cell gives the sums of all tenants,
  * unloaded ones too. Only a tenant whose sums have changed is then checked, which loads it, and at
- * most once within the threshold. So an abandoned tenant is loaded once, and never again.
+ * most once within the threshold. So an abandoned tenant is loaded once, and then only for the
+ * daily reminder of an open incident.
  *
  * <p>Only a check opens or ends an incident: a restart or a move repeats no notice. Thread-safe;
  * several processes share the checks.

@@ -5,8 +5,8 @@ import java.time.temporal.ChronoUnit;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The mail about a cluster's new incidents. The names of queues, groups and schedules stay out of
- * its subject.
+ * The mail about a cluster's incidents. The names of queues, groups and schedules stay out of its
+ * subject.
  */
 final class IncidentMails {
   static final String KIND = "incidents";
@@ -22,15 +22,16 @@ final class IncidentMails {
       text.append("The console lists %d more.\n\n".formatted(count - incidents.size()));
     }
     text.append(
-        "You get one email per incident. An admin can turn these emails off in the console,"
-            + " under Incidents.");
+        "Open incidents are repeated once a day. An admin can mute a queue or turn these emails off"
+            + " in the console, under Incidents.");
     var more = count > 1 ? ", and %d more".formatted(count - 1) : "";
-    return new Mail(slug + ": " + headline(incidents.get(0)) + more, text.toString());
+    var prefix = incidents.get(0).path("notified").asBoolean(false) ? ": reminder: " : ": ";
+    return new Mail(slug + prefix + headline(incidents.get(0)) + more, text.toString());
   }
 
   private static String headline(JsonNode incident) {
     return switch (incident.get("kind").asString()) {
-      case "stalled_group" -> "a consumer group has stalled";
+      case "stalled_group" -> "a consumer group " + state(incident);
       case "dead_letters" -> "a queue has new dead letters";
       default -> "a schedule keeps skipping runs";
     };
@@ -44,8 +45,8 @@ final class IncidentMails {
     var since = Instant.parse(incident.get("since").asString()).truncatedTo(ChronoUnit.SECONDS);
     return switch (incident.get("kind").asString()) {
       case "stalled_group" ->
-          "%s of the queue %s has stalled: %s.\nWaiting messages: %d, since %s."
-              .formatted(groupName(name), queue, whyStalled(reason), count, since);
+          "%s of the queue %s %s: %s.\nWaiting messages: %d, since %s."
+              .formatted(groupName(name), queue, state(incident), whyStalled(reason), count, since);
       case "dead_letters" ->
           "The queue %s has new dead letters.\nDead letters: %d, the newest from %s."
               .formatted(queue, count, since);
@@ -53,6 +54,10 @@ final class IncidentMails {
           "The schedule %s of the queue %s has skipped %d runs in a row, since %s.\nThe latest cause: %s."
               .formatted(Notices.quoted(name), queue, count, since, Notices.quoted(reason));
     };
+  }
+
+  private static String state(JsonNode group) {
+    return group.path("reason").asString("").equals("behind") ? "is lagging" : "has stalled";
   }
 
   private static String groupName(String name) {

@@ -159,6 +159,11 @@ class ConsoleNoticesIT extends ConsoleFixture {
     look("incidents");
     var text = ConsoleSelfServiceIT.mail(smtp, ANN, "shop: a consumer group has stalled");
     assertTrue(text.contains("\"billing\" of the queue \"orders\" has stalled: no consumer"), text);
+    pressIn("billing", "Mute queue");
+    sees("Muted queues");
+    look("incidents-muted");
+    press("Unmute queue");
+    assertThat(button("Unmute queue")).hasCount(0);
     assertEquals("no_consumer", json("account").at("/incidents/0/reason").asString());
     var scrape = cell.send(withKey("metrics"));
     assertTrue(scrape.headers().firstValue("Content-Type").orElseThrow().startsWith("text/plain"));

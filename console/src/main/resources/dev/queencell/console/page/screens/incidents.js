@@ -1,4 +1,4 @@
-// The cluster's open incidents, the switch of their mails, and how Prometheus scrapes the cluster.
+// The cluster's open incidents, the settings of their mails, and how Prometheus scrapes the cluster.
 import {
   Badge,
   Code,
@@ -38,7 +38,7 @@ const ALARMS = {
 const KINDS = {
   stalled_group: {
     title: "Stalled group",
-    screen: "groups",
+    screen: "group",
     details: ({ name, reason, count }) =>
       `${groupName(name)}: ${ALARMS[reason]}, ${some(count, "message")} waiting`,
   },
@@ -54,28 +54,47 @@ const KINDS = {
   },
 };
 
+/** @param {object} settings */
+const change = (settings) => put(PATH, settings).then(refresh, (error) => notify(error.message));
+
+/** @param {Incident} incident */
+const subject = ({ kind, queue, name }) =>
+  link(KINDS[kind].screen, { queue, group: kind === "stalled_group" ? name : null });
+
 /** @type {{ title: string, cell: (row: Incident) => unknown }[]} */
 const COLUMNS = [
-  { title: "Incident", cell: ({ kind }) => html`<${Badge} tone="bad">${KINDS[kind].title}<//>` },
   {
-    title: "Queue",
-    cell: ({ kind, queue }) => html`<a href=${link(KINDS[kind].screen, { queue })}>${queue}</a>`,
+    title: "Incident",
+    cell: ({ kind, reason }) =>
+      reason === "behind"
+        ? html`<${Badge} tone="warn">Lagging group<//>`
+        : html`<${Badge} tone="bad">${KINDS[kind].title}<//>`,
   },
+  { title: "Queue", cell: (row) => html`<a href=${subject(row)}>${row.queue}</a>` },
   { title: "Details", cell: (row) => KINDS[row.kind].details(row) },
   { title: "Open since", cell: ({ since }) => dateTime(since) },
 ];
 
-/** @param {{ enabled: boolean }} properties */
-function MailSwitch({ enabled }) {
-  if (useOffer().data?.mail === false) {
+/** @param {string[]} muted */
+const muteColumn = (muted) => ({
+  title: "Actions",
+  kind: "buttons",
+  cell: (/** @type {{ queue: string }} */ { queue }) => html`
+    <button onClick=${() => change({ queue, muted: !muted.includes(queue) })}>
+      ${muted.includes(queue) ? "Unmute queue" : "Mute queue"}
+    </button>`,
+});
+
+/** @param {{ enabled: boolean, hasMail: boolean }} properties */
+function MailSwitch({ enabled, hasMail }) {
+  if (!hasMail) {
     return html`<${Strip} title="This service sends no email">Poll /api/v1/account for these incidents, or use Prometheus.<//>`;
   }
-  const toggle = () =>
-    put(PATH, { mail_enabled: !enabled }).then(refresh, (error) => notify(error.message));
+  const toggle = () => change({ mail_enabled: !enabled });
   return html`
     <${Strip} title=${enabled ? "Email notifications are on" : "Email notifications are off"}
       actions=${session.may("admin") && html`<button onClick=${toggle}>${enabled ? "Turn off emails" : "Turn on emails"}</button>`}>
-      ${enabled ? "The admins get one email per incident, up to five per day." : "Incidents are still listed here and at /api/v1/account."}
+      ${enabled ? "The admins get an email when an incident opens or gets worse, and a daily reminder." : "Incidents are still listed here and at /api/v1/account."}
     <//>`;
 }
 
@@ -86,10 +105,29 @@ const scrapeConfig = () => `scrape_configs:
     authorization: {credentials_file: queen.key}
     static_configs: [{targets: ["${location.host}"]}]`;
 
-/** @param {{ mail_enabled: boolean, incidents: Incident[] }} response */
-const show = ({ mail_enabled, incidents }) => html`
-  <${MailSwitch} enabled=${mail_enabled} />
-  <${Table} label="Incidents" columns=${COLUMNS} rows=${incidents} empty=${html`<${Empty} title="No open incidents" />`} />`;
+/** @typedef {{ mail_enabled: boolean, muted_queues: string[], incidents: Incident[] }} Listing */
+
+/** @param {{ queues: string[], actions: object[] }} properties */
+function MutedQueues({ queues, actions }) {
+  const name = { title: "Queue", cell: (/** @type {{ queue: string }} */ row) => row.queue };
+  return html`
+    <${Section} title="Muted queues" about="Their incidents are listed, but not emailed.">
+      <${Table} label="Muted queues" columns=${[name, ...actions]} rows=${queues.map((queue) => ({ id: queue, queue }))} />
+    <//>`;
+}
+
+/** @param {Listing} listing */
+function OpenIncidents({ mail_enabled, muted_queues, incidents }) {
+  const hasMail = useOffer().data?.mail !== false;
+  const actions = hasMail && session.may("admin") ? [muteColumn(muted_queues)] : [];
+  return html`
+    <${MailSwitch} enabled=${mail_enabled} hasMail=${hasMail} />
+    <${Table} label="Incidents" columns=${[...COLUMNS, ...actions]} rows=${incidents} empty=${html`<${Empty} title="No open incidents" />`} />
+    ${muted_queues.length > 0 && html`<${MutedQueues} queues=${muted_queues} actions=${actions} />`}`;
+}
+
+/** @param {Listing} listing */
+const show = (listing) => html`<${OpenIncidents} ...${listing} />`;
 
 export default function Incidents() {
   return html`
