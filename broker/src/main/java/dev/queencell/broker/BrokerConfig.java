@@ -72,6 +72,11 @@ record BrokerConfig(
 
   /** The same for a broker whose commits are watched. */
   static BrokerConfig read(Settings settings, CommitWatch watch) {
+    return read(settings, watch, Host.system());
+  }
+
+  /** The same with another source of time and threads. */
+  static BrokerConfig read(Settings settings, CommitWatch watch, Host host) {
     int port = settings.integer("PORT", PORT, 0, PORT_MAX);
     var bindAddr = settings.text("QUEEN_BIND_ADDR", "127.0.0.1");
     if (carriesPort(bindAddr)) {
@@ -84,7 +89,7 @@ record BrokerConfig(
     var config =
         new BrokerConfig(
             api(settings, bindAddr, port),
-            engine(settings, ownUrl, watch),
+            engine(settings, ownUrl, watch, host),
             AuthSettings.read(settings),
             spool(settings, ownUrl),
             disk(settings),
@@ -140,7 +145,8 @@ record BrokerConfig(
     return new ApiConfig.Autopilot(Mode.valueOf(mode.toUpperCase(Locale.ROOT)), batch);
   }
 
-  private static EngineConfig engine(Settings settings, String ownUrl, CommitWatch watch) {
+  private static EngineConfig engine(
+      Settings settings, String ownUrl, CommitWatch watch, Host host) {
     var address = DatabaseAddress.read(settings, "PG", PG_PORT, "queencell");
     // Accepted and without effect: a broker has one writer.
     settings.integer("QUEENCELL_LANES", 1, 1, LANES_MAX);
@@ -155,7 +161,7 @@ record BrokerConfig(
         HttpServer::together,
         pace(settings),
         new Shares(Shares.ANSWER_BYTES),
-        Host.system());
+        host);
   }
 
   private static long planned(Part part) {
