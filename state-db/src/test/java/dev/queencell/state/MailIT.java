@@ -66,6 +66,7 @@ class MailIT {
       assertEquals("ann@acme.test", mails[0].getHeader("To", ","));
       assertEquals("acme is near its monthly quota", mails[0].getSubject());
       assertTrue(mails[0].getContent().toString().contains("9 of its 10"));
+      assertTrue(mails[0].getContent().toString().contains("/console/usage?cluster=acme"));
       assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
       linksAreMailedOnlyToAccountsAndOnlySoOften(state, server);
       aTenantsNameStaysOutOfTheSubject(state, server);

@@ -16,7 +16,8 @@ final class IncidentMails {
   static Mail of(String slug, JsonNode payload) {
     var incidents = payload.get("incidents");
     int count = payload.get("count").intValue();
-    var text = new StringBuilder();
+    var tenant = Notices.quoted(payload.path("tenant_name").asString(slug));
+    var text = new StringBuilder("In the cluster %s of %s:\n\n".formatted(slug, tenant));
     incidents.forEach(incident -> text.append(describe(incident)).append("\n\n"));
     if (count > incidents.size()) {
       text.append("The console lists %d more.\n\n".formatted(count - incidents.size()));

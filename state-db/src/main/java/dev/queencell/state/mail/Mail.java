@@ -7,8 +7,8 @@ import java.util.stream.Stream;
  * The subject and the plain text of a mail. A subject holds no text of a user, except for a slug.
  */
 record Mail(String subject, String text) {
-  Mail withConsole(String address) {
-    return new Mail(subject, "%s\n\nThe console: %s/console/".formatted(text, address));
+  Mail withConsole(String address, String screen) {
+    return new Mail(subject, "%s\n\nThe console: %s/console/%s".formatted(text, address, screen));
   }
 
   /** Signs the mail with the service's name and the operator's contact, where they are set. */

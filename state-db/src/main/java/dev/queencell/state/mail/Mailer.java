@@ -40,6 +40,8 @@ public final class Mailer {
     }
   }
 
+  private record Subject(String tenantName, String clusterSlug) {}
+
   private static final Logger LOG = LoggerFactory.getLogger(Mailer.class);
 
   private final Links links;
@@ -123,6 +125,20 @@ public final class Mailer {
         : Optional.of(Notices.ofLink(link.get(), links.mint(tx, id)));
   }
 
+  private Optional<Mail> ofNotice(Tx tx, Row row) throws SQLException {
+    var payload = row.payload().deepCopy();
+    tx.one(
+            "mail/subject",
+            Subject.class,
+            row.text("tenant_id"),
+            row.text("cluster_id"),
+            row.recipient())
+        .ifPresent(
+            of -> payload.put("tenant_name", of.tenantName).put("cluster_slug", of.clusterSlug));
+    return Notices.of(row.kind(), payload)
+        .map(mail -> mail.withConsole(links.address(), ConsoleLink.of(row.kind(), payload)));
+  }
+
   /** A tenant is closed or deleted only after one of its own people was mailed the date. */
   private static void noteSent(Tx tx, Row row) throws SQLException {
     if (row.isLink()) {
@@ -159,7 +175,7 @@ public final class Mailer {
     var mail =
         row.isLink()
             ? transactions.write(tx -> ofLink(tx, row))
-            : Notices.of(row.kind(), row.payload()).map(one -> one.withConsole(links.address()));
+            : transactions.read(tx -> ofNotice(tx, row));
     if (mail.isEmpty()) {
       transactions.change(tx -> tx.change("mail/remove", row.id()));
       return;

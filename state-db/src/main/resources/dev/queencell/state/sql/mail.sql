@@ -15,6 +15,18 @@ SELECT kind, payload || jsonb_build_object('to_operator', ?::boolean), unnest(?:
 FROM queen_proxy.outbox
 WHERE id = ?;
 
+-- name: subject
+-- Primary keys, or clusters_tenant. Takes a notice's tenant, its cluster or NULL, and its recipient. Of a tenant's
+-- clusters, one comes first in which the recipient is an admin, then one with another role.
+SELECT (SELECT name FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_name, c.slug AS cluster_slug
+FROM unnest(
+  CASE WHEN ?2::uuid IS NULL THEN ARRAY(SELECT id FROM queen_proxy.clusters WHERE tenant_id = ?1::uuid) ELSE ARRAY[?2::uuid] END
+) AS wanted (id)
+CROSS JOIN LATERAL (SELECT * FROM queen_proxy.clusters WHERE id = wanted.id OFFSET 0) AS c
+ORDER BY (SELECT role <> 'admin' FROM queen_proxy.cluster_roles
+          WHERE cluster_id = c.id AND user_id = (SELECT id FROM queen_proxy.users WHERE email = ?3)), c.slug
+LIMIT 1;
+
 -- name: addressed
 UPDATE queen_proxy.outbox SET mail_at = NULL WHERE id = ?;
 

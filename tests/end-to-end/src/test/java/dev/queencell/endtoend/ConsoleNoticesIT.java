@@ -124,6 +124,8 @@ class ConsoleNoticesIT extends ConsoleFixture {
                 Map.of(
                     "tenant_slug",
                     "shop",
+                    "tenant_name",
+                    "Müller & Söhne",
                     "cell",
                     "bench",
                     "admin_email",
@@ -164,6 +166,11 @@ class ConsoleNoticesIT extends ConsoleFixture {
     look("incidents-muted");
     press("Unmute queue");
     assertThat(button("Unmute queue")).hasCount(0);
+    assertTrue(text.contains("Müller & Söhne"), text);
+    var link = text.replaceFirst("(?s).*The console: (\\S+).*", "$1");
+    assertTrue(link.contains("cluster=shop"), link);
+    page.navigate(link);
+    sees("billing: No consumer");
     assertEquals("no_consumer", json("account").at("/incidents/0/reason").asString());
     var scrape = cell.send(withKey("metrics"));
     assertTrue(scrape.headers().firstValue("Content-Type").orElseThrow().startsWith("text/plain"));
@@ -185,10 +192,12 @@ class ConsoleNoticesIT extends ConsoleFixture {
     Await.until("the key is refused", () -> cell.send(withKey("metrics")).statusCode() == 403);
     var day = json("account").get("deletion_at").asString().split("T", -1)[0];
     for (var recipient : List.of(ANN, BOB, CONTACT)) {
-      assertTrue(
+      var text =
           ConsoleSelfServiceIT.mail(
-                  smtp, recipient, "shop is closed, and will be deleted on " + day)
-              .contains("by " + ANN));
+              smtp, recipient, "shop is closed, and will be deleted on " + day);
+      assertTrue(text.contains("by " + ANN), text);
+      assertTrue(
+          text.contains(recipient.equals(CONTACT) ? "tenant?tenant=shop" : "?cluster=shop"), text);
     }
 
     open(OPERATOR, "tenants?search=" + BOB);
