@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Gives one queue millions of finished partitions; prints the broker's live heap, and times a first push and a seek.
 
-Usage: tests/bench/entities.py [COUNT]    default 5000000; the cell is that of QUEENCELL_HOME. Needs jcmd.
+Usage: tests/bench/finished.py [COUNT]    default 5000000; the cell is that of QUEENCELL_HOME. Needs jcmd.
 
 The script restarts the cell, and leaves its messages there: take a cell that you can purge.
 """
