@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.engine.ExtendOutcome;
+import dev.queencell.broker.engine.KnownQueues;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
@@ -117,6 +118,11 @@ public final class FixtureEngine implements Engine {
   @Override
   public Runnable burst() {
     return () -> {};
+  }
+
+  @Override
+  public KnownQueues knownQueues(UUID tenant) {
+    return KnownQueues.NONE;
   }
 
   @Override

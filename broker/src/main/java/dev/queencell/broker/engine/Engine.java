@@ -87,6 +87,9 @@ public interface Engine extends AutoCloseable {
   CompletableFuture<Void> startCapCheck(
       UUID tenant, List<Destination> destinations, QueueCaps caps);
 
+  /** A tenant's queues as far as memory knows, also while the database is away. Does not wait. */
+  KnownQueues knownQueues(UUID tenant);
+
   /** Starts a pop; the ticket's future has the answer. */
   PopTicket pop(PopRequest request);
 

@@ -314,7 +314,8 @@ public final class Pushes implements AutoCloseable {
   private List<PushOutcome> spoolAll(UUID tenant, List<PushItem> items, QueueCaps caps) {
     if (caps.isEnforced
         && !caps.isUnlimited()
-        && !destinations.add(tenant, Destination.of(items), caps)) {
+        && !destinations.add(
+            tenant, Destination.of(items), caps, () -> engine.knownQueues(tenant))) {
       return failed(items, TOO_MANY_NAMES);
     }
     var named = items.stream().map(this::named).toList();

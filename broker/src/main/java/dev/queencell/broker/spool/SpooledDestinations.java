@@ -1,6 +1,7 @@
 package dev.queencell.broker.spool;
 
 import dev.queencell.broker.engine.Destination;
+import dev.queencell.broker.engine.KnownQueues;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.share.HeapPlan;
 import java.util.ArrayList;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * The queues and partitions that tenants with caps have spooled messages for. The replay must store
@@ -48,31 +50,65 @@ final class SpooledDestinations {
     return all;
   }
 
-  /** Remembers a push's destinations; false when the spooled names alone would exceed the caps. */
-  synchronized boolean add(UUID tenant, List<Destination> pushed, QueueCaps caps) {
-    var known = of(tenant);
+  /**
+   * Remembers a push's destinations; false when the spooled names exceed the caps, and are not
+   * explained by what exists.
+   *
+   * @param existing is asked only beyond the caps
+   */
+  synchronized boolean add(
+      UUID tenant, List<Destination> pushed, QueueCaps caps, Supplier<KnownQueues> existing) {
     var added = added(tenant, pushed);
-    long queues = known.size();
-    for (var queue : added.entrySet()) {
-      int partitions = known.getOrDefault(queue.getKey(), Set.of()).size();
-      if ((partitions == 0 && ++queues > caps.queuesMax)
-          || partitions + queue.getValue().size()
-              > (long) QueueCaps.PARTITIONS_FACTOR * caps.partitionsMax) {
-        return false;
-      }
+    if (!fits(of(tenant), added, caps, KnownQueues.NONE)
+        && !fits(of(tenant), added, caps, existing.get())) {
+      return false;
     }
-    added.forEach((queue, names) -> names.forEach(name -> remember(tenant, queue, name)));
+    // Names would fill the memory before they reached a higher cap.
+    boolean countsPartitions = caps.partitionsMax < BYTES_MAX / NAME_OVERHEAD_BYTES;
+    added.forEach((queue, names) -> remember(tenant, queue, countsPartitions ? names : Set.of()));
     return true;
   }
 
-  private synchronized void remember(UUID tenant, String queue, String partition) {
-    if (bytes.get() < BYTES_MAX) {
-      byTenant
-          .computeIfAbsent(tenant, _ -> new HashMap<>())
-          .computeIfAbsent(queue, _ -> new HashSet<>())
-          .add(partition);
-      bytes.addAndGet(NAME_OVERHEAD_BYTES + 2L * (queue.length() + partition.length()));
+  private static boolean fits(
+      Map<String, Set<String>> spooled,
+      Map<String, Set<String>> added,
+      QueueCaps caps,
+      KnownQueues existing) {
+    long queues =
+        spooled.size()
+            + added.keySet().stream().filter(queue -> !spooled.containsKey(queue)).count();
+    for (var queue : added.keySet()) {
+      boolean mayBeNew =
+          !spooled.containsKey(queue) && !existing.partitionCounts().containsKey(queue);
+      long newPartitions =
+          spooled.getOrDefault(queue, Set.of()).size()
+              + added.get(queue).size()
+              - existing.partitionsAtMost(queue);
+      if ((mayBeNew && queues > Math.max(caps.queuesMax, existing.unloadedQueues()))
+          || newPartitions > (long) QueueCaps.PARTITIONS_FACTOR * caps.partitionsMax) {
+        return false;
+      }
     }
+    return true;
+  }
+
+  private void remember(UUID tenant, String queue, Set<String> partitions) {
+    if (of(tenant).containsKey(queue) || reserve(queue)) {
+      var names =
+          byTenant
+              .computeIfAbsent(tenant, _ -> new HashMap<>())
+              .computeIfAbsent(queue, _ -> new HashSet<>());
+      partitions.stream().takeWhile(this::reserve).forEach(names::add);
+    }
+  }
+
+  /** Counts the memory of a name; false when none is left. */
+  private boolean reserve(String name) {
+    if (bytes.get() >= BYTES_MAX) {
+      return false;
+    }
+    bytes.addAndGet(NAME_OVERHEAD_BYTES + 2L * name.length());
+    return true;
   }
 
   private Map<String, Set<String>> of(UUID tenant) {

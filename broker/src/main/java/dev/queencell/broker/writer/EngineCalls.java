@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.engine.ExtendOutcome;
+import dev.queencell.broker.engine.KnownQueues;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.PartitionId;
@@ -130,6 +131,11 @@ public abstract class EngineCalls implements Engine {
           }
         };
     return terms.required().start(new WriterTask<>(tenant, check));
+  }
+
+  @Override
+  public KnownQueues knownQueues(UUID tenant) {
+    return terms.knownQueues(tenant);
   }
 
   @Override

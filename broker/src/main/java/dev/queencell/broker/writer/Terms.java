@@ -1,22 +1,30 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.engine.KnownQueues;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.HeapPlan;
+import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.BrokerTime;
 import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.tenant.Tenants;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The role of this broker, and the requests that wait until it serves: those that come while it
@@ -61,6 +69,12 @@ public final class Terms {
    */
   private volatile BrokerTime time;
 
+  /**
+   * By tenant and queue, the numbers of partitions when the last term ended; kept until the next
+   * one. Guarded by this.
+   */
+  private Map<UUID, Map<String, Integer>> lastPartitionCounts = Map.of();
+
   private record State(Role role, Term term, String ownerUrl) {}
 
   /** A waiting request. A parked pop has its own timeout, and is not counted in the bound. */
@@ -91,11 +105,35 @@ public final class Terms {
         }
         tenants = next;
         time = term == null ? null : term.parts.clock.time;
+        lastPartitionCounts = Map.of();
+      } else if (state.term != null) {
+        lastPartitionCounts = partitionCounts(state.term.queues.all().stream());
       }
       state = now;
       leaving = role == Role.LOADING ? List.of() : List.copyOf(waiting);
     }
     leaving.forEach(request -> settle(request.next, now));
+  }
+
+  /** As {@link Engine#knownQueues}. During a term, this passes over all queues in memory. */
+  synchronized KnownQueues knownQueues(UUID tenant) {
+    var counts =
+        state.term == null
+            ? lastPartitionCounts
+            : partitionCounts(
+                state.term.queues.all().stream()
+                    .filter(queue -> queue.key.tenant().equals(tenant)));
+    var unloaded = Objects.requireNonNullElse(tenants.summary(tenant), TenantSummary.UNKNOWN);
+    return new KnownQueues(
+        counts.getOrDefault(tenant, Map.of()), unloaded.queues(), unloaded.partitions());
+  }
+
+  /** Reads counters beside the writer, so a count may be slightly out of date. */
+  private static Map<UUID, Map<String, Integer>> partitionCounts(Stream<Queue> queues) {
+    return queues.collect(
+        Collectors.groupingBy(
+            queue -> queue.key.tenant(),
+            Collectors.toMap(queue -> queue.key.name(), Queue::partitionCount, Math::max)));
   }
 
   Timeline timeline() {

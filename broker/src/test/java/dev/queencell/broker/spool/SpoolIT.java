@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -156,6 +157,23 @@ class SpoolIT {
     var statuses = List.of(pushCapped("a"), pushCapped("b"), pushCapped("c"), pushCapped("a"));
     comeBack();
     assertEquals(List.of("buffered", "buffered", "failed", "buffered"), statuses);
+  }
+
+  @Test
+  void aLoweredCapRefusesNoQueueThatExists() {
+    var queues = List.of("a", "b", "c");
+    queues.forEach(queue -> ann.push(queue, "p", "before the cap"));
+    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":true}").status());
+    var paused = queues.stream().map(this::pushCapped).toList();
+    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":false}").status());
+    assertEquals(List.of("buffered", "buffered", "buffered"), paused);
+    Await.until("all is replayed", () -> pending() == 0);
+    ann.push("d", "p", "before the cap");
+
+    crash();
+    var statuses = Stream.of("a", "b", "c", "new", "d").map(this::pushCapped).toList();
+    comeBack();
+    assertEquals(List.of("buffered", "buffered", "buffered", "failed", "buffered"), statuses);
   }
 
   private int pending() {
