@@ -90,6 +90,13 @@ class ReadCountsIT {
     withFewReads(() -> client.get("/api/v1/" + path));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"limit=1000", "contains=first", "transactionId=first"})
+  void aMessageListReadsItsSegmentsTogether(String query) {
+    var page = withFewReads(() -> client.get("/api/v1/messages?" + query)).json();
+    assertEquals("first", page.findValuesAsString("payload").getLast());
+  }
+
   @Test
   void aFetchReadsItsEntriesTogether() {
     var fetch = Json.object();

@@ -1,20 +1,18 @@
 package dev.queencell.broker.browse;
 
+import dev.queencell.broker.engine.MessageOrder;
 import dev.queencell.broker.engine.PartitionState;
-import dev.queencell.broker.http.Times;
-import dev.queencell.broker.http.Window;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.sql.Statements;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Walks over the segments of several partitions, newest first over all of them, from an instant
@@ -29,45 +27,55 @@ final class BrowseWalk {
   /** Segments that are read of a partition at once when its turn comes again. */
   private static final int STEP_SEGMENTS = 64;
 
-  private static final Comparator<SegmentHead> NEWEST_FIRST =
-      Comparator.comparingLong(SegmentHead::createdAtMicros)
-          .thenComparingLong(head -> head.partition().id())
-          .reversed();
+  /** That read also brings a few segments of the other partitions whose turn is near. */
+  private static final int NEAR_PARTITIONS = 256;
+
+  private static final int NEAR_STEP_SEGMENTS = 4;
+
+  /** Stragglers that are read at once. */
+  private static final int STEP_STRAGGLERS = 5_000;
 
   private final WriterCalls calls;
-  private final long fromMicros;
+  private final MessageOrder floor;
   private final Map<Long, PartitionState> partitions = new HashMap<>();
 
-  /** For each partition, the segments that were read and not returned yet, newest first. */
-  private final PriorityQueue<Deque<SegmentHead>> runs =
-      new PriorityQueue<>(Comparator.comparing(Deque::getFirst, NEWEST_FIRST));
+  /** The segments that were read and not returned yet, newest first. */
+  private final TreeSet<SegmentHead> ahead =
+      new TreeSet<>(Comparator.comparing(SegmentHead::order).reversed());
 
-  BrowseWalk(WriterCalls calls, List<PartitionState> walked, Window window) {
+  /** By partition, the lowest offset that was read. */
+  private final Map<Long, Long> readDownTo = new HashMap<>();
+
+  /** The straggler after which more may be stored; or null. */
+  private MessageOrder lastStraggler;
+
+  /** Walks over the segments that begin before {@code ceiling}, and not before {@code floor}. */
+  BrowseWalk(
+      WriterCalls calls, List<PartitionState> walked, MessageOrder floor, MessageOrder ceiling) {
     this.calls = calls;
-    this.fromMicros = calls.timeline().firstAt(Times.micros(window.from()));
+    this.floor = floor;
     walked.forEach(partition -> partitions.put(partition.id(), partition));
-    long toMicros = calls.timeline().firstAt(Times.micros(window.toMinuteEnd()));
     var searches = walked.stream().map(Search::new).toList();
     var open = new ArrayList<>(searches);
     while (!open.isEmpty()) {
       var ids = open.stream().mapToLong(search -> search.partitionId).toArray();
       var offsets = open.stream().mapToLong(search -> search.probe).toArray();
       var heads = calls.read(SQL, tx -> tx.byId("find_segments_at", this::head, ids, offsets));
-      open.forEach(search -> search.see(heads.get(search.partitionId), toMicros));
+      open.forEach(search -> search.see(heads.get(search.partitionId), ceiling));
       open.removeIf(search -> search.low > search.high);
     }
     for (var search : searches) {
       if (search.found != null) {
-        add(new ArrayDeque<>(List.of(search.found)));
+        add(search.found);
       }
     }
-    addStragglers(walked, toMicros);
+    addStragglers(ceiling);
   }
 
-  /** Adds the open messages whose segments are gone, as one run for all partitions. */
-  private void addStragglers(List<PartitionState> walked, long toMicros) {
+  /** Adds the next open messages whose segments are gone. */
+  private void addStragglers(MessageOrder before) {
     var trimmed =
-        walked.stream()
+        partitions.values().stream()
             .filter(partition -> partition.firstOffset() > 0 && !partition.options().leasesSpans())
             .toList();
     if (trimmed.isEmpty()) {
@@ -75,17 +83,22 @@ final class BrowseWalk {
     }
     var ids = trimmed.stream().mapToLong(PartitionState::id).toArray();
     var firsts = trimmed.stream().mapToLong(PartitionState::firstOffset).toArray();
-    // One more than a page looks at, so that a page that can't show all says so.
-    int most = MessageBrowser.SEGMENTS_MAX + 1;
     var heads =
         calls.read(
             SQL,
             tx ->
                 tx.list(
-                    "read_copy_heads", this::copyHead, ids, firsts, fromMicros, toMicros, most));
-    if (!heads.isEmpty()) {
-      add(new ArrayDeque<>(heads));
-    }
+                    "read_copy_heads",
+                    this::copyHead,
+                    ids,
+                    firsts,
+                    floor.micros(),
+                    before.micros(),
+                    before.partitionId(),
+                    before.offset(),
+                    STEP_STRAGGLERS));
+    heads.forEach(this::add);
+    lastStraggler = heads.size() == STEP_STRAGGLERS ? heads.getLast().order() : null;
   }
 
   private SegmentHead copyHead(ResultSet row) throws SQLException {
@@ -96,27 +109,43 @@ final class BrowseWalk {
   /** The next segments; none at the end. */
   List<SegmentHead> next(int segmentsMax) {
     var heads = new ArrayList<SegmentHead>();
-    while (heads.size() < segmentsMax && !runs.isEmpty()) {
-      var run = runs.remove();
-      var head = run.removeFirst();
-      if (run.isEmpty() && head.base() > head.partition().firstOffset()) {
-        long id = head.partition().id();
-        run.addAll(
-            calls.read(
-                SQL, tx -> tx.list("read_heads_back", this::head, id, head.base(), STEP_SEGMENTS)));
-      }
-      if (!run.isEmpty()) {
-        add(run);
+    while (heads.size() < segmentsMax && !ahead.isEmpty()) {
+      var head = ahead.removeFirst();
+      if (hasUnreadBelow(head)) {
+        readBelow(head);
+      } else if (head.order().equals(lastStraggler)) {
+        addStragglers(lastStraggler);
       }
       heads.add(head);
     }
     return heads;
   }
 
-  private void add(Deque<SegmentHead> run) {
-    var head = run.getFirst();
-    if (head.createdAtMicros() >= fromMicros && head.end() > head.first()) {
-      runs.add(run);
+  private boolean hasUnreadBelow(SegmentHead head) {
+    return head.base() > head.partition().firstOffset()
+        && head.base() == readDownTo.get(head.partition().id());
+  }
+
+  private void readBelow(SegmentHead due) {
+    var near = ahead.stream().limit(NEAR_PARTITIONS).filter(this::hasUnreadBelow);
+    var heads = Stream.concat(Stream.of(due), near).toList();
+    var ids = heads.stream().mapToLong(head -> head.partition().id()).toArray();
+    var offsets = heads.stream().mapToLong(SegmentHead::base).toArray();
+    var counts =
+        heads.stream()
+            .mapToLong(head -> head.equals(due) ? STEP_SEGMENTS : NEAR_STEP_SEGMENTS)
+            .toArray();
+    calls
+        .read(SQL, tx -> tx.list("read_heads_back", this::head, ids, offsets, counts))
+        .forEach(this::add);
+  }
+
+  private void add(SegmentHead head) {
+    if (head.copyGroupId() == 0) {
+      readDownTo.merge(head.partition().id(), head.base(), Math::min);
+    }
+    if (!head.order().isBefore(floor) && head.end() > head.first()) {
+      ahead.add(head);
     }
   }
 
@@ -141,10 +170,10 @@ final class BrowseWalk {
       probe = high;
     }
 
-    void see(SegmentHead head, long toMicros) {
+    void see(SegmentHead head, MessageOrder ceiling) {
       if (head == null) {
         low = probe + 1;
-      } else if (head.createdAtMicros() < toMicros) {
+      } else if (head.order().isBefore(ceiling)) {
         found = head;
         low = Math.max(probe + 1, head.end());
       } else {

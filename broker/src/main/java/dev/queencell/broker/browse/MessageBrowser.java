@@ -1,6 +1,7 @@
 package dev.queencell.broker.browse;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.MessageOrder;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.engine.Readers;
@@ -9,6 +10,7 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.StoredPage;
+import dev.queencell.broker.http.Times;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.SegmentReader.Place;
 import dev.queencell.broker.writer.LogCalls;
@@ -16,37 +18,54 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.sql.Statements;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Gatherers;
 
 /**
  * One request to list messages without taking them, newest first. Each status is that of the moment
  * of the request. Its work is bounded by the limits here, whatever is stored: a page that ends at a
- * limit says so.
+ * limit says so, and gives a {@link Bookmark}.
  *
- * <p>Browses beside the writer, which tells which partitions there are and how far their readers
- * are; each segment is a read of its own, so that other tenants' reads come between. Only a {@link
- * PayloadSearch} reads messages that are left out.
+ * <p>The partitions that were written last hold every message down to some horizon, and those
+ * messages come first. Older ones may be in any partition, and no index orders them. So a {@link
+ * PartitionScan} finds them, newest first within each range of partitions.
+ *
+ * <p>Browses beside the writer, in short reads, so that other tenants' reads come between. Only a
+ * {@link PayloadSearch} reads messages that are left out.
  */
 final class MessageBrowser {
   private static final Statements SQL = Statements.beside(MessageBrowser.class);
   private static final int LIMIT_DEFAULT = 200;
 
-  /** Partitions that one page is drawn from; of more, those written last. */
+  /** Partitions whose messages are merged by time. */
   static final int PARTITIONS_MAX = 1_000;
 
-  /** Segments that one page looks at. */
-  static final int SEGMENTS_MAX = 5_000;
+  /** Segments for whose statuses one page asks, which pages their partitions in. */
+  private static final int SEGMENTS_MAX = 5_000;
 
   /** Messages that one page looks at, those included that it leaves out or skips. */
-  static final int MESSAGES_MAX = 200_000;
+  private static final int MESSAGES_MAX = 200_000;
 
   /** Segments whose readers and dead letters are asked for at once. */
-  private static final int CHUNK_SEGMENTS = 64;
+  private static final int STATUS_SEGMENTS = 64;
+
+  /** Segments that are searched at once. */
+  private static final int CHUNK_SEGMENTS = 256;
+
+  /** A page scans no further partitions after this time, waits included. */
+  private static final long SCAN_NANOS_MAX = 5_000_000_000L;
+
+  /** A page looks at no further segment after this time. */
+  private static final long NANOS_MAX = 15_000_000_000L;
 
   private final WriterCalls calls;
   private final Page page;
-  private final Window window;
+  private final MessageOrder floor;
+  private final MessageOrder ceiling;
+  private final Bookmark start;
   private final Scope scope;
   private final PayloadSearch search;
   private final PickedMessages picked;
@@ -57,15 +76,23 @@ final class MessageBrowser {
   private final String status;
   private final String overallStatus;
 
-  /** No limit has left anything out. */
-  private boolean complete;
+  private final long beginNanos = System.nanoTime();
+  private int seenMessages;
+  private int statusSegments;
+
+  /** Messages that fit, those before the page included. */
+  private int fitting;
 
   MessageBrowser(
       WriterCalls calls, PayloadCipher cipher, UUID tenant, Query query, long pageBytes) {
     this.calls = calls;
     picked = new PickedMessages(calls, cipher, pageBytes);
     page = Page.of(query, LIMIT_DEFAULT);
-    window = Window.of(query);
+    var window = Window.of(query);
+    floor = MessageOrder.at(calls.timeline().firstAt(Times.micros(window.from())));
+    ceiling = MessageOrder.at(calls.timeline().firstAt(Times.micros(window.toMinuteEnd())));
+    var after = query.text("after");
+    start = after == null ? new Bookmark(ceiling, null) : Bookmark.parse(after);
     var namespace = query.text("namespace") == null ? query.text("ns") : query.text("namespace");
     scope = new Scope(tenant, query.text("queue"), namespace, query.text("task"));
     partitionName = query.text("partition");
@@ -90,21 +117,30 @@ final class MessageBrowser {
   }
 
   StoredPage list() {
-    var candidates = new LogCalls(calls).partitions(scope, partitionName, PARTITIONS_MAX);
-    complete = candidates.complete();
-    if (!candidates.partitions().isEmpty() && page.limit() > 0) {
-      new Selection().fill(candidates.partitions());
+    var newest = new LogCalls(calls).partitions(scope, partitionName, PARTITIONS_MAX);
+    if (page.limit() == 0) {
+      return page(picked, newest.mode(), true, null);
     }
-    return page(picked, candidates.mode(), complete);
+    var next = start.range() == null ? pickNewest(newest) : pickScanned(start);
+    while (next != null && !isFull() && !isSpent() && !isScanLate()) {
+      next = pickScanned(next);
+    }
+    return page(picked, newest.mode(), next == null || isFull(), next);
   }
 
   /** Static, so that a page that is read slowly holds nothing of the search. */
-  private static StoredPage page(PickedMessages picked, Readers.Mode mode, boolean allPicked) {
+  private static StoredPage page(
+      PickedMessages picked, Readers.Mode mode, boolean allPicked, Bookmark next) {
     return new StoredPage(
         "messages",
         picked,
         (rows, allRead) ->
-            Document.of("mode", mode).put("total", rows).put("complete", allPicked && allRead));
+            Document.of("mode", mode)
+                .put("total", rows)
+                .put("complete", allPicked && allRead)
+                .put(
+                    "next",
+                    picked.cutAt().or(() -> Optional.ofNullable(next)).map(Bookmark::token)));
   }
 
   /** The bytes that {@link #list} has searched for a text. */
@@ -112,38 +148,109 @@ final class MessageBrowser {
     return search.readBytes();
   }
 
-  /** Picks the messages of the page by their status and their payload. */
-  private final class Selection {
-    private int seen;
+  private boolean isFull() {
+    return fitting == page.offset() + page.limit();
+  }
 
-    /** Messages that fit, those before the page included. */
-    private int fitting;
+  private boolean isSpent() {
+    return statusSegments >= SEGMENTS_MAX + STATUS_SEGMENTS
+        || seenMessages >= MESSAGES_MAX
+        || search.isSpent()
+        || System.nanoTime() - beginNanos >= NANOS_MAX;
+  }
 
-    void fill(List<PartitionState> partitions) {
-      var walk = new BrowseWalk(calls, partitions, window);
-      int segments = 0;
-      while (!isFull()) {
-        var chunk = walk.next(CHUNK_SEGMENTS);
-        if (chunk.isEmpty()) {
-          break;
-        }
-        pick(chunk);
-        segments += chunk.size();
-        if (segments >= SEGMENTS_MAX || seen >= MESSAGES_MAX || search.isSpent()) {
-          complete &= isFull();
-          break;
+  private boolean isScanLate() {
+    return System.nanoTime() - beginNanos >= SCAN_NANOS_MAX;
+  }
+
+  /** Picks down to the horizon. Returns where the list continues; null at its end. */
+  private Bookmark pickNewest(PartitionState.Listing newest) {
+    var older = newest.horizon().min(start.before());
+    return pick(newest.partitions(), floor.max(newest.horizon()), start)
+        .orElse(
+            floor.isBefore(older) ? Bookmark.scanning(older, Bookmark.PartitionKey.NONE) : null);
+  }
+
+  /** The same for one range of the scan. */
+  private Bookmark pickScanned(Bookmark from) {
+    var found =
+        new PartitionScan(calls, scope, partitionName, floor.micros(), search)
+            .scan(from.range(), this::isScanLate);
+    return pick(found.partitions(), floor, new Bookmark(from.before(), found.range()))
+        .orElse(found.rest());
+  }
+
+  /** Picks among the messages of some partitions. Returns where a bound has stopped that. */
+  private Optional<Bookmark> pick(
+      List<PartitionState> partitions, MessageOrder oldest, Bookmark from) {
+    var before = from.before().min(ceiling);
+    var walk =
+        new BrowseWalk(calls, oldest.isBefore(before) ? partitions : List.of(), oldest, before);
+    int size = Math.min(page.offset() + page.limit(), STATUS_SEGMENTS);
+    for (var chunk = walk.next(size); !chunk.isEmpty(); chunk = walk.next(CHUNK_SEGMENTS)) {
+      search.expect(calls, chunk);
+      for (var heads : chunk.stream().gather(Gatherers.windowFixed(STATUS_SEGMENTS)).toList()) {
+        var statuses = new Statuses(heads);
+        for (var head : heads) {
+          var reached = pick(head, before, statuses, from.range());
+          if (isFull() || isSpent()) {
+            return Optional.of(new Bookmark(reached, from.range()));
+          }
         }
       }
     }
+    return Optional.empty();
+  }
 
-    private boolean isFull() {
-      return fitting == page.offset() + page.limit();
+  /** Picks among the messages of a segment, and returns the last one that it has looked at. */
+  private MessageOrder pick(
+      SegmentHead head, MessageOrder before, Statuses statuses, Bookmark.Range range) {
+    boolean isStatusWanted = status != null || overallStatus != null;
+    long at = head.end();
+    while (at > head.first() && !isFull() && seenMessages < MESSAGES_MAX) {
+      if (head.orderOf(--at).isBefore(before)) {
+        seenMessages++;
+        // A status may page a partition in, and searched bytes are billed: each is asked for only
+        // if needed.
+        var message = isStatusWanted || search.fits(head, at) ? statuses.of(head, at) : null;
+        if (message != null
+            && hasWantedStatus(message)
+            && search.fits(head, at)
+            && ++fitting > page.offset()) {
+          picked.add(head, message, range);
+        }
+      }
+    }
+    return head.orderOf(at);
+  }
+
+  /** The readers and dead letters of some segments, which are read at the first question. */
+  private final class Statuses {
+    private final List<SegmentHead> heads;
+    private Map<Long, Readers> readers;
+    private Set<Place> dead;
+
+    Statuses(List<SegmentHead> heads) {
+      this.heads = heads;
     }
 
-    private void pick(List<SegmentHead> chunk) {
-      var ids = chunk.stream().map(head -> PartitionId.of(head.partition().uuid())).toList();
-      var readers = new LogCalls(calls).readers(scope.tenant(), ids);
-      var dead =
+    /** Null when the partition is gone. */
+    BrowsedMessage of(SegmentHead head, long offset) {
+      if (readers == null) {
+        read();
+      }
+      long id = head.partition().id();
+      return readers.containsKey(id)
+          ? new BrowsedMessage(
+              head.partition(), readers.get(id), offset, dead.contains(new Place(id, offset)))
+          : null;
+    }
+
+    private void read() {
+      statusSegments += heads.size();
+      var ids = heads.stream().map(head -> PartitionId.of(head.partition().uuid())).toList();
+      readers = new LogCalls(calls).readers(scope.tenant(), ids);
+      dead =
           Set.copyOf(
               calls.read(
                   SQL,
@@ -151,29 +258,9 @@ final class MessageBrowser {
                       tx.list(
                           "dead_offsets",
                           row -> new Place(row.getLong(1), row.getLong(2)),
-                          chunk.stream().mapToLong(head -> head.partition().id()).toArray(),
-                          chunk.stream().mapToLong(SegmentHead::base).toArray(),
-                          chunk.stream().mapToLong(SegmentHead::end).toArray())));
-      for (var head : chunk) {
-        if (readers.containsKey(head.partition().id()) && !search.isSpent()) {
-          pick(head, readers.get(head.partition().id()), dead);
-        }
-      }
-    }
-
-    private void pick(SegmentHead head, Readers readers, Set<Place> dead) {
-      long first = head.first();
-      for (long at = head.end() - 1; at >= first && !isFull() && seen < MESSAGES_MAX; at--) {
-        seen++;
-        boolean isDead = dead.contains(new Place(head.partition().id(), at));
-        var message = new BrowsedMessage(head.partition(), readers, at, isDead);
-        if (hasWantedStatus(message) && search.fits(calls, head, at)) {
-          fitting++;
-          if (fitting > page.offset()) {
-            picked.add(head, message);
-          }
-        }
-      }
+                          heads.stream().mapToLong(head -> head.partition().id()).toArray(),
+                          heads.stream().mapToLong(SegmentHead::base).toArray(),
+                          heads.stream().mapToLong(SegmentHead::end).toArray())));
     }
   }
 }

@@ -1,16 +1,22 @@
 package dev.queencell.broker.browse;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.broker.store.Frames;
+import dev.queencell.broker.store.ReadAhead;
+import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
-import java.sql.Connection;
-import java.sql.SQLException;
+import dev.queencell.platform.sql.Statements;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import java.util.List;
+import java.util.Set;
 import tools.jackson.core.JacksonException;
 
 /**
@@ -19,22 +25,31 @@ import tools.jackson.core.JacksonException;
  * has it without the escapes. Used by one thread.
  */
 final class PayloadSearch {
+  private static final Statements SQL = Statements.beside(PayloadSearch.class);
   private static final int TEXT_BYTES_MAX = 256;
   private static final long READ_BYTES_MAX = 64L * 1024 * 1024;
   private static final long NANOS_MAX = 5_000_000_000L;
-  private static final long NANOS_WITH_WAITS_MAX = 15_000_000_000L;
+
+  /**
+   * PostgreSQL looks for a transaction id in the partitions that have had at most so many messages.
+   */
+  private static final long SHORT_MESSAGES_MAX = 32;
 
   private final String text;
+  private final String transactionId;
   private final TransactionKey key;
   private final PayloadCipher cipher;
-  private final long beginNanos = System.nanoTime();
   private long readBytes;
   private long spentNanos;
 
-  /** The segment that was searched last, and its messages that fit. */
-  private SegmentHead searched;
+  /** The segments that come next, and the one that was asked about last. */
+  private ReadAhead<Searched> expected;
 
-  private final BitSet fitting = new BitSet();
+  private SegmentHead current;
+  private BitSet fitting;
+
+  /** The messages of a segment that fit, and the segment's unpacked size. */
+  private record Searched(BitSet fitting, int bytes) {}
 
   /**
    * Begins a search.
@@ -48,6 +63,7 @@ final class PayloadSearch {
           "bad query: contains takes at most %d UTF-8 bytes".formatted(TEXT_BYTES_MAX));
     }
     this.text = text;
+    this.transactionId = transactionId;
     this.key = transactionId == null ? null : TransactionKey.of(Slice.utf8(transactionId));
     this.cipher = cipher;
   }
@@ -59,40 +75,74 @@ final class PayloadSearch {
 
   /** Whether no further segment may be searched. */
   boolean isSpent() {
-    return searches()
-        && (readBytes >= READ_BYTES_MAX
-            || spentNanos >= NANOS_MAX
-            || System.nanoTime() - beginNanos >= NANOS_WITH_WAITS_MAX);
+    return readBytes >= READ_BYTES_MAX || spentNanos >= NANOS_MAX;
   }
 
-  /** Whether a message fits; the first question about a segment reads the segment. */
-  boolean fits(WriterCalls calls, SegmentHead head, long offset) {
-    if (searches() && !head.equals(searched)) {
-      // The search stands inside the turn, so that its time is charged too.
-      spentNanos += calls.read(session -> search(session, head));
+  /**
+   * Leaves out the partitions of which one statement can tell that they lack the transaction id.
+   */
+  List<PartitionState> mayHoldId(WriterCalls calls, List<PartitionState> partitions) {
+    var ids =
+        partitions.stream().filter(PayloadSearch::isShort).mapToLong(PartitionState::id).toArray();
+    if (key == null || ids.length == 0) {
+      return partitions;
     }
-    return !searches() || fitting.get((int) (offset - head.base()));
+    var asText = transactionId.getBytes(StandardCharsets.UTF_8);
+    var asId =
+        ByteBuffer.allocate(TransactionKey.BYTES).putLong(key.high()).putLong(key.low()).array();
+    var holding =
+        Set.copyOf(
+            calls.read(
+                SQL,
+                tx ->
+                    tx.list(
+                        "may_hold_id",
+                        row -> row.getLong(1),
+                        ids,
+                        SHORT_MESSAGES_MAX,
+                        asText,
+                        asId)));
+    return partitions.stream().filter(one -> !isShort(one) || holding.contains(one.id())).toList();
   }
 
-  private boolean searches() {
-    return text != null || key != null;
+  /** Whether a partition has few messages, and no straggler that has outlived its segment. */
+  private static boolean isShort(PartitionState partition) {
+    return partition.nextOffset() <= SHORT_MESSAGES_MAX
+        && (partition.firstOffset() == 0 || partition.options().leasesSpans());
   }
 
-  /** Searches one segment; returns the nanoseconds that the search took. */
-  private long search(Connection session, SegmentHead head) throws SQLException {
+  /**
+   * Names the segments that {@link #fits} may be asked about next, so that they are read together.
+   */
+  void expect(WriterCalls calls, List<SegmentHead> heads) {
+    expected =
+        new ReadAhead<>(
+            calls::readSegments, heads.stream().map(SegmentHead::address).toList(), this::search);
+  }
+
+  boolean fits(SegmentHead head, long offset) {
+    if (text == null && key == null) {
+      return true;
+    }
+    if (!head.equals(current)) {
+      var searched = expected.at(head.address()).orElseGet(() -> new Searched(new BitSet(), 0));
+      current = head;
+      fitting = searched.fitting;
+      readBytes += searched.bytes;
+    }
+    return fitting.get((int) (offset - head.base()));
+  }
+
+  private Searched search(Segment segment) {
     long startNanos = System.nanoTime();
-    searched = head;
-    fitting.clear();
-    var found = head.read(session);
-    if (found.isPresent()) {
-      readBytes += found.get().frames().length;
-      var frame = new Frames.Reader(found.get().frames());
-      for (int i = 0; frame.next(); i++) {
-        boolean hasId = key == null || key.equals(TransactionKey.of(frame));
-        fitting.set(i, hasId && (text == null || isIn(frame.payload())));
-      }
+    var found = new BitSet();
+    var frame = new Frames.Reader(segment.frames());
+    for (int i = 0; frame.next(); i++) {
+      boolean hasId = key == null || key.equals(TransactionKey.of(frame));
+      found.set(i, hasId && (text == null || isIn(frame.payload())));
     }
-    return System.nanoTime() - startNanos;
+    spentNanos += System.nanoTime() - startNanos;
+    return new Searched(found, segment.frames().length);
   }
 
   private boolean isIn(Slice stored) {

@@ -5,12 +5,13 @@ import dev.queencell.broker.engine.ReadPosition;
 import dev.queencell.broker.engine.Readers;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.StoredPage;
-import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.ReadAhead;
 import dev.queencell.broker.writer.WriterCalls;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The messages of a page, which are read from their segments piece by piece. No segment is held
@@ -20,13 +21,14 @@ final class PickedMessages implements StoredPage.Rows {
   /** A picked message with its segment's head, or a group's position without its open messages. */
   private static final long ENTRY_BYTES = 128;
 
-  private record Picked(SegmentHead head, BrowsedMessage message) {}
+  private record Picked(SegmentHead head, BrowsedMessage message, Bookmark.Range range) {}
 
   private final WriterCalls calls;
   private final PayloadCipher cipher;
   private final Deque<Picked> unread = new ArrayDeque<>();
   private long payloadBytesLeft;
   private boolean complete = true;
+  private Bookmark cutAt;
 
   /**
    * Begins an empty page.
@@ -39,8 +41,13 @@ final class PickedMessages implements StoredPage.Rows {
     this.payloadBytesLeft = payloadBytesMax;
   }
 
-  void add(SegmentHead head, BrowsedMessage message) {
-    unread.add(new Picked(head, message));
+  void add(SegmentHead head, BrowsedMessage message, Bookmark.Range range) {
+    unread.add(new Picked(head, message, range));
+  }
+
+  /** Where the list continues, if the bound on payloads has left picked messages out. */
+  Optional<Bookmark> cutAt() {
+    return Optional.ofNullable(cutAt);
   }
 
   @Override
@@ -51,15 +58,12 @@ final class PickedMessages implements StoredPage.Rows {
   @Override
   public List<Document> next(long bytesMax) {
     var rows = new ArrayList<Document>();
-    SegmentHead head = null;
-    Segment segment = null;
+    var segments =
+        ReadAhead.of(calls::readSegments, unread.stream().map(one -> one.head.address()).toList());
     long bytes = 0;
     while (hasMore() && bytes < bytesMax && payloadBytesLeft > 0) {
       var picked = unread.remove();
-      if (!picked.head.equals(head)) {
-        head = picked.head;
-        segment = calls.read(head::read).orElse(null);
-      }
+      var segment = segments.at(picked.head.address()).orElse(null);
       if (segment == null) {
         complete = false;
         continue;
@@ -74,6 +78,8 @@ final class PickedMessages implements StoredPage.Rows {
     }
     if (hasMore() && payloadBytesLeft <= 0) {
       complete = false;
+      var first = unread.element();
+      cutAt = new Bookmark(first.head.orderOf(first.message.offset() + 1), first.range);
       unread.clear();
     }
     return rows;

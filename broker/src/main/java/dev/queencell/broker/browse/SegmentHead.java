@@ -1,11 +1,8 @@
 package dev.queencell.broker.browse;
 
+import dev.queencell.broker.engine.MessageOrder;
 import dev.queencell.broker.engine.PartitionState;
-import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.util.Optional;
+import dev.queencell.broker.store.ReadAhead;
 
 /**
  * A segment without its frames; or a straggler whose segment is gone, as a segment of one message.
@@ -23,13 +20,15 @@ record SegmentHead(
     return base + count;
   }
 
-  /** Reads the frames; empty when retention has taken the segment since. */
-  Optional<Segment> read(Connection session) throws SQLException {
-    if (copyGroupId != 0) {
-      return new SegmentReader(session).copy(partition.id(), copyGroupId, base);
-    }
-    var source = SegmentReader.Source.of(partition.id());
-    var found = new SegmentReader(session).forward(source, base, end(), 1, Long.MAX_VALUE);
-    return found.stream().filter(segment -> segment.base() == base).findFirst();
+  MessageOrder orderOf(long offset) {
+    return new MessageOrder(createdAtMicros, partition.id(), offset);
+  }
+
+  MessageOrder order() {
+    return orderOf(first());
+  }
+
+  ReadAhead.Address address() {
+    return new ReadAhead.Address(partition.id(), base, copyGroupId);
   }
 }

@@ -1,9 +1,11 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.LogView;
+import dev.queencell.broker.engine.MessageOrder;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PartitionState;
+import dev.queencell.broker.engine.PartitionState.StoredQueue;
 import dev.queencell.broker.engine.PartitionWrite;
 import dev.queencell.broker.engine.PartitionWrite.SortKey;
 import dev.queencell.broker.engine.Readers;
@@ -15,6 +17,7 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.intake.AppendWatch;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.platform.sql.Statements;
 import java.util.ArrayList;
@@ -24,12 +27,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
@@ -41,20 +44,61 @@ import java.util.stream.Stream;
 public record LogCalls(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(LogCalls.class);
 
-  /** Partitions that one question walks over. */
-  private static final int VISITED_MAX = 100_000;
-
-  private static final Comparator<Written> WRITTEN_LAST_FIRST =
-      Comparator.comparingLong(Written::micros).thenComparingLong(one -> one.state.id()).reversed();
-
   /** The partitions that a list keeps in memory together while their ended copies are deleted. */
   private static final int CLEANUP_PARTITIONS_MAX = 64;
 
-  private record Written(long micros, PartitionState state, boolean mayHaveEndedCopies) {}
+  private record Written(PartitionState state, boolean mayHaveEndedCopies) {}
+
+  /** Collects the partitions that were written last. The caller and the writer use it in turn. */
+  private static final class Newest {
+    private final int partitionsMax;
+    private final Set<Long> ids = new HashSet<>();
+    private final TreeMap<MessageOrder, Written> byEnd = new TreeMap<>();
+    private MessageOrder horizon = MessageOrder.FIRST;
+
+    Newest(int partitionsMax) {
+      this.partitionsMax = partitionsMax;
+    }
+
+    Newest addAll(Collection<Partition> partitions) {
+      for (var one : partitions) {
+        var end = new MessageOrder(one.writtenMicros(), one.id, Long.MAX_VALUE);
+        boolean isFilled = one.firstOffset < one.nextOffset || one.mayRetain();
+        if (isFilled && horizon.isBefore(end) && ids.add(one.id)) {
+          byEnd.put(end, written(one));
+        }
+        if (byEnd.size() > partitionsMax) {
+          var oldest = byEnd.pollFirstEntry().getKey();
+          ids.remove(oldest.partitionId());
+          horizon = horizon.max(oldest);
+        }
+      }
+      return this;
+    }
+
+    /** Adds one page, and the rest of the commit in which it ends: pages order a commit by name. */
+    void addPagedOut(PartitionLists lists) {
+      var next = addPage(lists, Position.END);
+      long micros = next == null ? 0 : next.micros();
+      while (next != null && next.micros() == micros && micros >= horizon.micros()) {
+        next = addPage(lists, next);
+      }
+      horizon = next == null ? horizon : horizon.max(MessageOrder.at(next.micros() + 1));
+    }
+
+    private Position addPage(PartitionLists lists, Position after) {
+      // Memory is visited again for the partitions that were paged in meanwhile.
+      PartitionLists.Copier<Newest> copier =
+          (_, queue, page) -> addAll(page).addAll(queue.partitions.values());
+      return lists
+          .page(Order.LAST_WRITE_DESCENDING, after, partitionsMax + 1, false, copier)
+          .map(PartitionLists.Copied::next)
+          .orElse(null);
+    }
+  }
 
   /** The partitions that a listing has found, and the queues that have paged-out ones. */
-  private record Candidates(
-      TreeSet<Written> newest, List<String> pagedQueues, Readers.Mode mode, boolean complete) {}
+  private record Candidates(Newest newest, List<String> pagedQueues, Readers.Mode mode) {}
 
   /**
    * The partitions of a scope that were written last.
@@ -65,26 +109,57 @@ public record LogCalls(WriterCalls calls) {
     var tenant = scope.tenant();
     var found =
         calls.onWriter(tenant, writer -> candidates(writer.directory, scope, name, partitionsMax));
-    PartitionLists.Copier<List<Written>> copier =
-        (_, _, page) -> page.stream().filter(Partition::mayRetain).map(LogCalls::written).toList();
-    boolean complete = found.complete;
+    var newest = found.newest;
     for (var queue : found.pagedQueues) {
       var lists = new PartitionLists(calls, tenant, queue);
       if (name == null) {
-        var page =
-            lists.page(Order.LAST_WRITE_DESCENDING, Position.END, partitionsMax + 1, false, copier);
-        page.ifPresent(one -> found.newest.addAll(one.value()));
-        complete &= page.map(PartitionLists.Copied::next).isEmpty();
+        newest.addPagedOut(lists);
       } else {
-        lists.of(new PartitionFilter(name, 0), null, copier).forEach(found.newest::addAll);
-      }
-      for (; found.newest.size() > partitionsMax; complete = false) {
-        found.newest.removeLast();
+        var _ =
+            lists
+                .of(new PartitionFilter(name, 0), null, (_, _, page) -> newest.addAll(page))
+                .toList();
       }
     }
-    deleteEndedCopies(tenant, found.newest);
+    var listed = newest.byEnd.descendingMap().values();
+    deleteEndedCopies(tenant, listed);
     return new PartitionState.Listing(
-        found.newest.stream().map(Written::state).toList(), found.mode, complete);
+        listed.stream().map(Written::state).toList(), found.mode, newest.horizon);
+  }
+
+  /** The queues of a scope from a name on, by name. */
+  public List<StoredQueue> storedQueues(Scope scope, String firstName) {
+    return calls.onWriter(
+        scope.tenant(),
+        writer ->
+            writer.directory.queuesOf(scope.tenant()).stream()
+                .filter(queue -> queue.isIn(scope) && queue.key.name().compareTo(firstName) >= 0)
+                .map(LogCalls::stored)
+                .sorted(Comparator.comparing(StoredQueue::name))
+                .toList());
+  }
+
+  private static StoredQueue stored(Queue queue) {
+    return new StoredQueue(
+        queue.id,
+        queue.key.name(),
+        queue.namespace,
+        queue.task,
+        queue.options,
+        queue.pagedOut.purgedEpoch);
+  }
+
+  /** Those of some partitions that exist. */
+  public List<PartitionState> states(UUID tenant, List<PartitionId> ids) {
+    return calls.onPartitions(
+        tenant,
+        used -> ids.forEach(used::add),
+        writer ->
+            ids.stream()
+                .map(id -> writer.directory.find(tenant, id))
+                .filter(Objects::nonNull)
+                .map(LogCalls::stateOf)
+                .toList());
   }
 
   /**
@@ -104,17 +179,14 @@ public record LogCalls(WriterCalls calls) {
   private static Written written(Partition partition) {
     boolean hasPagedCopies = partition.pagedRow != null && partition.pagedRow.deferred().rows() > 0;
     return new Written(
-        partition.newestAtMicros,
-        stateOf(partition),
-        hasPagedCopies && partition.queue.pagedOut.hasOutdatedRows());
+        stateOf(partition), hasPagedCopies && partition.queue.pagedOut.hasOutdatedRows());
   }
 
   private static Candidates candidates(
       QueueDirectory directory, Scope scope, String name, int partitionsMax) {
-    var found = new ArrayList<Partition>();
+    var newest = new Newest(partitionsMax);
     var pagedQueues = new ArrayList<String>();
     var groups = new HashSet<String>();
-    int visited = 0;
     for (var queue : directory.queuesOf(scope.tenant())) {
       if (queue.isIn(scope)) {
         groups.addAll(queue.groups.keySet());
@@ -122,25 +194,13 @@ public record LogCalls(WriterCalls calls) {
             name == null
                 ? queue.partitions.values()
                 : Stream.ofNullable(queue.partitions.get(name)).toList();
-        partitions.stream()
-            .limit(Math.max(0, VISITED_MAX - visited))
-            .filter(
-                partition ->
-                    partition.firstOffset < partition.nextOffset || partition.retained() > 0)
-            .forEach(found::add);
-        visited += partitions.size();
+        newest.addAll(partitions);
         if (queue.pagedOut.sums.retained() > 0) {
           pagedQueues.add(queue.key.name());
         }
       }
     }
-    var newest =
-        found.stream().map(LogCalls::written).sorted(WRITTEN_LAST_FIRST).limit(partitionsMax);
-    return new Candidates(
-        newest.collect(Collectors.toCollection(() -> new TreeSet<>(WRITTEN_LAST_FIRST))),
-        pagedQueues,
-        Readers.Mode.of(groups),
-        visited <= VISITED_MAX && found.size() <= partitionsMax);
+    return new Candidates(newest, pagedQueues, Readers.Mode.of(groups));
   }
 
   /** A partition with its readers; empty when it is gone or another tenant's. */
@@ -179,17 +239,8 @@ public record LogCalls(WriterCalls calls) {
   }
 
   private static PartitionState stateOf(Partition partition) {
-    var queue = partition.queue;
-    return new PartitionState(
-        partition.id,
-        partition.uuid(),
-        partition.name,
-        queue.key.name(),
-        queue.namespace,
-        queue.task,
-        queue.options,
-        partition.firstOffset,
-        partition.nextOffset);
+    return stored(partition.queue)
+        .partition(partition.id, partition.name, partition.firstOffset, partition.nextOffset);
   }
 
   private static Readers readersOf(WriterParts writer, Partition partition) {

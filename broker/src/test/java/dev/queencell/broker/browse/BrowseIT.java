@@ -78,6 +78,14 @@ class BrowseIT {
   }
 
   @Test
+  void aListContinuesInsideASegmentWhateverIsPushedMeanwhile() {
+    client.push("q", "p", "1", "2", "3");
+    var next = client.get(MESSAGES + "?limit=1").json().get("next").stringValue();
+    client.push("q", "p", "4");
+    assertEquals(List.of("2", "1"), texts(client.get(MESSAGES + "?after=" + next).json()));
+  }
+
+  @Test
   void filtersNarrowByPlaceAndTime() {
     client.push("a.b.q", "p", "1");
     client.push("a.b.q", "r", "2");
@@ -91,6 +99,7 @@ class BrowseIT {
     assertEquals(List.of(), texts(client.get(MESSAGES + "?from=2126-01-01T00:00:00Z").json()));
     assertEquals(400, client.get(MESSAGES + "?from=yesterday").status());
     assertEquals(400, client.get(MESSAGES + "?status=lost").status());
+    assertEquals(400, client.get(MESSAGES + "?after=lunch").status());
     assertEquals(400, client.get(MESSAGES + "?limit=few").status());
   }
 
@@ -160,6 +169,9 @@ class BrowseIT {
     // The nineteenth payload passes 16 MiB.
     assertEquals(19, page.get("total").intValue());
     assertFalse(page.get("complete").booleanValue());
+    var rest = client.get(MESSAGES + "?after=" + page.get("next").stringValue()).json();
+    assertEquals(List.of("2", "1", "0"), rest.findValuesAsString("offset"));
+    assertTrue(rest.get("next").isNull());
   }
 
   @Test

@@ -61,6 +61,7 @@ class PayloadSearchIT {
     var page = client.get("/api/v1/messages?contains=needle").json();
     assertEquals(0, page.get("messages").size());
     assertFalse(page.get("complete").booleanValue());
+    assertEquals(List.of("needle"), found("needle&after=" + page.get("next").stringValue()));
     assertEquals(400, client.get("/api/v1/messages?contains=" + "x".repeat(257)).status());
   }
 

@@ -127,22 +127,32 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
                 group.at("/lastError/message")));
   }
 
+  private Answer messagesAfter(String after) throws InterruptedException {
+    return get(
+        "messages?from=1970-01-01",
+        "queue",
+        options.name,
+        "partition",
+        options.partition,
+        "contains",
+        options.contains,
+        "transactionId",
+        options.transactionId,
+        "limit",
+        rows(),
+        "after",
+        after);
+  }
+
+  /** Shows the first page that has a message. */
   private void peek() throws InterruptedException {
     requireQueue();
-    var answer =
-        get(
-            "messages?from=1970-01-01",
-            "queue",
-            options.name,
-            "partition",
-            options.partition,
-            "contains",
-            options.contains,
-            "transactionId",
-            options.transactionId,
-            "limit",
-            rows());
+    var answer = messagesAfter("");
     var found = answer.json();
+    while (found.path("messages").isEmpty() && found.path("next").isString()) {
+      answer = messagesAfter(found.get("next").stringValue());
+      found = answer.json();
+    }
     show(
         answer.body(),
         "CREATED PARTITION ID STATUS PAYLOAD",

@@ -100,7 +100,7 @@ export function MessageView({ partitionId, transactionId, offset }) {
 const Message = (message) =>
   html`<${Dialog} title="Message" drawer><${MessageView} ...${message} /><//>`;
 
-function loadPage({ queue, partition, status, contains, id, from, to, offset }) {
+function loadPage({ queue, partition, status, contains, id, from, to, offset, after }) {
   const span = { from: new Date(from ?? 0).toISOString(), to: to && new Date(to).toISOString() };
   return getExact("/api/v1/messages", {
     queue,
@@ -110,6 +110,7 @@ function loadPage({ queue, partition, status, contains, id, from, to, offset }) 
     transactionId: id,
     ...span,
     offset,
+    after,
     limit: PAGE,
   });
 }
@@ -132,19 +133,20 @@ export function MessageList({ queue, query }) {
       cell: (message) => preview(message.data, isSqs(message.queue)),
     },
   ];
-  function show({ messages, complete }) {
-    const goesOn = messages.length === PAGE || (!complete && messages.length > 0);
+  function show({ messages, complete, next }) {
+    const none = query.after ? "No further message found" : "No message found";
     return html`
       ${
         !complete &&
+        next &&
         html`
         <${Strip} tone="warn" title="This list is not complete">
-          The search reached the broker's scan limit. Filter by queue, partition or a shorter time range.
+          The search reached the broker's scan limit. The next page continues it; a queue, a partition or a shorter time range speeds it up.
         <//>`
       }
       <${Table} label="Messages" dense columns=${columns} rows=${messages}
-        empty=${html`<${Empty} title="No message found">Widen the filters, or push a message.<//>`} />
-      <${Pager} query=${query} next=${goesOn && { offset: Number(query.offset ?? 0) + messages.length }} />`;
+        empty=${html`<${Empty} title=${next ? "No message found yet" : none}>${!next && "Widen the filters, or push a message."}<//>`} />
+      <${Pager} query=${query} next=${next && { after: next }} />`;
   }
   return html`
     <${Filters} action="Search">
