@@ -1,0 +1,236 @@
+#!/usr/bin/env python3
+"""Measures a queue with a partition for each entity, with random UUIDs as names and transaction ids.
+
+The script brings up its own cell of 1 CPU and 2 GiB from the built jars, and needs jcmd. Each part has a new tenant on
+`pro` with its rates lifted. Each phase prints its rate, and the latency of a quiet neighbour.
+
+  backlog     an unconsumed message for each entity: live heap at a tenth and at the end, kill -9, then a drain
+  reminders   the same with a delayed message each, in a `shared` queue
+  replay      a group seeks back over finished entities; with --against, also in a cell of that checkout
+  returning   the CPU time of pushes to paged-out entities, with transaction ids and without
+
+The exit status is 1 if a message was refused or not delivered, or if the neighbour saw an error.
+"""
+
+import argparse
+import contextlib
+import math
+import signal
+import statistics
+import sys
+import threading
+import time
+import uuid
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from bench_cell import PATIENCE_SECONDS, BenchError, Cell, Client, new_cell
+
+PARTS = ("backlog", "reminders", "replay", "returning")
+WIDTH = 1000
+RETURNING_WIDTH = 100
+RETURNING_MAX = 40_000
+NEIGHBOUR_PAUSE_SECONDS = 0.1
+
+
+def new_names(count: int) -> list[str]:
+    return [str(uuid.uuid4()) for _ in range(count)]
+
+
+def batches(names: list[str], size: int = WIDTH) -> list[list[str]]:
+    return [names[first : first + size] for first in range(0, len(names), size)]
+
+
+class Orders:
+    """A new tenant's queue with one subscribed group. A message's payload is its partition's name."""
+
+    def __init__(self, cell: Cell, **options: str) -> None:
+        self.client = cell.new_tenant()
+        self.client.call("configure", {"queue": "orders", "options": options})
+        self.first = new_names(1)
+        self.finish(self.first)
+
+    def push(self, names: list[str], with_ids: bool = True, **fields: int) -> None:
+        items = [{"queue": "orders", "partition": name, "payload": name, **fields} for name in names]
+        if with_ids:
+            items = [{**item, "transactionId": str(uuid.uuid4())} for item in items]
+        for outcome in self.client.call("push", {"items": items}):
+            if outcome["status"] == "failed":
+                raise BenchError(f"a push failed: {outcome}")
+
+    def pop(self, wait: bool = True) -> list[str]:
+        group = "consumerGroup=workers&subscriptionMode=all&autoAck=true"
+        size = f"batch={WIDTH}&partitions={WIDTH}&wait={str(wait).lower()}&timeout=1000"
+        return [message["data"] for message in self.client.call(f"pop/queue/orders?{group}&{size}").get("messages", [])]
+
+    def drain(self, names: list[str]) -> None:
+        """Pops until each of these entities has had exactly one message."""
+        missing = set(names)
+        progressed = time.monotonic()
+        while missing:
+            for name in self.pop():
+                if name not in missing:
+                    raise BenchError(f"{name} was delivered once too often")
+                missing.remove(name)
+                progressed = time.monotonic()
+            if time.monotonic() - progressed > PATIENCE_SECONDS:
+                raise BenchError(f"{len(missing)} of {len(names)} messages were not delivered")
+
+    def finish(self, names: list[str]) -> None:
+        for some in batches(names):
+            self.push(some)
+            self.drain(some)
+
+
+class Bench:
+    """The parts, on one cell."""
+
+    def __init__(self, cell: Cell, options: argparse.Namespace) -> None:
+        self.cell, self.options = cell, options
+        self.neighbour: Client = Orders(cell).client
+        self.rates: dict[str, float] = {}
+        self.errors: list[str] = []
+
+    def probe(self, done: threading.Event) -> str:
+        """Times the neighbour's pushes until a phase is done."""
+        seconds: list[float] = []
+        errors_before = len(self.errors)
+        while not seconds or not done.wait(NEIGHBOUR_PAUSE_SECONDS):
+            began = time.monotonic()
+            try:
+                (outcome,) = self.neighbour.once("push", {"items": [{"queue": "orders", "payload": 0}]})
+                if outcome["status"] != "queued":
+                    raise BenchError(outcome)
+            except BenchError as error:
+                self.errors.append(f"the neighbour: {error}")
+            seconds.append(time.monotonic() - began)
+        p99 = sorted(seconds)[math.ceil(0.99 * len(seconds)) - 1]
+        return f"p99 {p99 * 1000:.0f} ms of {len(seconds)} pushes, {len(self.errors) - errors_before} errors"
+
+    @contextlib.contextmanager
+    def phase(self, title: str, orders: Orders, count: int) -> Iterator[None]:
+        done = threading.Event()
+        orders.client.retries = 0
+        with ThreadPoolExecutor(1) as pool:
+            probed, began = pool.submit(self.probe, done), time.monotonic()
+            try:
+                yield
+                self.rates[title] = count / (time.monotonic() - began)
+            finally:
+                done.set()
+        say(f"{title}: {count} messages, {self.rates[title]:.0f}/s, {orders.client.retries} retries")
+        say(f"  neighbour: {probed.result()}")
+
+    def hold(self, title: str, orders: Orders, delay_seconds: int = 0) -> None:
+        """Stores a message for each entity, kills the broker, and drains them. Delayed ones fall due together."""
+        names = new_names(self.options.count)
+        due, tenth, heaps = time.monotonic() + delay_seconds, len(names) // 10, []
+        for stage in names[:tenth], names[tenth:]:
+            with self.phase(f"{title}, push", orders, len(stage)):
+                for some in batches(stage):
+                    if delay_seconds:
+                        self.remind(orders, some, due)
+                    else:
+                        orders.push(some)
+            time.sleep(self.options.settle)
+            # An unloaded tenant would take no heap.
+            orders.client.call("resources/queues/orders?partitionLimit=1")
+            heaps.append(self.cell.live_heap_mb())
+        low, high = heaps
+        say(f"{title}, live heap: {low:.1f} MB at {tenth}, {high:.1f} MB at {len(names)}, ratio {high / low:.2f}")
+        self.cell.kill_broker()
+        self.neighbour.call("resources/queues")
+        time.sleep(max(0, due - time.monotonic()))
+        with self.phase(f"{title}, drain after kill -9", orders, len(names)):
+            orders.drain(names)
+
+    def remind(self, orders: Orders, names: list[str], due: float) -> None:
+        """Pushes delayed messages beside a worker that polls."""
+        left = math.ceil(due - time.monotonic())
+        if left <= self.options.settle:
+            raise BenchError("the reminders would be due before the heap is measured; raise --delay")
+        orders.push(names, delaySeconds=left)
+        if orders.pop(wait=False):
+            raise BenchError("a reminder was delivered early")
+
+    def backlog(self) -> None:
+        self.hold("backlog", Orders(self.cell))
+
+    def reminders(self) -> None:
+        delay = self.options.delay or 30 + 2 * self.options.settle + self.options.count // 2000
+        self.hold("reminders", Orders(self.cell, delivery="shared"), delay)
+
+    def replay(self, count: int = 0) -> None:
+        orders, names = Orders(self.cell), new_names(count or self.options.count)
+        orders.finish(names)
+        # After a restart no message is cached, whatever the count.
+        time.sleep(self.options.settle)
+        self.cell.kill_broker()
+        self.neighbour.call("resources/queues")
+        orders.client.call("consumer-groups/workers/queues/orders/seek", {"timestamp": "1970-01-02T00:00:00Z"})
+        with self.phase("replay", orders, len(names)):
+            orders.drain(orders.first + names)
+
+    def returning(self) -> None:
+        """Rounds with and without ids alternate, and the first two only warm up."""
+        orders, names = Orders(self.cell), new_names(min(self.options.count, RETURNING_MAX))
+        # The newest partitions stay in memory, and do not return.
+        orders.finish(names + new_names(WIDTH))
+        time.sleep(self.options.settle)
+        size = len(names) // 10
+        micros = []
+        for number, returned in enumerate(batches(names, size)[:10]):
+            began = self.cell.cpu_seconds()
+            for some in batches(returned, RETURNING_WIDTH):
+                orders.push(some, with_ids=number % 2 == 0)
+            micros.append((self.cell.cpu_seconds() - began) * 1e6 / size)
+            orders.drain(returned)
+        keyed, plain = statistics.mean(micros[2::2]), statistics.mean(micros[3::2])
+        say(f"returning, CPU per message: {keyed:.0f} µs with an id, {plain:.0f} µs without, ratio {keyed / plain:.2f}")
+
+
+def say(line: str) -> None:
+    print(line, flush=True)
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("count", nargs="?", type=int, default=1_000_000, help="entities, at least 1000 (default: %(default)s)")
+    add("--parts", nargs="+", choices=PARTS, default=PARTS, help="default: all")
+    add("--against", type=Path, metavar="CHECKOUT", help="a built checkout, whose replay the rates are compared with")
+    add("--against-count", type=int, default=30_000, help="the most entities of that replay (default: %(default)s)")
+    add("--delay", type=int, help="seconds until the reminders are due (default: enough for 2000 pushes a second)")
+    add("--settle", type=int, default=5, help="seconds of rest after the pushes (default: %(default)s)")
+    add("--port-base", type=int, default=27100, help="the first of the cell's six ports (default: %(default)s)")
+    options = parser.parse_args()
+    if options.count < WIDTH:
+        parser.error(f"count must be at least {WIDTH}")
+    return options
+
+
+def main(options: argparse.Namespace) -> None:
+    with new_cell(Path(__file__).resolve().parents[2], options.port_base) as cell:
+        bench = Bench(cell, options)
+        for part in options.parts:
+            try:
+                getattr(bench, part)()
+            except BenchError as error:
+                say(f"{part} failed: {error}")
+                bench.errors.append(f"{part}: {error}")
+    if options.against:
+        say(f"{options.against}:")
+        with new_cell(options.against, options.port_base) as cell:
+            other = Bench(cell, options)
+            other.replay(min(options.count, options.against_count))
+        for title, rate in bench.rates.items():
+            if not title.endswith("push"):
+                say(f"{title}: {rate / other.rates['replay']:.1f} times the rate of that replay")
+    if bench.errors:
+        sys.exit(f"{len(bench.errors)} errors; the first: {bench.errors[0]}")
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    main(parse())
