@@ -25,8 +25,8 @@ public final class Members {
    * Gives or changes a role; null takes the role away.
    *
    * @throws HttpProblem 404 {@code not_found} for an unknown or a foreign email alike, and where no
-   *     role is there to take away; 400 when the cluster would have no admin; 409 when an
-   *     unverified account may not join the cluster
+   *     role is there to take away; 400 when the cluster would have no admin who can sign in; 409
+   *     when an unverified account may not join the cluster
    */
   public static AdminRemoval setRole(Mutation tx, UUID clusterId, String email, String role)
       throws SQLException {
@@ -41,12 +41,39 @@ public final class Members {
     if (Objects.equals(was, role)) {
       return AdminRemoval.NONE;
     }
-    if ("admin".equals(was) && !tx.holds("members/has_other_admin", clusterId, user)) {
-      var verb = role == null ? "remove" : "demote";
+    var managed = managedClusters(tx, cluster);
+    var removal = store(tx, cluster, account, was, role);
+    if ("admin".equals(was)) {
+      requireAdminLeft(tx, cluster, managed, role == null ? "remove" : "demote");
+    }
+    return removal;
+  }
+
+  /**
+   * Checks the outcome of an admin's removal, which may have revoked other admins' passwords. The
+   * refusal rolls all of it back. The control plane may leave only admins without a password: the
+   * operator must be able to shut out a stolen account at once, and can issue reset links.
+   *
+   * @param managed the {@link #managedClusters} before the removal
+   */
+  private static void requireAdminLeft(
+      Mutation tx, ClusterRow cluster, List<UUID> managed, String verb) throws SQLException {
+    if (!tx.holds("members/has_admin", cluster.id())) {
       throw new HttpProblem(
           400, "cannot %s the last admin of this cluster".formatted(verb), "invalid_request");
     }
-    return store(tx, cluster, account, was, role);
+    if (tx.isAtConsole() && !managedClusters(tx, cluster).containsAll(managed)) {
+      throw new HttpProblem(
+          400,
+          "cannot %s this admin, because no other admin could sign in afterwards; another admin must first set a password with a reset link that is emailed or comes from %s"
+              .formatted(verb, SignUp.rules(tx).describeOperator()),
+          "invalid_request");
+    }
+  }
+
+  /** The clusters of this cluster's tenant that have an admin who can sign in. */
+  private static List<UUID> managedClusters(Tx tx, ClusterRow cluster) throws SQLException {
+    return tx.list("members/managed_clusters", UUID.class, cluster.tenantId());
   }
 
   /** Holds a user's role and reads it; null for none. */

@@ -60,6 +60,13 @@ public final class Mutation extends Tx {
     return consoleUser == null ? operator : consoleUser;
   }
 
+  /**
+   * Whether a person makes this change at a cluster's console, and not through the control plane.
+   */
+  boolean isAtConsole() {
+    return consoleUser != null;
+  }
+
   /** Has the further audit rows name the cell, where no holder of the admin token has asked. */
   public void actAsCell() {
     actorWithoutSession = "system";

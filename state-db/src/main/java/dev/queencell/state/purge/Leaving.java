@@ -6,6 +6,7 @@ import dev.queencell.state.control.Account;
 import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.AdminRemoval;
 import dev.queencell.state.control.Closings;
+import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Mutation;
 import dev.queencell.state.control.Refusal;
@@ -34,7 +35,9 @@ public final class Leaving {
         removal = removal.plus(Members.setRole(tx, role.id(), account.email(), null));
       } catch (HttpProblem e) {
         // The account may have roles in several tenants, so "this cluster" needs a name.
-        throw new HttpProblem(e.status(), e.getMessage() + ": " + role.slug(), e.code());
+        var name = Tenants.bySlug(tx, Clusters.get(tx, role.id()).tenantSlug()).name();
+        throw new HttpProblem(
+            e.status(), "%s (%s): %s".formatted(name, role.slug(), e.getMessage()), e.code());
       }
     }
     tx.change("accounts/delete", account.id());

@@ -11,11 +11,15 @@ LIMIT ?;
 -- name: role_for_update
 SELECT role FROM queen_proxy.cluster_roles WHERE user_id = ? AND cluster_id = ? FOR UPDATE;
 
--- name: has_other_admin
+-- name: has_admin
 -- cluster_roles_cluster; the cluster's row is held, so that two can't leave at once.
-SELECT EXISTS (
-  SELECT 1 FROM queen_proxy.cluster_roles WHERE cluster_id = ? AND role = 'admin' AND user_id <> ?
-);
+SELECT EXISTS (SELECT FROM queen_proxy.cluster_roles WHERE cluster_id = ? AND role = 'admin');
+
+-- name: managed_clusters
+-- clusters_tenant and cluster_roles_cluster, then primary keys. The tenant's clusters that have an admin with a password.
+SELECT DISTINCT cluster_id FROM queen_proxy.cluster_roles r
+WHERE cluster_id = ANY (ARRAY(SELECT id FROM queen_proxy.clusters WHERE tenant_id = ?)) AND role = 'admin'
+  AND (SELECT password_hash IS NOT NULL FROM queen_proxy.users WHERE id = r.user_id);
 
 -- name: remove
 DELETE FROM queen_proxy.cluster_roles WHERE user_id = ? AND cluster_id = ?;
