@@ -34,6 +34,7 @@ class AccountsMigrationIT {
       FROM unnest('{1,3,5}'::int[]) AS n;
       INSERT INTO operations (at, tenant_id, actor, actor_id, action)
       VALUES (now() - interval '2 days', md5('acme')::uuid, 'user', md5('ann')::uuid, 'signed_up');
+      INSERT INTO operations (actor, action, target) VALUES ('control_plane', 'member_revoked', md5('vic')::uuid);
       INSERT INTO operations (actor, action, target) VALUES ('control_plane', 'password_set', md5('vic')::uuid)\
       """;
 
@@ -59,6 +60,7 @@ class AccountsMigrationIT {
         assertTrue(unverified.next());
         assertEquals("bob{ann} kim{ann,bob}", unverified.getString(1));
       }
+      assertEquals(1, DATABASE.number("SELECT count(*) FROM queen_proxy.users WHERE was_removed"));
       var tx = new Tx(connection, new Statements("/dev/queencell/state/sql/"));
       var record =
           tx.one("billing/records", ObjectNode.class, List.of("ann"), List.of(), 1).orElseThrow();

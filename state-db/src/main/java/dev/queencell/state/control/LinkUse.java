@@ -40,7 +40,9 @@ public record LinkUse(
     }
     var owner = Accounts.verified(tx, link.email()).orElse(null);
     if (owner == null) {
-      return new LinkUse(link, local.orElse(null), local.isPresent() && !verifies, Set.of());
+      // An unverified account without a role guards nothing, and its password may be revoked.
+      boolean hasRole = local.isPresent() && !Accounts.roles(tx, local.get()).isEmpty();
+      return new LinkUse(link, local.orElse(null), hasRole && !verifies, Set.of());
     }
     boolean needsSignIn = owner.hasPassword() || owner.isOperator() || !verifies;
     return new LinkUse(
@@ -98,7 +100,9 @@ public record LinkUse(
       Accounts.lock(tx, account.id());
     }
     var now = of(tx, Links.find(tx, token));
-    if (!Objects.equals(now.account, account) || !superseded.containsAll(now.superseded)) {
+    if (!Objects.equals(now.account, account)
+        || now.needsSignIn != needsSignIn
+        || !superseded.containsAll(now.superseded)) {
       throw Accounts.changedMeanwhile();
     }
     tx.change("links/end", link.id());

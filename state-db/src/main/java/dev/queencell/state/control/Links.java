@@ -83,14 +83,17 @@ public record Links(String address, boolean mails) {
 
   /**
    * Gives an account of the cluster's tenant its role, and invites any other address alike. An
-   * unverified account is invited too, if the link can verify its address.
+   * unverified account is invited too, if the link can verify its address, and so is a former
+   * member.
    */
   public Issued invite(Mutation tx, Issuer issuer, UUID clusterId, String email, String role)
       throws SQLException {
     var cluster = Clusters.lock(tx, clusterId);
     cluster.requireStaying();
     var account = Accounts.inTenant(tx, cluster.tenantId(), email);
-    if (account.isPresent() && (account.get().verified() || ADMIN.equals(shownTo(issuer)))) {
+    if (account.isPresent()
+        && !Members.needsInvitation(tx, cluster, account.get())
+        && (account.get().verified() || ADMIN.equals(shownTo(issuer)))) {
       Members.setRole(tx, clusterId, email, role);
       return new Issued(null, false);
     }

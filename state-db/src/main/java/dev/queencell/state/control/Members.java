@@ -26,7 +26,7 @@ public final class Members {
    *
    * @throws HttpProblem 404 {@code not_found} for an unknown or a foreign email alike, and where no
    *     role is there to take away; 400 when the cluster would have no admin who can sign in; 409
-   *     when an unverified account may not join the cluster
+   *     when an unverified account may not join the cluster, and for a former member
    */
   public static AdminRemoval setRole(Mutation tx, UUID clusterId, String email, String role)
       throws SQLException {
@@ -40,6 +40,10 @@ public final class Members {
     }
     if (Objects.equals(was, role)) {
       return AdminRemoval.NONE;
+    }
+    if (needsInvitation(tx, cluster, account)) {
+      throw Refusal.conflict(
+          "email: '%s' is no longer a member; send an invitation".formatted(email));
     }
     var managed = managedClusters(tx, cluster);
     var removal = store(tx, cluster, account, was, role);
@@ -106,6 +110,15 @@ public final class Members {
         EmailAddress.spellings(account.email()));
     tx.clusterChanged(cluster);
     return "admin".equals(was) ? AdminRemoval.run(tx, cluster, account) : AdminRemoval.NONE;
+  }
+
+  /** A tenant's admins can't bring back a former member without that person's consent. */
+  static boolean needsInvitation(Mutation tx, ClusterRow cluster, Account account)
+      throws SQLException {
+    return tx.isAtConsole()
+        && tx.holds("members/was_removed", account.id())
+        && Accounts.roles(tx, account).stream()
+            .noneMatch(role -> role.tenantId().equals(cluster.tenantId()));
   }
 
   static boolean mayJoin(Tx tx, ClusterRow cluster, Account account) throws SQLException {

@@ -25,7 +25,10 @@ WHERE cluster_id = ANY (ARRAY(SELECT id FROM queen_proxy.clusters WHERE tenant_i
 DELETE FROM queen_proxy.cluster_roles WHERE user_id = ? AND cluster_id = ?;
 
 -- name: note_lost_role
-UPDATE queen_proxy.users SET role_lost_at = now() WHERE id = ? AND made_by_link;
+UPDATE queen_proxy.users SET was_removed = true, role_lost_at = CASE WHEN made_by_link THEN now() END WHERE id = ?;
+
+-- name: was_removed
+SELECT was_removed FROM queen_proxy.users WHERE id = ?;
 
 -- name: of_tenant
 -- users_tenant, clusters_tenant and cluster_roles_cluster, then primary keys.

@@ -141,6 +141,8 @@ class ConsoleAccountIT extends ConsoleFixture {
   @Test
   void anAdminChangesMembersAndFindsItInTheLog() {
     cluster.configure("orders", Map.of("retryLimit", 5));
+    // A member of the tenant's other cluster gets a role without an invitation.
+    cell.newCluster();
     open(ADMIN, "members");
     pressIn(VIEWER, "Remove");
     confirm("Remove member");

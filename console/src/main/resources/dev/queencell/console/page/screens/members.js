@@ -14,7 +14,7 @@ const calls = {
 
 const Add = () => html`
   <${Grant} calls=${calls}>
-    <small class="quiet">A user without an account in this tenant gets an invitation link, valid for seven days.</small>
+    <small class="quiet">A user who is not a member of this tenant gets an invitation link, valid for seven days.</small>
   <//>`;
 
 export default function Members({ query }) {
