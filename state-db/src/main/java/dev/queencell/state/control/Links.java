@@ -85,6 +85,8 @@ public record Links(String address, boolean mails) {
    * Gives an account of the cluster's tenant its role, and invites any other address alike. An
    * unverified account is invited too, if the link can verify its address, and so is a former
    * member.
+   *
+   * @throws HttpProblem 409 if that would demote an admin
    */
   public Issued invite(Mutation tx, Issuer issuer, UUID clusterId, String email, String role)
       throws SQLException {
@@ -94,6 +96,12 @@ public record Links(String address, boolean mails) {
     if (account.isPresent()
         && !Members.needsInvitation(tx, cluster, account.get())
         && (account.get().verified() || ADMIN.equals(shownTo(issuer)))) {
+      if (!role.equals(ADMIN)
+          && Accounts.roles(tx, account.get()).stream()
+              .anyMatch(held -> held.id().equals(clusterId) && held.role().equals(ADMIN))) {
+        throw Refusal.conflict(
+            "email: '%s' is already an admin; change the member's role instead".formatted(email));
+      }
       Members.setRole(tx, clusterId, email, role);
       return new Issued(null, false);
     }
