@@ -89,7 +89,10 @@ function Frame({ path, query }) {
       (inCluster || session.atBroker || section === "Cell") && shown(session, features),
   );
   const screen = path ? screens.find((each) => each.path === path) : screens[0];
-  const isRefused = cluster.error?.code === "cluster_suspended" && screen?.section !== "Cell";
+  const isRefused =
+    cluster.error?.code === "cluster_suspended" &&
+    screen?.section !== "Cell" &&
+    !screen?.whileSuspended;
   const main = useRef();
   useLayoutEffect(() => {
     main.current.focus({ preventScroll: true });

@@ -24,7 +24,7 @@ export const SCREENS = [
   { path: "streams", title: "Streams", section: "State", shown: having("streams") },
   { path: "usage", title: "Usage", section: "Account", shown: atProxy },
   { path: "incidents", title: "Incidents", section: "Account", shown: atProxy },
-  { path: "keys", title: "API keys", section: "Account", shown: admin },
+  { path: "keys", title: "API keys", section: "Account", shown: admin, whileSuspended: true },
   { path: "members", title: "Members", section: "Account", shown: admin },
   { path: "operations", title: "Operations", section: "Cell", shown: operator },
   { path: "cell", title: "Cell", section: "Cell", shown: (session) => session.operator },

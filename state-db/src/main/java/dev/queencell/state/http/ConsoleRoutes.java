@@ -62,9 +62,9 @@ record ConsoleRoutes(
     routes.get(PREFIX + "/usage", json(this::usage));
     routes.get(
         PREFIX + "/keys",
-        admins((_, visit) -> ClusterRoutes.keys(transactions, visit.clusterId())));
+        adminsEvenIfSuspended((_, visit) -> ClusterRoutes.keys(transactions, visit.clusterId())));
     routes.post(PREFIX + "/keys", admins(this::issueKey));
-    routes.delete(PREFIX + "/keys/{id}", admins(this::revokeKey));
+    routes.delete(PREFIX + "/keys/{id}", adminsEvenIfSuspended(this::revokeKey));
     routes.post(PREFIX + "/keys/{id}/rotate", admins(this::rotateKey));
     routes.get(
         PREFIX + "/audit",
@@ -87,6 +87,16 @@ record ConsoleRoutes(
   /** A route for the admins of the cluster. */
   private Handler admins(BiFunction<Context, Visit, Object> route) {
     return json(ctx -> route.apply(ctx, enter(ctx, true)));
+  }
+
+  /** A leaked key may be the reason for a suspension, and must be revoked before that ends. */
+  private Handler adminsEvenIfSuspended(BiFunction<Context, Visit, Object> route) {
+    return json(
+        ctx -> {
+          var visit = enterEvenIfSuspended(ctx);
+          visit.requireAdmin();
+          return route.apply(ctx, visit);
+        });
   }
 
   private Object overview(Context ctx) {

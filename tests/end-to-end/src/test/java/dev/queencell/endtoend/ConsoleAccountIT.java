@@ -60,7 +60,7 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
-  void aSuspendedTenantSeesTheReason() {
+  void aSuspendedTenantSeesTheReasonAndRevokesAKey() {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     var key =
         cell.control(
@@ -90,6 +90,11 @@ class ConsoleAccountIT extends ConsoleFixture {
     open(VIEWER, "overview");
     sees("The cluster is suspended: <b>unpaid</b>");
     look("suspended");
+    open(ADMIN, "overview");
+    follow("Revoke an API key");
+    press("Revoke");
+    confirm("Revoke API key");
+    assertThat(row("revoked")).isVisible();
 
     cell.control("PUT", "/clusters/" + id + "/status", Map.of("status", "active"));
   }

@@ -74,9 +74,13 @@ function Suspended({ message, ofCell }) {
   const { data } = useLoad(() => get("/api/console/closing"), [message]);
   // The operator's screens may show another tenant than the closed one.
   if (data?.closing && ofCell) return null;
+  const keys =
+    !ofCell &&
+    session.may("admin") &&
+    html`<a class="button" href=${link("keys")}>Revoke an API key</a>`;
   const strip = data?.closing
     ? html`<${Closed} of=${data.closing} reopenPath=${session.may("admin") ? "/api/console/reopen" : null} />`
-    : html`<${Strip} tone="bad" title="All requests are refused">${message.replace(/^the/, "The")}<//>`;
+    : html`<${Strip} tone="bad" title="All requests are refused" actions=${keys}>${message.replace(/^the/, "The")}<//>`;
   return html`${strip}<${Contact} />`;
 }
 
