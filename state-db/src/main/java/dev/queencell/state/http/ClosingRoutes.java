@@ -6,7 +6,6 @@ import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Tenants;
 import dev.queencell.state.control.TransactionRunner;
-import dev.queencell.state.session.Sessions;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 
@@ -14,7 +13,7 @@ import io.javalin.http.Context;
  * Shows a tenant's closing to its members, and lets an admin of any of its clusters, or an
  * operator, undo it.
  */
-record ClosingRoutes(TransactionRunner transactions, Sessions sessions, ConsoleRoutes console) {
+record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   void addTo(RoutesConfig routes) {
     routes.get(Caller.FRONT + "/api/console/closing", json(this::show));
     routes.post(Caller.FRONT + "/api/console/reopen", json(this::reopenAsAdmin));
@@ -34,7 +33,7 @@ record ClosingRoutes(TransactionRunner transactions, Sessions sessions, ConsoleR
   private Object reopenAsAdmin(Context ctx) {
     var visit = console.enterEvenIfSuspended(ctx);
     visit.requireAdmin();
-    var person = sessions.person(Caller.of(ctx).token(), "this request needs a signed-in session");
+    var person = visit.person();
     var slug = transactions.read(tx -> Clusters.get(tx, visit.clusterId())).tenantSlug();
     return TransactionRunner.asOperator(person.id(), () -> reopen(slug, person.account().email()));
   }

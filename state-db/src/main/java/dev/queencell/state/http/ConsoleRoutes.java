@@ -6,6 +6,7 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.platform.token.Sha256;
+import dev.queencell.state.control.Accounts;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.KeyRotation;
 import dev.queencell.state.control.Keys;
@@ -48,8 +49,15 @@ record ConsoleRoutes(
   private static final String PREFIX = Caller.FRONT + "/api/console";
   private static final int HOURS_DEFAULT = 24;
 
-  /** The cluster and role of an admitted call; the ledger names the person in audit rows. */
-  record Visit(UUID clusterId, ObjectNode cluster, String role, TransactionRunner transactions) {
+  /**
+   * The cluster, person and role of an admitted call; the ledger names the person in audit rows.
+   */
+  record Visit(
+      UUID clusterId,
+      ObjectNode cluster,
+      Sessions.Person person,
+      String role,
+      TransactionRunner transactions) {
     void requireAdmin() {
       if (!role.equals("admin")) {
         throw Refusal.forbidden("this needs the role admin");
@@ -75,11 +83,7 @@ record ConsoleRoutes(
     routes.post(
         PREFIX + "/members",
         admins((ctx, visit) -> ClusterRoutes.grant(visit.transactions(), ctx, visit.clusterId())));
-    routes.delete(
-        PREFIX + "/members",
-        admins(
-            (ctx, visit) ->
-                ClusterRoutes.removeMember(visit.transactions(), ctx, visit.clusterId())));
+    routes.delete(PREFIX + "/members", json(this::removeMember));
     routes.post("/api/edge/sessions/verify", json(this::verify));
     routes.post("/api/edge/sessions/calls", json(this::noteCall));
   }
@@ -97,6 +101,20 @@ record ConsoleRoutes(
           visit.requireAdmin();
           return route.apply(ctx, visit);
         });
+  }
+
+  /** Any member may leave, also a suspended cluster. */
+  private Object removeMember(Context ctx) {
+    var visit = enterEvenIfSuspended(ctx);
+    var email = Field.body(ctx).required("email").email();
+    var member =
+        transactions.read(
+            tx -> Accounts.inTenant(tx, Clusters.get(tx, visit.clusterId()).tenantId(), email));
+    if (member.filter(account -> account.id().equals(visit.person().id())).isEmpty()) {
+      requireNotSuspended(visit);
+      visit.requireAdmin();
+    }
+    return ClusterRoutes.removeMember(visit.transactions(), ctx, visit.clusterId());
   }
 
   private Object overview(Context ctx) {
@@ -271,13 +289,17 @@ record ConsoleRoutes(
 
   Visit enter(Context ctx, boolean adminOnly) {
     var visit = enterEvenIfSuspended(ctx);
-    if (visit.cluster().get("status").stringValue().equals("suspended")) {
-      throw suspended(visit.clusterId());
-    }
+    requireNotSuspended(visit);
     if (adminOnly) {
       visit.requireAdmin();
     }
     return visit;
+  }
+
+  private void requireNotSuspended(Visit visit) {
+    if (visit.cluster().get("status").stringValue().equals("suspended")) {
+      throw suspended(visit.clusterId());
+    }
   }
 
   Visit enterEvenIfSuspended(Context ctx) {
@@ -296,7 +318,7 @@ record ConsoleRoutes(
     var acting = sessions.act(person, caller.hostCluster(), act, caller.sharedHost());
     var cluster = transactions.read(tx -> EdgeViews.clusterById(tx, acting.clusterId()));
     return new Visit(
-        acting.clusterId(), cluster, acting.role(), transactions.atConsole(person.id()));
+        acting.clusterId(), cluster, person, acting.role(), transactions.atConsole(person.id()));
   }
 
   /** A key learns whether it is good before it learns that keys are no use here. */

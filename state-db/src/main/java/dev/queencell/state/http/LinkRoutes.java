@@ -63,7 +63,7 @@ record LinkRoutes(
 
   private Asker admin(Context ctx) {
     var visit = console.enter(ctx, true);
-    var person = sessions.person(Caller.of(ctx).token(), "this request needs a signed-in session");
+    var person = visit.person();
     return new Asker(
         visit.transactions(), visit.clusterId(), person.id(), person.operator(), false);
   }

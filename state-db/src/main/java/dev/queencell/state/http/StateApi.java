@@ -101,7 +101,7 @@ public final class StateApi {
               .addTo(routes);
           new BillingRoutes(transactions).addTo(routes);
           new IncidentRoutes(transactions, console).addTo(routes);
-          new ClosingRoutes(transactions, parts.sessions(), console).addTo(routes);
+          new ClosingRoutes(transactions, console).addTo(routes);
           new UseRoutes(transactions, parts.quotas().warnPercent()).addTo(routes);
           new PlanRoutes(transactions, parts.quotas()).addTo(routes);
         });
