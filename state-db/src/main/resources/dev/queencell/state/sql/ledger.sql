@@ -63,18 +63,28 @@ WHERE tenant_id = (SELECT ?::uuid) AND at > now() - interval '24 hours' AND acto
 -- name: trail
 -- Walks operations_cluster, operations_tenant or operations_at downwards, each in a branch of its own. The ids stand in
 -- subqueries: for a tenant that it knows to be large the planner would walk all tenants' rows. A change at the console
--- has two rows; the one without the person is left out.
+-- has two rows; the one without the person is left out. A cluster's trail includes the rows of its whole tenant
+-- (operations_whole_tenant). Of these, it shows changes to a password or second factor only for its present members,
+-- because an account stays with the tenant that made it.
 WITH listed AS NOT MATERIALIZED (
   SELECT * FROM queen_proxy.operations o
   WHERE at <= CASE WHEN ?3::uuid IS NULL THEN 'infinity' ELSE (SELECT at FROM queen_proxy.operations WHERE id = ?3::uuid) END
     AND (?3::uuid IS NULL OR (at, id) < (SELECT at, id FROM queen_proxy.operations WHERE id = ?3::uuid))
     AND NOT EXISTS (
       SELECT FROM queen_proxy.operations twin
-      WHERE twin.cluster_id = o.cluster_id AND twin.at = o.at AND twin.action = 'console_' || o.action
+      WHERE twin.tenant_id = o.tenant_id AND twin.at = o.at AND twin.action = 'console_' || o.action
       OFFSET 0)
 ), page AS (
   (SELECT * FROM listed
    WHERE ?2::uuid IS NOT NULL AND cluster_id = (SELECT ?2::uuid) AND coalesce(tenant_id = ?1::uuid, ?1::uuid IS NULL)
+   ORDER BY at DESC, id DESC LIMIT ?4)
+  UNION ALL
+  (SELECT * FROM listed
+   WHERE ?2::uuid IS NOT NULL AND tenant_id = (SELECT tenant_id FROM queen_proxy.clusters WHERE id = ?2::uuid)
+     AND coalesce(tenant_id = ?1::uuid, true)
+     AND cluster_id IS NULL AND action NOT IN ('signed_in', 'session_ended', 'operator_set')
+     AND (action !~ '^(password|second_factor|recovery_code)_'
+          OR target = ANY (ARRAY(SELECT user_id::text FROM queen_proxy.cluster_roles WHERE cluster_id = ?2::uuid)))
    ORDER BY at DESC, id DESC LIMIT ?4)
   UNION ALL
   (SELECT * FROM listed WHERE ?2::uuid IS NULL AND ?1::uuid IS NOT NULL AND tenant_id = (SELECT ?1::uuid)
@@ -97,7 +107,8 @@ SELECT o.id::text AS id, to_char(o.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:
        ) END AS target_name,
        (SELECT slug FROM queen_proxy.tenants WHERE id = o.tenant_id) AS tenant
 FROM page o
-ORDER BY o.at DESC, o.id DESC;
+ORDER BY o.at DESC, o.id DESC
+LIMIT ?4;
 
 -- name: open_messages
 -- outbox_open

@@ -25,7 +25,7 @@ export default function Members({ query }) {
     <${Screen} title="Members" about="Users with access to this cluster." actions=${actions}>
       <${MemberList} calls=${calls} />
       <${Section} title="Audit log" actions=${html`<${Refresh} />`}
-        about="Changes by users and by the system, newest first. Ordinary requests with an API key are not listed.">
+        about="Changes to this cluster and its tenant, newest first. Ordinary requests with an API key are not listed.">
         <${AuditLog} path="/api/console/audit" query=${query} />
       <//>
     <//>`;
