@@ -30,6 +30,8 @@ import org.junit.jupiter.api.Test;
  * <p>The model knows no accounts. Whichever session or password a person holds, the person reaches
  * a cluster only with the role of the person's own address or as an operator, and only operators
  * reach a closed tenant. An invitation with the admin token always lets the owner of an address in.
+ * No member can lock all admins out, make a person join unasked, or demote an admin by inviting
+ * them.
  *
  * <p>Uniform draws would seldom test a rule, so most steps follow up on a link that somebody has
  * kept.
@@ -90,7 +92,17 @@ class AccessModelIT extends FrontFixture {
       sessions.add(new Session(person, signedIn(person)));
     }
     check();
-    run(STEPS, "invites", "resets", "takes", "removes", "promotes", "dismisses", "closes");
+    run(
+        STEPS,
+        "invites",
+        "resets",
+        "takes",
+        "removes",
+        "promotes",
+        "dismisses",
+        "closes",
+        "leaves",
+        "must stay");
     smtp.start();
     try {
       state.restartWith(
@@ -160,11 +172,12 @@ class AccessModelIT extends FrontFixture {
   private void followUp(Link link) throws Exception {
     var seat = link.seat();
     var elsewhere = new Seat(seat.email(), any(CLUSTERS));
-    switch (random.nextInt(10)) {
+    switch (random.nextInt(12)) {
       case 0, 1, 2 -> dismiss(link.holder(), seat.cluster());
       case 3, 4 -> setRole(elsewhere, "admin");
       case 5 -> inviteAsOperator(elsewhere);
       case 6 -> toggleOperator(seat.email());
+      case 7, 8 -> handOver(link);
       default ->
           issue(
               new Session(link.holder(), signIn(link.holder(), seat)),
@@ -227,8 +240,12 @@ class AccessModelIT extends FrontFixture {
       if (actor.person().equals(operator)) {
         shownToOperators.add(seat.email());
       }
+      boolean wasMember = isInTenant(seat);
+      boolean wasAdmin = "admin".equals(roles.get(seat));
       deliver(issued, random.nextInt(4) == 0 ? seat.email() : actor.person(), seat, role)
           .ifPresent(links::add);
+      assertEquals(wasMember, isInTenant(seat), () -> "joined unasked; " + story());
+      assertTrue(!wasAdmin || "admin".equals(roles.get(seat)), () -> "demoted; " + story());
     }
   }
 
@@ -315,13 +332,50 @@ class AccessModelIT extends FrontFixture {
   }
 
   private void remove(Session actor, Seat seat) throws Exception {
+    var browser = actor.browser();
+    var account = browser.call("GET", "/auth/me", null).body().at("/user/email").asString("");
+    var managed = CLUSTERS.stream().filter(this::hasAdminWithPassword).toList();
     var removed =
-        actor
-            .browser()
-            .call("DELETE", "/api/console/members", seat.cluster(), "email", seat.email());
-    if (accepted(actor, seat.cluster(), removed, "removes " + seat)) {
+        browser.call("DELETE", "/api/console/members", seat.cluster(), "email", seat.email());
+    if (account.equals(seat.email()) && removed.status() == 200) {
+      history.add(actor.person() + " leaves " + seat);
       roles.remove(seat);
+    } else if (accepted(actor, seat.cluster(), removed, "removes " + seat)) {
+      roles.remove(seat);
+    } else if (removed.error().contains("sign in")) {
+      history.add(seat + " must stay");
     }
+    assertTrue(
+        managed.stream().allMatch(this::hasAdminWithPassword), () -> "locked out; " + story());
+  }
+
+  private boolean hasAdminWithPassword(String cluster) {
+    return plane("GET", "/clusters/" + cluster + "/members")
+        .body()
+        .get("members")
+        .valueStream()
+        .anyMatch(
+            one ->
+                one.get("role").asString().equals("admin") && one.get("has_password").asBoolean());
+  }
+
+  /** The holder of a kept link removes all other admins but the link's account, and leaves. */
+  private void handOver(Link link) throws Exception {
+    var own = new Seat(link.holder(), link.seat().cluster());
+    var actor = new Session(link.holder(), signIn(link.holder(), own));
+    for (var person : PEOPLE) {
+      var seat = new Seat(person, own.cluster());
+      if ("admin".equals(roles.get(seat)) && !seat.equals(own) && !seat.equals(link.seat())) {
+        remove(actor, seat);
+      }
+    }
+    remove(actor, own);
+  }
+
+  private boolean isInTenant(Seat seat) {
+    return CLUSTERS.stream()
+        .filter(cluster -> tenantOf(cluster).equals(tenantOf(seat.cluster())))
+        .anyMatch(cluster -> roles.containsKey(new Seat(seat.email(), cluster)));
   }
 
   /**
