@@ -120,8 +120,9 @@ public final class SecondFactors {
     }
   }
 
-  private static String hash(String recoveryCode) {
-    return Sha256.hex(compact(recoveryCode));
+  /** Base32 has no 0, 1 or 8, so each stands for the letter that it looks like. */
+  static String hash(String recoveryCode) {
+    return Sha256.hex(compact(recoveryCode).replace('0', 'O').replace('1', 'I').replace('8', 'B'));
   }
 
   private static String compact(String code) {
