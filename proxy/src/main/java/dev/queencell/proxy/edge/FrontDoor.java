@@ -31,6 +31,7 @@ record FrontDoor(
   private static final String CONTROL_PLANE = "/api/cp/";
   private static final String PROTOCOL = "X-Forwarded-Proto";
   private static final Pattern PLAIN = Pattern.compile("[\\w/.~-]*");
+  private static final Pattern HOST_NAME = Pattern.compile("[a-z0-9.-]{1,253}");
   private static final int BODY_BYTES_MAX = 64 * 1024;
 
   /** A slow hash is meant to be slow. */
@@ -136,6 +137,9 @@ record FrontDoor(
       headers.add(new BasicHeader(PROTOCOL, "https"));
     }
     var host = HostName.whole(client.get("Host"));
+    if (HOST_NAME.matcher(host).matches()) {
+      headers.add(new BasicHeader("x-queen-edge-host", host));
+    }
     if (gatekeeper.isShared(host, client, true)) {
       headers.add(new BasicHeader("x-queen-edge-shared", "true"));
     } else {

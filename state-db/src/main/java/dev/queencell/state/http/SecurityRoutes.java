@@ -16,6 +16,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import tools.jackson.databind.node.ObjectNode;
 
 /** A person's recent sign-ins and second factor, and the operator's reset of a second factor. */
@@ -41,7 +42,9 @@ record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRo
     var account = reauthenticate(ctx);
     var secret = transactions.write(tx -> SecondFactors.begin(tx, account));
     var label = URLEncoder.encode(account.email(), StandardCharsets.UTF_8);
-    var uri = "otpauth://totp/Queen%20Cell:" + label + "?issuer=Queen%20Cell&secret=" + secret;
+    // Authenticator apps replace an entry of the same name, which may be that of another cell.
+    var issuer = Objects.requireNonNullElse(ctx.header("x-queen-edge-host"), "Queen%20Cell");
+    var uri = "otpauth://totp/%s:%s?issuer=%s&secret=%s".formatted(issuer, label, issuer, secret);
     return Json.object().put("secret", secret).put("uri", uri).putPOJO("qr", qrRows(uri));
   }
 

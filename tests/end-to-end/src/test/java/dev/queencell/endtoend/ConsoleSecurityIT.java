@@ -3,6 +3,7 @@ package dev.queencell.endtoend;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static dev.queencell.endtoend.ConsoleSelfServiceIT.linkIn;
 import static dev.queencell.endtoend.ConsoleSelfServiceIT.mail;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
@@ -137,7 +138,8 @@ class ConsoleSecurityIT extends ConsoleFixture {
     press("Add a second factor");
     field("Your password").fill(ConsoleCell.PASSWORD);
     look("second-factor-add");
-    press("Continue");
+    var begun = page.waitForResponse("**/auth/second-factor", () -> press("Continue")).text();
+    assertTrue(begun.contains("?issuer=" + page.evaluate("location.hostname") + "&"), begun);
     sees("Scan the QR code");
     look("second-factor-setup");
     var secret = front().locator("pre").textContent();
