@@ -11,6 +11,7 @@ import {
   Strip,
   address,
   closeDialog,
+  clusterName,
   followLink,
   get,
   go,
@@ -47,7 +48,7 @@ function Menu({ screens, current }) {
     <aside class=${open ? "open" : null}>
       <div class="brand">
         <img src="/console/icon.svg" alt="" />
-        <div><b>Queen Cell</b><small class="quiet">${session.cluster ?? location.host}</small></div>
+        <div><b>Queen Cell</b><small class="quiet">${(session.role && clusterName()) ?? location.host}</small></div>
         <button aria-expanded=${open} onClick=${() => setOpen(!open)}>Menu</button>
       </div>
       <${ClusterChoice} screen=${isOfCell ? "overview" : current} />

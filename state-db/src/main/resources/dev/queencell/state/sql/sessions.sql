@@ -12,7 +12,8 @@ VALUES (?, ?::timestamptz)
 ON CONFLICT (jti) DO NOTHING;
 
 -- name: clusters_of_user
-SELECT c.id, c.slug, r.role, (SELECT slug FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant
+SELECT c.id, c.slug, r.role, (SELECT slug FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant,
+       (SELECT name FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_name
 FROM queen_proxy.cluster_roles r
 JOIN queen_proxy.clusters c ON c.id = r.cluster_id
 WHERE r.user_id = ?

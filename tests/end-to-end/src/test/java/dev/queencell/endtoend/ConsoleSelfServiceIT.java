@@ -164,7 +164,8 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     push();
     follow("Go to the console");
     assertThat(row("hello")).isVisible();
-    slug = page.locator("aside .brand small").textContent();
+    assertThat(page.locator("aside .brand small")).hasText(TEAM);
+    slug = page.url().replaceFirst(".*cluster=", "");
 
     strangersSession = page.context().cookies();
     var cookie = cookieOf(strangersSession);

@@ -26,6 +26,17 @@ export const session = {
   may: (right) => session.rights.includes(right),
 };
 
+/**
+ * What people call a cluster: its tenant's name, with the slug where that name is not enough.
+ * @param {string | null} slug
+ */
+export function clusterName(slug = session.cluster) {
+  const { tenant, tenant_name: name } = session.clusters.find((each) => each.slug === slug) ?? {};
+  if (!name || name === tenant) return slug;
+  const isUnique = session.clusters.filter((each) => each.tenant_name === name).length === 1;
+  return isUnique && slug === tenant ? name : `${name} (${slug})`;
+}
+
 /** Fills `session` in, for a cluster or else for the likeliest one. */
 export async function openSession(cluster) {
   session.signedIn = false;

@@ -1,6 +1,6 @@
 // @ts-nocheck
 // The audit trail in words.
-import { Loaded, Pager, Table, When, cut, get, html, useLoad } from "../kit.js";
+import { Loaded, Pager, Table, When, clusterName, cut, get, html, useLoad } from "../kit.js";
 
 const ACTORS = {
   api_key: "an API key",
@@ -40,7 +40,7 @@ function details({ action, meta }) {
 export function AuditLog({ path, filter, query, withTenant }) {
   const load = useLoad(() => get(path, { ...filter, before: query.after }), [filter, query.after]);
   const subject = (row) =>
-    html`${row.target_name ?? row.target} <span class="quiet">${cut(details(row), 300)}</span>`;
+    html`${row.target_name ?? clusterName(row.target)} <span class="quiet">${cut(details(row), 300)}</span>`;
   const columns = [
     { title: "When", cell: (row) => html`<${When} at=${row.at} />` },
     {

@@ -1,11 +1,25 @@
 // Choosing the cluster: a list of a few, or a search among many.
-import { Field, get, go, html, link, notify, session, useLoad, useState } from "../kit.js";
+import {
+  Field,
+  clusterName,
+  get,
+  go,
+  html,
+  link,
+  notify,
+  session,
+  useLoad,
+  useState,
+} from "../kit.js";
 
 const LISTED_MAX = 10;
 const SUGGESTED_MAX = 20;
 
 /** @param {{ slug: string }[]} clusters */
 const slugsOf = (clusters) => clusters.map(({ slug }) => slug);
+
+/** @param {(string | null)[]} slugs */
+const named = (slugs) => slugs.map((slug) => [slug, clusterName(slug)]);
 
 /**
  * @param {string} search
@@ -15,7 +29,9 @@ async function find(search) {
   if (search && session.hasAllClusters) {
     return slugsOf((await get("/api/cp/clusters", { search, rows: SUGGESTED_MAX })).clusters);
   }
-  const own = slugsOf(session.clusters).filter((slug) => slug.includes(search));
+  const own = slugsOf(session.clusters).filter((slug) =>
+    `${slug} ${clusterName(slug)}`.toLowerCase().includes(search),
+  );
   return own.slice(0, SUGGESTED_MAX);
 }
 
@@ -43,7 +59,7 @@ function Search({ open }) {
   }
   return html`
     <form role="search" onSubmit=${submit}>
-      <${Field} label="Find a tenant cluster" type="search" required maxlength="200" suggestions=${data ?? []} onInput=${input} />
+      <${Field} label="Find a tenant cluster" type="search" required maxlength="200" suggestions=${named(data ?? [])} onInput=${input} />
     </form>`;
 }
 
@@ -59,6 +75,6 @@ export function ClusterChoice({ screen }) {
   const choose = (event) => open(event.target.value);
   return (
     slugs.length > 1 &&
-    html`<${Field} label="Cluster (set of queues)" options=${slugs} value=${session.cluster} onChange=${choose} />`
+    html`<${Field} label="Cluster (set of queues)" options=${named(slugs)} value=${session.cluster} onChange=${choose} />`
   );
 }

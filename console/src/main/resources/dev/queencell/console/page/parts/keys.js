@@ -12,6 +12,7 @@ import {
   Strip,
   Table,
   When,
+  clusterName,
   curl,
   dateTime,
   html,
@@ -50,7 +51,7 @@ const keyOf = (answer) => answer.key ?? answer.api_key;
 /** `more` stands below the key. */
 export const showKey = (answer, cluster, scopes = Object.keys(SCOPES), more = null) =>
   openDialog(html`
-    <${Dialog} title="New API key for ${cluster}">
+    <${Dialog} title="New API key for ${clusterName(cluster)}">
       <${Strip} tone="warn" title="Copy the API key now">It is shown only once. The server stores only its hash.<//>
       <${Code} text=${keyOf(answer)} />
       ${more}
