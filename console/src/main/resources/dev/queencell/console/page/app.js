@@ -3,11 +3,11 @@
 import { render, useErrorBoundary, useLayoutEffect } from "./preact.js";
 import {
   Badge,
-  Empty,
   Loaded,
   MINUTE_MS,
   Opens,
   Overlays,
+  Screen,
   Strip,
   address,
   closeDialog,
@@ -29,6 +29,7 @@ import {
 import { ClusterChoice } from "./parts/cluster-choice.js";
 import { ClusterNotices } from "./parts/cluster-notices.js";
 import { Leave } from "./parts/leave.js";
+import { NoAccess } from "./parts/no-access.js";
 import { ChangePassword } from "./parts/password.js";
 import { Security } from "./parts/security.js";
 import { SCREENS } from "./screens.js";
@@ -82,8 +83,10 @@ function Content({ path, query, features }) {
 }
 
 function Frame({ path, query }) {
-  const inCluster = Boolean(session.cluster && session.role);
-  const cluster = useLoad(() => (inCluster ? get("/api/console/overview") : {}), [], MINUTE_MS);
+  const hadRole = Boolean(session.cluster && session.role);
+  const cluster = useLoad(() => (hadRole ? get("/api/console/overview") : {}), [], MINUTE_MS);
+  // The member may be removed while the page is open.
+  const inCluster = hadRole && cluster.error?.code !== "forbidden";
   const { features = {} } = cluster.data ?? {};
   const screens = SCREENS.filter(
     ({ section, shown = () => true }) =>
@@ -100,8 +103,8 @@ function Frame({ path, query }) {
     scrollTo(0, 0);
   }, [path]);
   const missing = () => html`
-    <${Empty} title="Page not found">
-      The URL is wrong, or this page is not available to your role or on this cluster's plan.
+    <${Screen} title="Page not found">
+      <p class="card">The URL is wrong, or this page is not available to your role or on this cluster's plan.</p>
     <//>`;
   return html`
     <div class="frame">
@@ -112,7 +115,9 @@ function Frame({ path, query }) {
           screen
             ? !isRefused &&
               html`<${Content} key=${screen.path} path=${screen.path} query=${query} features=${features} />`
-            : html`<${Loaded} from=${cluster}>${missing}<//>`
+            : inCluster || session.atBroker
+              ? html`<${Loaded} from=${cluster}>${missing}<//>`
+              : html`<${NoAccess} />`
         }
       </main>
     </div>`;
