@@ -28,7 +28,7 @@ import {
 } from "./kit.js";
 import { ClusterChoice } from "./parts/cluster-choice.js";
 import { ClusterNotices } from "./parts/cluster-notices.js";
-import { Leave } from "./parts/leave.js";
+import { Leave, LeaveCluster } from "./parts/leave.js";
 import { NoAccess } from "./parts/no-access.js";
 import { ChangePassword } from "./parts/password.js";
 import { Security } from "./parts/security.js";
@@ -64,6 +64,7 @@ function Menu({ screens, current }) {
         <${Badge}>${session.operator ? "operator" : (session.role ?? "no role")}<//>
         ${session.email && html`<${Opens} class="link" dialog=${ChangePassword}>Change password<//>`}
         ${session.email && html`<${Opens} class="link" dialog=${Security}>Security<//>`}
+        ${session.email && session.role && !session.operator && html`<${Opens} class="link" dialog=${LeaveCluster}>Leave team<//>`}
         ${session.email && !session.operator && html`<${Opens} class="link" dialog=${Leave}>Delete account<//>`}
         ${
           (session.email || identity.Authorization) &&

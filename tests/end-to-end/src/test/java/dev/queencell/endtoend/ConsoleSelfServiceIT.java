@@ -105,6 +105,10 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     reset(shown("reset-shown"), former);
 
     nearTheQuota();
+    press("Leave team");
+    press("Leave");
+    sees("You are not a member of a team");
+    look("no-access");
     press("Delete account");
     field("Your password").fill(SECOND_PASSWORD);
     look("leave");

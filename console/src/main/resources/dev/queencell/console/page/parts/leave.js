@@ -1,5 +1,16 @@
-// The dialogs in which people delete their account, and admins close their tenant.
-import { Dialog, Field, Opens, askWhoIAm, html, post, session, useLoad } from "../kit.js";
+// The dialogs in which people leave a cluster or delete their account, and admins close their tenant.
+import {
+  Dialog,
+  Field,
+  Opens,
+  askWhoIAm,
+  clusterName,
+  del,
+  html,
+  post,
+  session,
+  useLoad,
+} from "../kit.js";
 import { CurrentPassword } from "./password.js";
 
 /** @param {{ password: string, close_tenant?: string }} body */
@@ -25,9 +36,20 @@ export function CloseTenant() {
 const lastAdmin = () => html`
   <p class="quiet">Members whose invitation or reset link you were shown will need a new reset link.</p>
   <p class="quiet">
-    A cluster's last admin must first appoint another admin, or${" "}
+    Another admin must be able to sign in afterwards: hand over under Members first, or${" "}
     <${Opens} class="link" dialog=${CloseTenant}>close the whole tenant<//>.
   </p>`;
+
+async function leaveCluster() {
+  await del("/api/console/members", {}, { email: session.email });
+  location.assign("/console/");
+}
+
+export const LeaveCluster = () => html`
+  <${Dialog} title="Leave ${clusterName()}" action="Leave" danger onSubmit=${leaveCluster}>
+    <p>You lose access to this cluster. Your other roles, and the API keys that you created, are kept.</p>
+    ${session.role === "admin" && lastAdmin()}
+  <//>`;
 
 export const Leave = () => html`
   <${Dialog} title="Delete your account" action="Delete permanently" danger onSubmit=${leave}>
