@@ -161,6 +161,11 @@ class ConsoleAccountIT extends ConsoleFixture {
     assertThat(row("can view and push")).containsText(VIEWER);
     assertThat(row("POST /api/v1/configure")).containsText(ADMIN);
     look("members");
+    press("Add member");
+    field("Email").fill(VIEWER);
+    press("Save");
+    sees("is already a member, as producer");
+    press("Cancel");
 
     expectRefusal(400);
     pressIn(ADMIN, "Remove");

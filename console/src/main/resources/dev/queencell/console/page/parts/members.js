@@ -35,6 +35,13 @@ function changed(email, answer, notice) {
 export function Grant({ calls, row, members, children }) {
   async function grant(values) {
     const email = row?.email ?? values.email;
+    const present =
+      !row &&
+      (await get(calls.path)).members.find((each) => each.email === email.trim().toLowerCase());
+    if (present && present.role !== values.role)
+      throw new Error(
+        `${email} is already a member, as ${present.role}. Choose “Change role” in the list.`,
+      );
     const answer = await (row ? calls.setRole : calls.grant)({ ...values, email });
     const notice = showLink(answer, email);
     if (notice !== undefined) return notice;
