@@ -20,8 +20,8 @@ import { Invitations, Reset, showLink } from "./links.js";
 
 const ROLES = {
   viewer: "can view queues and messages",
-  producer: "can view and push",
-  consumer: "can view, pop and acknowledge",
+  producer: "can view and push, and write timers and state",
+  consumer: "can view, pop and acknowledge, and write timers and state",
   admin: "full access, with API keys and members",
 };
 
