@@ -102,6 +102,10 @@ export function Traffic({ queue, queues, groups }) {
   }
   const samples = new Map(history?.backlog.map((row) => [bucketOf(row.bucket), row.pending]));
   const backlog = { name: "unacknowledged", values: times.map((time) => samples.get(time)) };
+  const age = oldestUnread(groups);
+  const ages = line("oldest delivered message", "maxLagMs");
+  const knownAges = ages.values.filter((ms) => ms != null);
+  const durationMs = (ms) => duration(ms && ms / 1000);
   return html`
     <${Tabs} label="Time range" tabs=${rangeTabs(range)} />
     ${long.error && html`<${Strip} tone="warn" title="This range could not be loaded">${long.error.message}<//>`}
@@ -113,11 +117,11 @@ export function Traffic({ queue, queues, groups }) {
         ${chart("Messages out per minute", [flow("delivered", "popMessages"), flow("failures", "failures")])}
       <//>
       <${Tile} label="Backlog" value=${count(held("pending"))}
-        note="including ${count(held("processing"))} in flight">
+        note="including ${count(held("processing"))} in flight${age > 0 ? `; oldest ${duration(age)}` : ""}">
         ${chart("Backlog", [endingIn(held("pending"), backlog)])}
       <//>
-      <${Tile} label="Backlog age" value=${duration(oldestUnread(groups))}>
-        ${chart("Backlog age", [line("maximum age at delivery", "maxLagMs")], (ms) => duration(ms && ms / 1000))}
+      <${Tile} label="Age at delivery" value=${durationMs(knownAges.length > 0 ? Math.max(...knownAges) : null)} note="maximum in ${range}">
+        ${chart("Age at delivery", [ages], durationMs)}
       <//>
       <${Tile} label="Dead letters" value=${count(held("deadLetter"))} note="stored"
         tone=${held("deadLetter") > 0 ? "bad" : ""} href=${link("dead-letters", { queue })}>
