@@ -25,6 +25,7 @@ final class SecurityMails {
         subject,
         subject
             + ", and your other sessions have ended.\n"
-            + "If you did not expect this, reset your password on the sign-in page and contact the operator.");
+            + "If you did not expect this, reset your password on the sign-in page and contact the operator.\n"
+            + "An operator resets their own password with tools/tenant.sh link.");
   }
 }

@@ -63,6 +63,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
       look("forgot");
       press("Send reset link");
       sees("Check your email");
+      sees("Operators get no email");
       reset(linkIn(mail(smtp, colleague, "Reset your password")), former);
 
       nearTheQuota();

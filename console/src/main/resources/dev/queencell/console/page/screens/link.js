@@ -46,7 +46,8 @@ export function Forgot() {
     }
     if (asked) {
       return html`
-        <p role="status"><b>Check your email.</b> If the email address has an account, a link is on its way. It is valid for 24 hours.</p>`;
+        <p role="status"><b>Check your email.</b> If the email address has a team member's account, a link is on its way. It is valid for 24 hours.</p>
+        <p>Operators get no email. If you run this service, create your reset link with <code>tools/tenant.sh link CLUSTER EMAIL --copy</code>.</p>`;
     }
     return html`
       <${Form} action="Send reset link" onSubmit=${ask}>
