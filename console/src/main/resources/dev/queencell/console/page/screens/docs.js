@@ -29,6 +29,8 @@ function relink(anchor) {
 function finish(article) {
   if (!article) return;
   article.querySelectorAll("a").forEach(relink);
+  // A wide table scrolls, which takes the focus on a keyboard.
+  for (const table of article.querySelectorAll("table")) table.tabIndex = 0;
   for (const heading of article.querySelectorAll("h2, h3")) {
     heading.id = heading.textContent
       .toLowerCase()
