@@ -69,7 +69,8 @@ class MailIT {
       assertTrue(mails[0].getContent().toString().contains("/console/usage?cluster=acme"));
       assertEquals(1, state.client().get("/api/cp/outbox").body().get("messages").size());
       linksAreMailedOnlyToAccountsAndOnlySoOften(state, server);
-      aTenantsNameStaysOutOfTheSubject(state, server);
+      anInvitationsSubjectHasNoTenantsName(state, server);
+      aNoticeNamesItsTenant(state, server);
       eachStatusIsMailedOnceWithItsReason(state, server);
       aMailedWarningLetsADormantTenantBeRemoved(state, server, acme);
     } finally {
@@ -103,7 +104,7 @@ class MailIT {
     assertEquals("Your password was changed", allMailed(state, server)[3].getSubject());
   }
 
-  private static void aTenantsNameStaysOutOfTheSubject(RunningState state, GreenMail server)
+  private static void anInvitationsSubjectHasNoTenantsName(RunningState state, GreenMail server)
       throws Exception {
     server.purgeEmailFromAllMailboxes();
     var tenant = Json.object().put("tenant_slug", "odd").put("tenant_name", "=?utf-8?q?a=0Ab?=");
@@ -113,6 +114,13 @@ class MailIT {
     var mail = allMailed(state, server)[0];
     assertEquals("You are invited to join a team", mail.getSubject());
     assertTrue(mail.getContent().toString().contains("\"=?utf-8?q?a=0Ab?=\""));
+  }
+
+  private static void aNoticeNamesItsTenant(RunningState state, GreenMail server) throws Exception {
+    server.purgeEmailFromAllMailboxes();
+    member(state, "odd", "own@odd.test", "admin");
+    state.client().put("/api/cp/tenants/odd/status", "{\"status\": \"suspended\"}");
+    assertEquals("\"= ?utf-8?q?a=0Ab?=\" is suspended", allMailed(state, server)[0].getSubject());
   }
 
   private static void eachStatusIsMailedOnceWithItsReason(RunningState state, GreenMail server)

@@ -40,7 +40,7 @@ public final class Mailer {
     }
   }
 
-  private record Subject(String tenantName, String clusterSlug) {}
+  private record Subject(String tenantName, String clusterSlug, String tenantSlug) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(Mailer.class);
 
@@ -134,7 +134,11 @@ public final class Mailer {
             row.text("cluster_id"),
             row.recipient())
         .ifPresent(
-            of -> payload.put("tenant_name", of.tenantName).put("cluster_slug", of.clusterSlug));
+            of ->
+                payload
+                    .put("tenant_name", of.tenantName)
+                    .put("tenant_slug", of.tenantSlug)
+                    .put("cluster_slug", of.clusterSlug));
     return Notices.of(row.kind(), payload)
         .map(mail -> mail.withConsole(links.address(), ConsoleLink.of(row.kind(), payload)));
   }

@@ -33,38 +33,54 @@ final class Notices {
     return '"' + line.replaceFirst("^(.{%d}).+".formatted(QUOTED_CHARS_MAX), "$1…") + '"';
   }
 
+  /**
+   * What a notice calls its tenant or cluster: the tenant's name, with the slug of any further
+   * cluster. Operators get the slug, because names are not unique.
+   */
+  static String nameOf(JsonNode payload) {
+    var slug = payload.path("slug").asString("");
+    var tenantSlug = payload.path("tenant_slug").asString("");
+    var name = payload.path("tenant_name").asString("");
+    if (name.equals(tenantSlug) || payload.path("to_operator").asBoolean(false)) {
+      return slug;
+    }
+    // In a subject, "=?" would begin an encoded word (RFC 2047), which can hold any character.
+    var shown = quoted(name).replace("=?", "= ?");
+    return slug.equals(tenantSlug) ? shown : "%s (%s)".formatted(shown, slug);
+  }
+
   /** The mail of an outbox row; nothing for a kind that only the operator reads. */
   static Optional<Mail> of(String kind, JsonNode payload) {
-    var slug = payload.path("slug").asString("");
+    var name = nameOf(payload);
     return Optional.ofNullable(
         switch (kind) {
           case "cluster_monthly_quota_warning" ->
               new Mail(
-                  slug + " is near its monthly quota",
+                  name + " is near its monthly quota",
                   monthUsed(payload) + "At the quota, pushes are refused until the month ends.");
           case "cluster_monthly_quota_blocked" ->
               new Mail(
-                  slug + " has used up its monthly quota",
+                  name + " has used up its monthly quota",
                   monthUsed(payload)
                       + "Pushes are refused until the month ends or the quota is raised.");
           case "cluster_storage_quota_warning" ->
               new Mail(
-                  slug + " is near its storage quota",
+                  name + " is near its storage quota",
                   stored(payload) + "At the quota, pushes are refused.");
           case "cluster_storage_quota_blocked" ->
               new Mail(
-                  slug + " has used up its storage quota",
+                  name + " has used up its storage quota",
                   stored(payload)
                       + "Pushes are refused until the cluster stores less or the quota is raised.");
-          case "status_set" -> ofStatus(slug, payload);
-          case IncidentMails.KIND -> IncidentMails.of(slug, payload);
-          case DORMANT -> ofDormancy(slug, payload);
-          case Closings.CLOSED -> ofClosing(slug, payload);
+          case "status_set" -> ofStatus(name, payload);
+          case IncidentMails.KIND -> IncidentMails.of(payload.path("slug").asString(""), payload);
+          case DORMANT -> ofDormancy(name, payload);
+          case Closings.CLOSED -> ofClosing(name, payload);
           case Closings.REOPENED ->
               new Mail(
-                  slug + " will not be deleted",
+                  name + " will not be deleted",
                   "The tenant %s was reopened by %s."
-                      .formatted(slug, payload.path("by").asString("")));
+                      .formatted(name, payload.path("by").asString("")));
           default -> SecurityMails.of(kind);
         });
   }
@@ -89,38 +105,38 @@ final class Notices {
             text.formatted("Choose a new password here:", address, "24 hours"));
   }
 
-  private static Mail ofStatus(String slug, JsonNode payload) {
-    var subject = (payload.hasNonNull("cluster_id") ? "the cluster " : "the tenant ") + slug;
+  private static Mail ofStatus(String name, JsonNode payload) {
+    var subject = (payload.hasNonNull("cluster_id") ? "the cluster " : "the tenant ") + name;
     var reason =
         payload.hasNonNull("reason") ? "\nReason: " + payload.get("reason").asString() : "";
     return switch (payload.path("status").asString("")) {
       case "active" ->
           new Mail(
-              slug + " is active again",
+              name + " is active again",
               "The operator has reactivated %s.%s".formatted(subject, reason));
       case "suspended" ->
           new Mail(
-              slug + " is suspended",
+              name + " is suspended",
               "The operator has suspended %s. Its requests are refused.%s"
                   .formatted(subject, reason));
       default ->
           new Mail(
-              slug + " is blocked from pushing",
+              name + " is blocked from pushing",
               "The operator has blocked the pushes of %s. Consumers still work.%s"
                   .formatted(subject, reason));
     };
   }
 
-  private static Mail ofDormancy(String slug, JsonNode payload) {
+  private static Mail ofDormancy(String name, JsonNode payload) {
     var idle =
-        "The tenant %s has not been used for %s days.\n".formatted(slug, payload.path("idle_days"));
+        "The tenant %s has not been used for %s days.\n".formatted(name, payload.path("idle_days"));
     if (!payload.hasNonNull("removal_at")) {
       return new Mail(
-          slug + " is dormant", idle + "If you no longer need it, close it in the console.");
+          name + " is dormant", idle + "If you no longer need it, close it in the console.");
     }
     var day = day(payload.get("removal_at"));
     return new Mail(
-        "%s will be closed on %s".formatted(slug, day),
+        "%s will be closed on %s".formatted(name, day),
         idle
             + "On %s (UTC) it will be suspended, and %d days later deleted with its queues, messages and API keys.\n"
                 .formatted(day, Closings.DAYS)
@@ -128,24 +144,24 @@ final class Notices {
             + " console.");
   }
 
-  private static Mail ofClosing(String slug, JsonNode payload) {
+  private static Mail ofClosing(String name, JsonNode payload) {
     var day = day(payload.get("deletion_at"));
     boolean dormant = !payload.hasNonNull("closed_by");
     var cause = dormant ? "for inactivity" : "by " + payload.get("closed_by").asString();
     var remedy =
         payload.path("to_operator").asBoolean(false)
-            ? "run: tools/tenant.sh reopen " + slug
+            ? "run: tools/tenant.sh reopen " + payload.path("slug").asString("")
             : "an admin signs in to the console and chooses \"Reopen the tenant\". The operator can"
                 + " do that too."
                 + (dormant ? " Any request with one of its API keys also reopens it." : "");
     return new Mail(
-        "%s is closed, and will be deleted on %s".formatted(slug, day),
+        "%s is closed, and will be deleted on %s".formatted(name, day),
         """
         The tenant %s was closed %s. Its requests are refused.
         On %s (UTC) it will be deleted with its queues, messages and API keys.
         To keep it, %s\
         """
-            .formatted(slug, cause, day, remedy));
+            .formatted(name, cause, day, remedy));
   }
 
   private static LocalDate day(JsonNode instant) {
@@ -155,16 +171,13 @@ final class Notices {
   private static String stored(JsonNode payload) {
     return "The cluster %s stores %d of its %d bytes.\n"
         .formatted(
-            payload.path("slug").asString(""),
+            nameOf(payload),
             payload.path("retained_bytes").asLong(0),
             payload.path("max_retained_bytes").asLong(0));
   }
 
   private static String monthUsed(JsonNode payload) {
     return "The cluster %s has used %s of its %s messages for this month (UTC).\n"
-        .formatted(
-            payload.path("slug").asString(""),
-            payload.path("msgs"),
-            payload.path("monthly_msgs_quota"));
+        .formatted(nameOf(payload), payload.path("msgs"), payload.path("monthly_msgs_quota"));
   }
 }

@@ -18,7 +18,8 @@ WHERE id = ?;
 -- name: subject
 -- Primary keys, or clusters_tenant. Takes a notice's tenant, its cluster or NULL, and its recipient. Of a tenant's
 -- clusters, one comes first in which the recipient is an admin, then one with another role.
-SELECT (SELECT name FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_name, c.slug AS cluster_slug
+SELECT (SELECT name FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_name, c.slug AS cluster_slug,
+       (SELECT slug FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_slug
 FROM unnest(
   CASE WHEN ?2::uuid IS NULL THEN ARRAY(SELECT id FROM queen_proxy.clusters WHERE tenant_id = ?1::uuid) ELSE ARRAY[?2::uuid] END
 ) AS wanted (id)

@@ -194,7 +194,11 @@ class ConsoleNoticesIT extends ConsoleFixture {
     for (var recipient : List.of(ANN, BOB, CONTACT)) {
       var text =
           ConsoleSelfServiceIT.mail(
-              smtp, recipient, "shop is closed, and will be deleted on " + day);
+              smtp,
+              recipient,
+              (recipient.equals(CONTACT) ? "shop" : "\"Müller & Söhne\"")
+                  + " is closed, and will be deleted on "
+                  + day);
       assertTrue(text.contains("by " + ANN), text);
       assertTrue(
           text.contains(recipient.equals(CONTACT) ? "tenant?tenant=shop" : "?cluster=shop"), text);
@@ -211,7 +215,9 @@ class ConsoleNoticesIT extends ConsoleFixture {
     open(ANN, "incidents");
     press("Reopen the tenant");
     sees("Email notifications are on");
-    assertTrue(ConsoleSelfServiceIT.mail(smtp, BOB, "shop will not be deleted").contains(ANN));
+    assertTrue(
+        ConsoleSelfServiceIT.mail(smtp, BOB, "\"Müller & Söhne\" will not be deleted")
+            .contains(ANN));
     Await.until("the key works again", () -> cell.send(withKey("metrics")).statusCode() == 200);
   }
 

@@ -67,7 +67,9 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
       reset(linkIn(mail(smtp, colleague, "Reset your password")), former);
 
       nearTheQuota();
-      assertTrue(mail(smtp, stranger, slug + " is near its monthly quota").contains("4 of its 5"));
+      assertTrue(
+          mail(smtp, stranger, "\"%s\" is near its monthly quota".formatted(TEAM))
+              .contains("4 of its 5"));
       closeAndExport();
     } finally {
       smtp.stop();
