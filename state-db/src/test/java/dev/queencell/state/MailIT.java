@@ -119,6 +119,12 @@ class MailIT {
   private static void aNoticeNamesItsTenant(RunningState state, GreenMail server) throws Exception {
     server.purgeEmailFromAllMailboxes();
     member(state, "odd", "own@odd.test", "admin");
+    // Another tenant has an unverified account under the same address.
+    state.execute(
+        """
+        INSERT INTO queen_proxy.users (id, tenant_id, email, verified_by)
+        SELECT gen_random_uuid(), id, 'own@odd.test', NULL FROM queen_proxy.tenants WHERE slug = 'other'
+        """);
     state.client().put("/api/cp/tenants/odd/status", "{\"status\": \"suspended\"}");
     assertEquals("\"= ?utf-8?q?a=0Ab?=\" is suspended", allMailed(state, server)[0].getSubject());
   }

@@ -24,8 +24,8 @@ FROM unnest(
   CASE WHEN ?2::uuid IS NULL THEN ARRAY(SELECT id FROM queen_proxy.clusters WHERE tenant_id = ?1::uuid) ELSE ARRAY[?2::uuid] END
 ) AS wanted (id)
 CROSS JOIN LATERAL (SELECT * FROM queen_proxy.clusters WHERE id = wanted.id OFFSET 0) AS c
-ORDER BY (SELECT role <> 'admin' FROM queen_proxy.cluster_roles
-          WHERE cluster_id = c.id AND user_id = (SELECT id FROM queen_proxy.users WHERE email = ?3)), c.slug
+ORDER BY (SELECT bool_and(role <> 'admin') FROM queen_proxy.cluster_roles
+          WHERE cluster_id = c.id AND user_id = ANY (ARRAY(SELECT id FROM queen_proxy.users WHERE email = ?3))), c.slug
 LIMIT 1;
 
 -- name: addressed
