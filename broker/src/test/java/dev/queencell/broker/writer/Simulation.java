@@ -20,6 +20,7 @@ import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.testsupport.TestSize;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -39,6 +40,9 @@ import java.util.function.UnaryOperator;
  * and is not simulated. Thread-safe.
  */
 public final class Simulation implements AutoCloseable {
+  /** A long wait has thousands of alarms. After its first ones, the gate checks a sample. */
+  private static final int ALARMS_PER_CHECK = TestSize.of(31, 1);
+
   /** Never connected to. */
   private static final Database NO_DATABASE =
       new Database(new DatabaseAddress("jdbc:postgresql://127.0.0.1:0/none", "", ""));
@@ -461,10 +465,13 @@ public final class Simulation implements AutoCloseable {
   public synchronized void pass(Duration time) {
     release();
     long end = clock.nanoTime() + time.toNanos();
-    while (end - clock.nanoTime() > 0) {
+    boolean checks = checksPasses;
+    for (int alarm = 0; end - clock.nanoTime() > 0; alarm++) {
+      checksPasses = checks && (alarm < ALARMS_PER_CHECK || alarm % ALARMS_PER_CHECK == 0);
       clock.advance(Math.min(end - clock.nanoTime(), term.writer.idleNanos()));
       settle();
     }
+    checksPasses = checks;
     SimulatedRetention.run(term, storage);
   }
 
