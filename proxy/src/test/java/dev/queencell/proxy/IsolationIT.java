@@ -12,6 +12,7 @@ import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -267,9 +268,12 @@ class IsolationIT {
       assertTrue(before.stream().anyMatch(row -> row.startsWith(kind)), kind + " is there");
     }
     var nobodys = nobodys();
+    int number = 0;
     for (var line : IsolationCases.lines()) {
+      // The gate tries two forgeries of each kind on every route, and all of them on every sixth.
+      int forgeries = number++ % TestSize.of(6, 1) == 0 ? Integer.MAX_VALUE : 2;
       for (var things : List.of(shared, own, withTransaction(own, "dead"))) {
-        for (var forged : forgedHeaders()) {
+        for (var forged : forgedHeaders().stream().limit(forgeries).toList()) {
           var answer = tryIt(line, things, forged);
           if (things.equals(own)) {
             assertEquals(
@@ -278,7 +282,7 @@ class IsolationIT {
                 () -> line + " tells what is somebody's: " + answer.text());
           }
         }
-        for (var pretence : pretences()) {
+        for (var pretence : pretences().stream().limit(forgeries).toList()) {
           assertRefused(line, things, pretence);
         }
         // At a host that names no cluster, a key acts on its own cluster.

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.GroupCalls;
+import dev.queencell.testsupport.Breadth;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -40,6 +41,7 @@ class BacklogRankingTest {
   }
 
   @Test
+  @Breadth
   void tenantsOfAnotherPlanWhoLeftLaterHideNone() {
     leave(victim, "pro", 1, 3);
     cell.pass(MINUTE_MS);
@@ -58,6 +60,7 @@ class BacklogRankingTest {
   }
 
   @Test
+  @Breadth
   void groupsWithConsumersHideNone() {
     leave(victim, "free", 1, 3);
     cell.pass(MINUTE_MS);
