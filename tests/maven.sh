@@ -8,6 +8,8 @@ CLASS_PATH_FILE=target/test-class-path
 
 # The integration tests of check.sh. They need no program but Java.
 CHECK_ITS='BrokerConformance|DeliveryModes|Transaction|PostgresStorage|Migrations|ControlPlane|TenantLife|Isolation|ClientAgainstBroker|TableBounds'
+# Left to the gate: the tidiness tests need git's index, which a ZIP download lacks, and these simulations are long.
+NOT_IN_CHECK='/tidy/|/(Paged[A-Za-z]*|Unloading|BacklogRanking|ReplayOrder)Test'
 
 # use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
 use_jdk() {
@@ -78,8 +80,8 @@ alone_classes() { grep -rlsE --include='*.java' '^ *@RunsAlone' "$1/src/test/jav
 # whole loads in real time.
 quick_classes() { test_classes "$1" "Test${2:+|$2}" | grep -v '/loader/.*ModeTest\.java$' | grep -vxF -f <(alone_classes "$1") || true; }
 
-# check_classes MODULE: its classes of check.sh. Those of `tidy` need git's index, which a ZIP download lacks.
-check_classes() { quick_classes "$1" "/($CHECK_ITS)IT" | grep -vF /tidy/ || true; }
+# check_classes MODULE: its classes of check.sh.
+check_classes() { quick_classes "$1" "/($CHECK_ITS)IT" | grep -vE "$NOT_IN_CHECK" || true; }
 
 # start_check_jobs: the tests of check.sh, the longest first. With its simulations, the broker's job would outlast all others.
 start_check_jobs() {
