@@ -12,7 +12,6 @@ import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
@@ -102,7 +101,6 @@ class PartitionMemoryIT {
   }
 
   @Test
-  @Breadth
   void aDeletedPartitionGivesItsMemoryBack() throws Exception {
     try (var cell = new EngineFixture(DATABASE, 1)) {
       cell.neighbour.push("idle", "partition-1");
@@ -125,7 +123,6 @@ class PartitionMemoryIT {
   /** The worst case: each message is the only one of its partition, its lease and its caller. */
   @ParameterizedTest
   @ValueSource(strings = {"span", "shared"})
-  @Breadth
   void theLedgerCountsALoneMessageWhileItIsLeasedAndAfterwards(String delivery) throws Exception {
     // All messages are cached before the first weighing, so that no pop reads.
     try (var cell = new EngineFixture(DATABASE, 64 << 20)) {
