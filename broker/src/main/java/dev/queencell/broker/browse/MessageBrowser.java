@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Gatherers;
 
 /**
@@ -55,7 +56,7 @@ final class MessageBrowser {
   /** Segments that are searched at once. */
   private static final int CHUNK_SEGMENTS = 256;
 
-  /** A page scans no further partitions after this time, waits included. */
+  /** A page scans partitions for so long, waits included. */
   private static final long SCAN_NANOS_MAX = 5_000_000_000L;
 
   /** A page looks at no further segment after this time. */
@@ -121,9 +122,14 @@ final class MessageBrowser {
     if (page.limit() == 0) {
       return page(picked, newest.mode(), true, null);
     }
-    var next = start.range() == null ? pickNewest(newest) : pickScanned(start);
-    while (next != null && !isFull() && !isSpent() && !isScanLate()) {
-      next = pickScanned(next);
+    var next = start.range() == null ? pickNewest(newest) : start;
+    long scanNanos = System.nanoTime();
+    BooleanSupplier isLate = () -> System.nanoTime() - scanNanos >= SCAN_NANOS_MAX;
+    // A page always gets beyond its start.
+    while (next != null
+        && !isFull()
+        && (next.equals(start) || !(isSpent() || isLate.getAsBoolean()))) {
+      next = pickScanned(next, isLate);
     }
     return page(picked, newest.mode(), next == null || isFull(), next);
   }
@@ -159,10 +165,6 @@ final class MessageBrowser {
         || System.nanoTime() - beginNanos >= NANOS_MAX;
   }
 
-  private boolean isScanLate() {
-    return System.nanoTime() - beginNanos >= SCAN_NANOS_MAX;
-  }
-
   /** Picks down to the horizon. Returns where the list continues; null at its end. */
   private Bookmark pickNewest(PartitionState.Listing newest) {
     var older = newest.horizon().min(start.before());
@@ -172,10 +174,10 @@ final class MessageBrowser {
   }
 
   /** The same for one range of the scan. */
-  private Bookmark pickScanned(Bookmark from) {
+  private Bookmark pickScanned(Bookmark from, BooleanSupplier isLate) {
     var found =
         new PartitionScan(calls, scope, partitionName, floor.micros(), search)
-            .scan(from.range(), this::isScanLate);
+            .scan(from.range(), isLate);
     return pick(found.partitions(), floor, new Bookmark(from.before(), found.range()))
         .orElse(found.rest());
   }
