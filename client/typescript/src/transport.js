@@ -1,6 +1,8 @@
 // HTTP requests and their retries.
 "use strict";
 /** @import { Logger } from "./api.js" */
+/** @import { Reply, ReplyHeaders } from "./dispatch.js" */
+const { dispatch } = require("./dispatch.js");
 const { QueenError, RateLimitedError, errorOf } = require("./errors.js");
 
 // A cell responds within 35 s, plus the time that a long poll asks for.
@@ -141,10 +143,10 @@ class Transport {
    * @param {string} method
    * @param {string} path
    * @param {unknown} body
-   * @param {{ timeoutMs?: number, signal?: AbortSignal }} options
+   * @param {{ timeoutMs?: number, signal?: AbortSignal, isPop?: boolean }} options
    * @returns {Promise<any>}
    */
-  async attempt(method, path, body, { timeoutMs = RESPONSE_MS, signal } = {}) {
+  async attempt(method, path, body, { timeoutMs = RESPONSE_MS, signal, isPop } = {}) {
     const url = this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`);
     const json = body == null ? null : JSON.stringify(body);
     /** @type {RequestInit} */
@@ -160,7 +162,7 @@ class Transport {
     signal?.addEventListener("abort", abort);
     let response, text;
     try {
-      response = await fetch(url, { ...request, signal: controller.signal });
+      response = await (isPop ? dispatch : fetch)(url, { ...request, signal: controller.signal });
       // A response that has begun may hold leased jobs, so only the time-out ends it.
       signal?.removeEventListener("abort", abort);
       text = await response.text();
@@ -197,7 +199,7 @@ class Transport {
   }
 }
 
-/** @param {Headers} headers */
+/** @param {ReplyHeaders} headers */
 function shortfallMs(headers) {
   const policy = headers.get("ratelimit-policy")?.match(/"requests";q=([1-9]\d*);w=(\d+)/);
   const state = headers.get("ratelimit")?.match(/"requests";r=(\d+);t=(\d+)/);
@@ -224,15 +226,15 @@ function connectionError(url, failure) {
 }
 
 /**
- * @param {Response} response
+ * @param {Reply} response
  * @param {string} text
  */
-function read({ ok, status, headers }, text) {
+function read({ status, headers }, text) {
   if (status === 200 && headers.get("content-type")?.startsWith("text/plain")) return text;
   let body;
   try {
     body = text ? JSON.parse(text) : null;
-    if (ok) return body;
+    if (status >= 200 && status < 300) return body;
   } catch {
     body = null;
   }

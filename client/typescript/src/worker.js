@@ -190,7 +190,10 @@ class Worker {
     const sentAt = performance.now();
     let result;
     try {
-      result = await this.#transport.attempt(acks ? "POST" : "GET", path, acks, { signal });
+      result = await this.#transport.attempt(acks ? "POST" : "GET", path, acks, {
+        signal,
+        isPop: true,
+      });
     } catch (error) {
       if (acks) this.#acks.send(acks, { repeated: true });
       throw error;
