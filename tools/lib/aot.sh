@@ -7,8 +7,8 @@
 
 # Tenants are served while the tenant state restarts, so its cache would not repay the training.
 AOT_UNITS=(broker proxy)
-# Enough to load the classes of a request, since a warm-up always makes its first rounds.
-AOT_LOADING_MS=500
+# Enough for the set-up of a warm-up and its first requests, which load the classes.
+AOT_LOADING_MS=3000
 # JDK-8388703: cached adapters are machine code of the training's processor, and crash on another one.
 AOT_FLAGS=(-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
 # From the request to end to the written cache.

@@ -57,9 +57,6 @@ public final class SampleTraffic {
 
   private static final long TIMEOUT_MS = 10_000;
 
-  /** A client's first rounds load the classes, and run even if the set-up took all the time. */
-  private static final int LOADING_ROUNDS = 2;
-
   private final AsyncClient client;
   private final int port;
   private final Credentials credentials;
@@ -91,10 +88,7 @@ public final class SampleTraffic {
   private void runClient(int number, int roundsMax, BooleanSupplier goesOn) {
     var queue = "sample" + number;
     int tenant = 0;
-    for (int round = 0; round < roundsMax; round++) {
-      if (round >= LOADING_ROUNDS && !goesOn.getAsBoolean()) {
-        return;
-      }
+    for (int round = 0; round < roundsMax && goesOn.getAsBoolean(); round++) {
       if (number < SQS_CLIENTS) {
         sqsRound(queue, round);
       } else {
