@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopRequests;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -112,5 +113,30 @@ class PagedRetentionTest extends PagingFixture {
         new GroupCalls(simulation.engine().calls())
             .pages(TENANT, PopRequest.QUEUE_MODE, "orders", PartitionFilter.ALL);
     assertEquals(3, pages.toList().getFirst().getFirst().cursors().getFirst().completed());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared", "ordered"})
+  void aGroupThatPopsByNameMissesNothingAfterItsPartitionWasRemoved(String delivery) {
+    queue.configure(
+        "'delivery':'%s','retentionEnabled':true,'completedRetentionSeconds':5,".formatted(delivery)
+            + "'emptyPartitionSeconds':5,'dedupWindowSeconds':0");
+    queue.pushTo("ann", 0, "before the group");
+    assertEquals(List.of(), popByName("ann"));
+    IntStream.range(0, 4).forEach(_ -> simulation.pass(Duration.ofSeconds(10)));
+    assertEquals(0, queue.view().partitionCount());
+
+    queue.pushTo("ann", 0, "1", "2", "3");
+    simulation.kill();
+
+    assertEquals(List.of("1", "2", "3"), popByName("ann"));
+  }
+
+  private List<String> popByName(String partition) {
+    var request =
+        PopRequests.plain(
+            TENANT, "orders", partition, null, null, "phones", 10, 1, true, 0, 0, true, null);
+    return SimulatedQueue.texts(
+        SimulatedQueue.messages(simulation.engine().pop(request).result().join()));
   }
 }

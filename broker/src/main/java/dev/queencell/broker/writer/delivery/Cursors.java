@@ -452,7 +452,11 @@ public record Cursors(
         && !needsCursorsAtOnce(cursor.group);
   }
 
-  /** Places a cursor for a pop on one partition, if the group does not read it yet. */
+  /**
+   * Places a cursor for a pop on one partition, if the group does not read it yet. All messages of
+   * a partition that is younger than the group are new: it may replace one that the cleanup has
+   * removed, together with the group's cursor.
+   */
   public void seedPinned(Group group, PopRequest request) {
     var partition = group.queue.partitions.get(request.partition());
     if (partition == null
@@ -467,7 +471,9 @@ public record Cursors(
       sinceMicros = group.subscribedFromMicros;
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from, commit.timeline());
-    } else if (!group.isQueueMode() && request.fromNew()) {
+    } else if (!group.isQueueMode()
+        && request.fromNew()
+        && partition.createdAtMicros <= group.createdAtMicros) {
       write(add(group, partition, partition.nextOffset - 1));
       return;
     }
