@@ -77,7 +77,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.budget("held_push_bytes", shares.pushHolds::use);
     meters.budget("read_sessions", shares.sessions::use);
     meters.budget("listings", shares.listings::use);
-    meters.budget("recount_waits", shares.recountWaits::use);
+
     meters.budget("parked_pops", calls::parkedPops);
     meters.budget("load_waits", calls::waitingRequests);
     budgetOfTerm("ledger_bytes", Term::accounting);

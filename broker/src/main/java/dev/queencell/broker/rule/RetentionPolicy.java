@@ -3,7 +3,6 @@ package dev.queencell.broker.rule;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.StoredSize;
-import java.util.List;
 
 /**
  * How long a queue keeps its messages, from its options. Zero means for ever.
@@ -16,9 +15,6 @@ import java.util.List;
  */
 public record RetentionPolicy(
     int ageSeconds, int waitSeconds, int completedSeconds, int hashSeconds) {
-  /** The options on which {@link #storedSize} depends. */
-  public static final List<String> SIZE_OPTIONS =
-      List.of("dedupWindowSeconds", "completedRetentionSeconds");
 
   /** An acknowledgement finds its message for at least this long. */
   private static final int HASH_SECONDS_MIN = 900;
@@ -35,11 +31,6 @@ public record RetentionPolicy(
         wait,
         on ? completed : 0,
         Math.max(HASH_SECONDS_MIN, Math.max(options.dedupWindowSeconds(), chosen)));
-  }
-
-  /** This policy without its rule for completed messages. */
-  public RetentionPolicy keepingCompleted() {
-    return new RetentionPolicy(ageSeconds, waitSeconds, 0, hashSeconds);
   }
 
   /** Whole segments older than this go, consumed or not. */

@@ -35,8 +35,6 @@ public final class Shares {
   /** Lists and searches while their answers are put together. */
   public final Permits listings;
 
-  public final RecountWaits recountWaits = new RecountWaits();
-
   // What the caches of names hold; see HeapPlan.NAME_CACHE_BYTES.
   public final AtomicLong timerNameBytes = new AtomicLong();
   public final AtomicLong spooledNameBytes = new AtomicLong();

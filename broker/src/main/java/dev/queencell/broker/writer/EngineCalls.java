@@ -29,7 +29,6 @@ import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.state.EngineCounters;
-import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -41,6 +40,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -277,20 +277,25 @@ public abstract class EngineCalls implements Engine {
       ObjectNode options,
       boolean replace,
       QueueCaps caps) {
-    RecountCalls.Steps<QueueView> steps =
-        (writer, work, gate) -> {
-          if (gate.hasWaited() && writer.directory.find(tenant, queue) == null) {
-            gate.refuse(
-                new HttpProblem(
-                    404, "the queue was deleted while the request waited", "not_found"));
-          } else if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))
-              && writer.queueAdmin.admitOptions(
-                  tenant, queue, options, replace, gate::admitOrHold)) {
-            work.finish(
-                writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace));
+    var wait = new PagerWait(calls, tenant);
+    var resizes = new AtomicBoolean();
+    WriterTask.Steps<QueueView> steps =
+        (writer, work) -> {
+          if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))) {
+            var found = writer.directory.find(tenant, queue);
+            var size = found == null ? null : found.storedSize();
+            var view =
+                writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace);
+            resizes.set(
+                found != null && found.pagedOut.isCounting() && !found.storedSize().equals(size));
+            work.finish(view);
           }
         };
-    return new RecountCalls(calls).run(tenant, steps);
+    var view = calls.inSteps(tenant, steps);
+    if (resizes.get()) {
+      wait.untilCounted(queue);
+    }
+    return view;
   }
 
   @Override

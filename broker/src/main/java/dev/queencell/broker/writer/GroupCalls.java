@@ -9,13 +9,10 @@ import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.TenantSummary;
-import dev.queencell.broker.writer.admin.GroupAdmin;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.state.PagedChange;
-import dev.queencell.broker.writer.state.Queue;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +20,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -193,16 +189,14 @@ public record GroupCalls(WriterCalls calls) {
    * @return the number of cursors
    */
   public int delete(UUID tenant, String name, String queue, boolean deleteMetadata) {
+    var wait = new PagerWait(calls, tenant);
     while (true) {
       var attempt = tryToDelete(tenant, name, queue, deleteMetadata);
       if (attempt.deleted.isPresent()) {
+        attempt.counting.forEach(wait::untilCounted);
         return attempt.deleted.getAsInt();
       }
-      if (!attempt.oneByOne.isEmpty()) {
-        return attempt.oneByOne.stream()
-            .mapToInt(one -> delete(tenant, name, one, deleteMetadata))
-            .sum();
-      }
+
       var _ =
           calls.<Boolean>inSteps(
               tenant,
@@ -214,31 +208,24 @@ public record GroupCalls(WriterCalls calls) {
   }
 
   /**
-   * The result of one attempt at a deletion. With neither part, a requeue has to come first.
+   * The result of one attempt at a deletion.
    *
-   * @param oneByOne the queues on which to delete the group separately, since one needs a recount
+   * @param deleted empty if a requeue has to come first
+   * @param counting the group's queues whose totals are being counted
    */
-  private record Attempt(OptionalInt deleted, List<String> oneByOne) {}
+  private record Attempt(OptionalInt deleted, List<String> counting) {}
 
   private Attempt tryToDelete(UUID tenant, String name, String queue, boolean deleteMetadata) {
-    RecountCalls.Steps<Attempt> steps =
-        (writer, work, gate) -> {
+    WriterTask.Body<Attempt> body =
+        writer -> {
           // What was decided before is committed first: a group's row must be there to go.
           writer.committer.flush();
           var groups = writer.groupAdmin.named(tenant, name, queue);
-          BiPredicate<Queue, PagedChange> admits =
-              queue == null ? (_, _) -> false : gate::admitOrHold;
-          if (groups.stream().allMatch(group -> GroupAdmin.admitDeletion(group, admits))) {
-            work.finish(
-                new Attempt(
-                    writer.groupAdmin.delete(tenant, name, queue, deleteMetadata), List.of()));
-          } else if (queue == null) {
-            var queues = groups.stream().map(group -> group.queue.key.name()).toList();
-            work.finish(new Attempt(OptionalInt.empty(), queues));
-          } else if (work.isWaiting()) {
-            var _ = writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata);
-          }
+          var deleted = writer.groupAdmin.delete(tenant, name, queue, deleteMetadata);
+          var counting =
+              groups.stream().map(group -> group.queue).filter(one -> one.pagedOut.isCounting());
+          return new Attempt(deleted, counting.map(one -> one.key.name()).toList());
         };
-    return new RecountCalls(calls).run(tenant, steps);
+    return WriterCalls.joined(calls.submit(tenant, () -> WriterTask.of(tenant, body).flushing()));
   }
 }

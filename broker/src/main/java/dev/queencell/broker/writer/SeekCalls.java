@@ -1,13 +1,12 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.admin.DeferredSweep;
-import dev.queencell.broker.writer.state.PagedChange;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -16,7 +15,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
@@ -33,62 +31,46 @@ record SeekCalls(WriterCalls calls) {
   /** Seeks to a time; {@code offsets} reads the first offsets of partitions since then. */
   int seek(CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
     var tenant = key.tenant();
+    var wait = new PagerWait(calls, tenant);
     var found =
         calls.onPartitions(
             tenant, GroupCalls.partitionOf(key), writer -> survey(writer, key, since));
     var starts = starts(found.moves, offsets);
     boolean isBack =
-        found.lastWaiting instanceof PagedChange.Place earlier
-            ? goesBackAfter(earlier, since)
-            : goesBack(found.moves, starts)
-                || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets));
+        goesBack(found.moves, starts)
+            || (found.skipped != null && goesBackInPagedOut(key, since, found, offsets));
     var seek = new Seek(since, isBack);
-    if (found.pagedOut == 0 && found.lastWaiting == null) {
+    if (found.pagedOut == 0) {
       return move(key, found.queueId, starts, seek, groupsMax);
     }
-    var end = new CompletableFuture<Void>();
-    try {
-      // Partitions may have come or left since. Those in memory at this instant are moved one by
-      // one.
-      var rest = movePagedOut(key, seek, groupsMax, end);
-      if (rest == null) {
-        throw GroupCommands.tooManyGroups(groupsMax);
-      }
-      return rest.pagedOut + move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
-    } finally {
-      end.complete(null);
-    }
+    // Partitions may have come or left since the survey.
+    var rest = movePagedOut(key, seek, groupsMax, wait);
+    int moved = move(key, rest.queueId, starts(rest.moves, offsets), seek, groupsMax);
+    wait.untilCounted(key.queue());
+    return rest.pagedOut + moved;
   }
 
-  /**
-   * Moves the paged-out cursors, and returns the others; null when the plan allows no further
-   * group.
-   */
-  private Survey movePagedOut(
-      CursorKey key, Seek seek, int groupsMax, CompletableFuture<Void> end) {
-    RecountCalls.Steps<Survey> steps =
-        (writer, work, gate) -> {
+  /** Moves the paged-out cursors, and returns the others. */
+  private Survey movePagedOut(CursorKey key, Seek seek, int groupsMax, PagerWait wait) {
+    WriterTask.Steps<Survey> steps =
+        (writer, work) -> {
           var queue = writer.directory.find(key.tenant(), key.queue());
-          // A seek that may not wait is refused before it creates its group.
-          boolean createsGroup = queue != null && !queue.groups.containsKey(key.group());
           if (!writer.growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
-            work.finish(null);
-          } else if ((!createsGroup || gate.reserveOrRefuse())
-              && writer.groupAdmin.movePagedOut(key, seek, gate::admitOrHold)) {
-            if (queue != null) {
-              queue.pagedOut.waiting.prolongTurn(key.group(), end);
-            }
-            work.finish(survey(writer, key, seek.sinceMicros()));
+            work.abandon();
+            work.future.completeExceptionally(GroupCommands.tooManyGroups(groupsMax));
+          } else {
+            boolean isMoved = writer.groupAdmin.movePagedOut(key, seek);
+            work.finish(isMoved ? survey(writer, key, seek.sinceMicros()) : null);
           }
         };
-    return new RecountCalls(calls).run(key.tenant(), steps);
-  }
-
-  /** The direction of a seek that follows a waiting one. A retry has the same direction. */
-  private static boolean goesBackAfter(PagedChange.Place earlier, long since) {
-    return since == earlier.sinceMicros()
-        ? earlier.kind() == Placement.Kind.SEEK_BACK
-        : since < earlier.sinceMicros();
+    do {
+      var rest = calls.inSteps(key.tenant(), steps);
+      if (rest != null) {
+        return rest;
+      }
+    } while (wait.pause());
+    throw new EngineUnavailableException(
+        "the jobs that earlier seeks have ended are still being deleted", null);
   }
 
   private static boolean goesBack(List<Move> moves, Map<Long, Long> starts) {
@@ -244,19 +226,13 @@ record SeekCalls(WriterCalls calls) {
    * The partitions of a seek: those in memory, and the number of the others.
    *
    * @param skipped what a search for the seek's direction may skip; null if no search is needed
-   * @param lastWaiting the group's last change that waits for a recount, or null
    */
-  private record Survey(
-      long queueId,
-      List<Move> moves,
-      int pagedOut,
-      PagedRows.Summable skipped,
-      PagedChange lastWaiting) {}
+  private record Survey(long queueId, List<Move> moves, int pagedOut, PagedRows.Summable skipped) {}
 
   private static Survey survey(WriterParts writer, CursorKey key, long since) {
     var queue = writer.directory.find(key.tenant(), key.queue());
     if (queue == null) {
-      return new Survey(0, List.of(), 0, null, null);
+      return new Survey(0, List.of(), 0, null);
     }
     boolean isWhole = key.partition() == null;
     var partitions =
@@ -271,10 +247,7 @@ record SeekCalls(WriterCalls calls) {
         queue.id,
         movesOf(partitions, key.group(), since),
         isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
-        needsSearch ? queue.pagedOut.notPassed(group, since) : null,
-        isWhole
-            ? queue.pagedOut.waiting.lastWaiting(key.group()).map(turn -> turn.change).orElse(null)
-            : null);
+        needsSearch ? queue.pagedOut.notPassed(group, since) : null);
   }
 
   private static List<Move> movesOf(Stream<Partition> partitions, String group, long since) {

@@ -30,7 +30,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -203,16 +202,12 @@ public final class WriterCalls {
    * @return ends in doubt when it takes too long
    */
   <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
-    return start(tenant, body, deadlineNanos(clock), () -> false);
+    return start(tenant, body, deadlineNanos(clock));
   }
 
   private <T> CompletableFuture<T> start(
-      UUID tenant,
-      Function<Term, CompletableFuture<T>> body,
-      long deadlineNanos,
-      BooleanSupplier mayBeLate) {
-    Function<Term, CompletableFuture<T>> limited =
-        term -> limit(body.apply(term), deadlineNanos, mayBeLate);
+      UUID tenant, Function<Term, CompletableFuture<T>> body, long deadlineNanos) {
+    Function<Term, CompletableFuture<T>> limited = term -> limit(body.apply(term), deadlineNanos);
     var now = terms.now();
     var answer =
         now == null
@@ -221,7 +216,7 @@ public final class WriterCalls {
     return answer.exceptionallyCompose(
         failure ->
             cause(failure) instanceof EngineUnavailableException e && e.isForNextTerm()
-                ? start(tenant, body, deadlineNanos, mayBeLate)
+                ? start(tenant, body, deadlineNanos)
                 : CompletableFuture.failedFuture(cause(failure)));
   }
 
@@ -250,12 +245,6 @@ public final class WriterCalls {
     return start(tenant, term -> term.start(work.get()));
   }
 
-  /** The same for a work that has no deadline while {@code mayBeLate} holds. */
-  <T> CompletableFuture<T> submit(
-      UUID tenant, Supplier<WriterCommand<T>> work, BooleanSupplier mayBeLate) {
-    return start(tenant, term -> term.start(work.get()), deadlineNanos(clock), mayBeLate);
-  }
-
   /**
    * Does something of several steps in the term that serves now, or in the next one; and once more
    * whenever a term ends before anything of it was done.
@@ -282,17 +271,8 @@ public final class WriterCalls {
     return inDoubt("the database did not respond in time");
   }
 
-  private <T> CompletableFuture<T> limit(
-      CompletableFuture<T> answer, long deadlineNanos, BooleanSupplier mayBeLate) {
-    whenLate(
-        clock,
-        answer,
-        deadlineNanos,
-        () -> {
-          if (!mayBeLate.getAsBoolean()) {
-            answer.completeExceptionally(tooLate());
-          }
-        });
+  private <T> CompletableFuture<T> limit(CompletableFuture<T> answer, long deadlineNanos) {
+    whenLate(clock, answer, deadlineNanos, () -> answer.completeExceptionally(tooLate()));
     return answer;
   }
 

@@ -197,7 +197,7 @@ final class WriterParts {
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
     leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
     LongSupplier openBytes = () -> shares.heap.openMessageBytes(accounting.openMessageBytes());
-    budget = new OpenBudget(clock, commit, disk::refuses, directory::pagedDeferredBytes, openBytes);
+    budget = new OpenBudget(clock, commit, disk::refuses, directory, openBytes);
     var timeouts = new MessageTimeouts(clock, commit, reader, leases, history, deadLetters);
     cursors = new Cursors(commit, reader, budget, leases, timeouts);
     parked = newParkedPops();

@@ -6,7 +6,6 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
-import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.SegmentReader.Source;
@@ -88,11 +87,6 @@ public final class MemoryStorage implements Storage {
   /** Changes the rows of a tenant's queues behind the writer's back. */
   public void changeQueues(UUID tenant, UnaryOperator<QueueRow> change) {
     tables.queues.replaceAll((_, row) -> row.tenant().equals(tenant) ? change.apply(row) : row);
-  }
-
-  /** Rewrites the stored paging state of every queue. */
-  public void changePagingStates(UnaryOperator<PagingRow> change) {
-    tables.pagingStates.replaceAll((_, row) -> change.apply(row));
   }
 
   /** All entries with their values, by key. */

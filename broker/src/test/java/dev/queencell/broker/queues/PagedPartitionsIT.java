@@ -2,6 +2,7 @@ package dev.queencell.broker.queues;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
@@ -34,8 +35,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -186,8 +185,10 @@ class PagedPartitionsIT {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var seeking = CompletableFuture.supplyAsync(() -> client.post(path, seek), threads);
       try {
-        awaitWaitingChanges(1);
-        assertEquals(2 * ORDERS, get(depth).get("pending").intValue());
+        Await.until(
+            "the seek is applied",
+            () -> WriterMemory.isCounting(engine.calls(), client.tenant(), "q"));
+        assertTrue(get(depth).get("pending").intValue() > ORDERS, "an upper bound");
         assertEquals(200, client.delete("/api/v1/consumer-groups/other/queues/q").status());
         client.configure("q", "{\"leaseTime\":77}");
         client.push("other", "p", "m");
@@ -208,47 +209,6 @@ class PagedPartitionsIT {
       assertEquals(200, seeking.join().status());
       assertEquals(ORDERS, get(depth).get("pending").intValue());
     }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"deletion", "toEnd", "timestamp"})
-  void aLaterChangeOfTheGroupOvertakesNoPartOfAWaitingSeek(String change) {
-    client = new WireClient(api, UUID.randomUUID());
-    client.configure("q", "{\"delivery\":\"ordered\"}");
-    handle(NAMES);
-    var since = Json.object().put("timestamp", Instant.now().toString());
-    handle(NAMES.stream().map(name -> "later-" + name).toList());
-    // The seek has to read its offsets in these partitions, which slows its last steps.
-    handle(NAMES.subList(1, 200));
-    var later =
-        change.equals("toEnd")
-            ? Json.object().put("toEnd", true)
-            : Json.object().put("timestamp", Instant.now().toString());
-    handle(List.of("last"));
-    client.pop("q", "consumerGroup=audit&subscriptionMode=new");
-    var path = "/api/v1/consumer-groups/audit/queues/q";
-    var releaseReads = HOST.holdReads();
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      try {
-        threads.execute(() -> client.post(path + "/seek", since));
-        awaitWaitingChanges(1);
-        threads.execute(
-            change.equals("deletion")
-                ? () -> client.delete(path)
-                : () -> client.post(path + "/seek", later));
-        awaitWaitingChanges(2);
-      } finally {
-        releaseReads.run();
-      }
-    }
-
-    assertEquals(
-        change.equals("timestamp") ? 1 : 0,
-        get(QUEUE + "/depth?partitionLimit=1").get("pending").intValue());
-  }
-
-  private static void awaitWaitingChanges(int count) {
-    Await.until("changes wait", () -> engine.shares().recountWaits.use().used() == count);
   }
 
   @Test

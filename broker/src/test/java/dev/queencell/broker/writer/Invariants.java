@@ -193,9 +193,9 @@ final class Invariants {
           pinned != null
               || pop.group.readyCount() > 0
               || pop.group.queue.options.paused().pops()
-              || pop.group.queue.pagedOut.reads.isUnderWay
+              || pop.group.queue.pagedOut.reads.isUnderWay()
               || pop.group.seeding
-              || pop.group.awaitsRecount()
+              || pop.group.queue.pagedOut.isCounting()
               || isReplayLimited(pop.group, writer.clock.now())
               || pop.group.queue.pagedOut.sums.backlogOf(pop.group).messages() == 0,
           "no pop waits beside a paged-out backlog",

@@ -15,7 +15,6 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.IdlePartitions;
-import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Duration;
@@ -398,10 +397,7 @@ class PagedDeferredTest extends PagingFixture {
             TENANT,
             writer -> {
               writer.groupAdmin.backfill(all("v2"), 0, () -> {});
-              writer.groupAdmin.movePagedOut(
-                  all("v2"),
-                  new Seek(writer.commit.nowMicros(), false),
-                  (found, change) -> new PagedChanges(found.pagedOut).isReady(change));
+              writer.groupAdmin.movePagedOut(all("v2"), new Seek(writer.commit.nowMicros(), false));
             });
     simulation.pass(Duration.ofSeconds(10));
 
@@ -459,12 +455,12 @@ class PagedDeferredTest extends PagingFixture {
         Stream.generate(() -> new PagedSteps(simulation).seek(all("billing"), new Seek(0, false)))
             .limit(17)
             .toList();
-    assertTrue(seeks.getFirst().isDone());
-    assertFalse(seeks.getLast().isDone());
+    assertTrue(seeks.getFirst().resultNow());
+    assertFalse(seeks.getLast().resultNow());
     simulation.holdReads(false);
 
     checkAllCome("billing");
-    assertTrue(seeks.getLast().resultNow());
+    assertTrue(new PagedSteps(simulation).seek(all("billing"), new Seek(0, false)).resultNow());
   }
 
   @Test

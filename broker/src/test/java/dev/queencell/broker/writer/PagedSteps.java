@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
-import dev.queencell.broker.writer.admin.GroupAdmin;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -13,47 +12,37 @@ import tools.jackson.databind.node.ObjectNode;
  */
 record PagedSteps(Simulation simulation) {
   CompletableFuture<Boolean> seek(CursorKey key, Seek seek) {
-    return start(
-        key.tenant(),
-        (writer, work, gate) -> {
-          if (writer.groupAdmin.movePagedOut(key, seek, gate::admitOrHold)) {
-            work.finish(true);
-          }
-        });
+    return start(key.tenant(), writer -> writer.groupAdmin.movePagedOut(key, seek));
   }
 
   /** Deletes a group, or only begins the requeue that has to come first. */
   CompletableFuture<Boolean> delete(CursorKey key, boolean withSubscription) {
     return start(
         key.tenant(),
-        (writer, work, gate) -> {
+        writer -> {
           writer.committer.flush();
           var groups = writer.groupAdmin.named(key.tenant(), key.group(), key.queue());
-          if (groups.stream()
-              .allMatch(group -> GroupAdmin.admitDeletion(group, gate::admitOrHold))) {
-            if (writer
-                .groupAdmin
-                .delete(key.tenant(), key.group(), key.queue(), withSubscription)
-                .isEmpty()) {
-              writer.newRequeue(() -> {}).start(groups);
-            }
-            work.finish(true);
+
+          if (writer
+              .groupAdmin
+              .delete(key.tenant(), key.group(), key.queue(), withSubscription)
+              .isEmpty()) {
+            writer.newRequeue(() -> {}).start(groups);
           }
+          return true;
         });
   }
 
   CompletableFuture<Boolean> configure(UUID tenant, String queue, ObjectNode options) {
     return start(
         tenant,
-        (writer, work, gate) -> {
-          if (writer.queueAdmin.admitOptions(tenant, queue, options, false, gate::admitOrHold)) {
-            writer.queueAdmin.configure(tenant, queue, null, null, options, false);
-            work.finish(true);
-          }
+        writer -> {
+          writer.queueAdmin.configure(tenant, queue, null, null, options, false);
+          return true;
         });
   }
 
-  private CompletableFuture<Boolean> start(UUID tenant, RecountCalls.Steps<Boolean> steps) {
-    return new RecountCalls(simulation.engine().calls()).start(tenant, steps);
+  private CompletableFuture<Boolean> start(UUID tenant, WriterTask.Body<Boolean> body) {
+    return simulation.engine().calls().submit(tenant, () -> WriterTask.of(tenant, body).flushing());
   }
 }

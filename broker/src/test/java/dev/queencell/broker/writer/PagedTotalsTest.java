@@ -1,33 +1,21 @@
 package dev.queencell.broker.writer;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.queencell.broker.engine.Seeds;
-import dev.queencell.broker.store.Rows.PagingRow;
-import dev.queencell.broker.writer.state.StateOutput;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A queue's totals equal the sum of its partitions, before, during and after any change of the
- * whole queue.
- */
+/** A queue's totals equal the sum of its partitions, and are upper bounds during a recount. */
 class PagedTotalsTest extends TotalsFixture {
   private static final List<String> GROUPS = List.of("billing", "audit", "search");
   private static final int HISTORIES = 6;
@@ -120,94 +108,7 @@ class PagedTotalsTest extends TotalsFixture {
   }
 
   @Test
-  void aStoredInheritanceOpensAsAReplayFromTheBeginning() {
-    start(1, "shared");
-    simulation.seek(all("billing"), 0);
-    simulation.pass(Duration.ofSeconds(1));
-    UnaryOperator<String> stored =
-        text ->
-            new String(new StateOutput().bytes(text.getBytes(ISO_8859_1)).toBytes(), ISO_8859_1);
-    simulation.storage.changePagingStates(
-        row -> {
-          var state =
-              new String(row.state(), ISO_8859_1)
-                  .replace(stored.apply("SEEK"), stored.apply("INHERITANCE"));
-          assertTrue(state.contains("INHERITANCE"));
-          return new PagingRow(row.queueId(), state.getBytes(ISO_8859_1), row.times());
-        });
-    simulation.kill();
-
-    checkAgainstPartitions();
-    assertEquals(ORDERS, backlog());
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2, 3, 4, 5})
-  void earlierFormatsOfThePagingStateStillOpen(int format) {
-    start(1, "shared");
-    simulation.seek(all("billing"), times.get(10));
-    simulation.pass(Duration.ofSeconds(1));
-    // Format 5 lacks the last list, one byte here. Format 4 has an empty text in its place.
-    // Format 3 lacks three times.
-    // Format 2 lacks the last number, one byte here, and has two more times before the last one.
-    // Format 1 lacks another byte, and the last time.
-    simulation.storage.changePagingStates(
-        row -> {
-          var state =
-              Arrays.copyOf(row.state(), row.state().length + (format == 5 ? -1 : format - 4));
-          state[0] = new StateOutput().number(format).toBytes()[0];
-          if (format >= 4) {
-            return new PagingRow(row.queueId(), state, row.times());
-          }
-          int last = row.times().length - 4;
-          var more =
-              format == 1
-                  ? LongStream.empty()
-                  : LongStream.of(0, -1, row.times()[last]).skip(format == 3 ? 2 : 0);
-          return new PagingRow(
-              row.queueId(),
-              state,
-              LongStream.concat(Arrays.stream(row.times(), 0, last), more).toArray());
-        });
-    simulation.kill();
-
-    checkAgainstPartitions();
-    assertEquals(30, backlog());
-  }
-
-  @ParameterizedTest
-  @ValueSource(longs = {0, Long.MAX_VALUE})
-  void theBacklogChangesOnceDuringASeek(long fromMicros) {
-    start(1, "span");
-    simulation.seek(all("billing"), fromMicros);
-    simulation.holdReads(true);
-    seek("billing", times.get(10), false);
-    // The helper leaves the sample of the former backlog where it is.
-    long expected = fromMicros == 0 ? 31 : 30;
-    int reads = 0;
-    for (; !changes.getFirst().isDone(); runOneRead()) {
-      assertEquals(fromMicros == 0 ? ORDERS : 0, backlog());
-      reads++;
-    }
-    assertEquals(expected, backlog());
-    assertTrue(reads > 3, reads + " reads");
-  }
-
-  @Test
-  void maxSizeFollowsTheEndOfARecount() {
-    start(1, "ordered");
-    queue.configure("'maxSize':20");
-    simulation.holdReads(true);
-    seek("audit", times.get(10), false);
-    push(100);
-    simulation.holdReads(false);
-    push(101);
-
-    assertEquals(31, backlog());
-  }
-
-  @Test
-  void totalsStayExactWhenChangesAndPopsInterruptARecount() {
+  void totalsConvergeWhenChangesAndPopsInterruptARecount() {
     Seeds.run("TOTALS", HISTORIES, this::runHistory);
   }
 
@@ -240,7 +141,7 @@ class PagedTotalsTest extends TotalsFixture {
   }
 
   @Test
-  void totalsStayExactWhenChangesInterruptTheWalksOverDeferredJobs() {
+  void totalsConvergeWhenChangesInterruptTheWalksOverDeferredJobs() {
     Seeds.run("JOB_TOTALS", HISTORIES, this::runHistoryWithJobs);
   }
 

@@ -2,7 +2,6 @@ package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.GroupCommands;
@@ -128,7 +127,15 @@ abstract class TotalsFixture {
         assertDoesNotThrow(
             () -> PartitionsInStorage.of(found, simulation.storage.reader(), writer.cursors));
     var timeline = writer.directory.timeline();
-    assertFalse(found.pagedOut.areSumsInDoubt);
+    if (found.pagedOut.isCounting()) {
+      for (var group : Arrays.asList(null, "billing", "audit", "search")) {
+        long pending =
+            all.stream().mapToLong(one -> QueueViews.of(one, group, timeline).pending()).sum();
+        assertTrue(
+            QueueViews.of(found, group, false, timeline).pending() >= pending, "an upper bound");
+      }
+      return;
+    }
     for (var group : Arrays.asList(null, "billing", "audit", "search")) {
       var views = all.stream().map(one -> QueueViews.of(one, group, timeline)).toList();
       long pagedCopyBytes =

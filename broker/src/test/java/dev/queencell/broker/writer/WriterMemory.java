@@ -55,4 +55,9 @@ public final class WriterMemory {
     writer.eviction.unload(tenant);
     return true;
   }
+
+  /** Whether a queue's totals are being counted. */
+  public static boolean isCounting(WriterCalls calls, UUID tenant, String queue) {
+    return calls.onQueue(tenant, queue, found -> found.pagedOut.isCounting()).orElseThrow();
+  }
 }

@@ -17,7 +17,6 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedChange;
 import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Queue;
@@ -28,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.UUID;
-import java.util.function.BiPredicate;
 
 /**
  * What management does to groups: moves and deletes them, and gets them past a message.
@@ -111,25 +109,6 @@ public record GroupAdmin(
   }
 
   /**
-   * Whether a group's deletion may go on; {@code admits} is asked when it needs a recount. A {@link
-   * Requeue} comes before the recount, but after the waiting changes, which decide what it has to
-   * save.
-   */
-  public static boolean admitDeletion(Group group, BiPredicate<Queue, PagedChange> admits) {
-    var queue = group.queue;
-    var change = new PagedChange.Remove(group.name);
-    if (!group.isBeingDeleted()) {
-      // Drop an expired requeue, since isBeingDeleted() ignores the expiry while a deletion waits.
-      group.deletion = null;
-    }
-    return new PagedChanges(queue.pagedOut).isReady(change)
-        || (Requeue.isNeeded(group)
-            && queue.pagedOut.waiting.isEmpty()
-            && !queue.pagedOut.areSumsInDoubt)
-        || admits.test(queue, change);
-  }
-
-  /**
    * Deletes a group on a queue, or for null on all.
    *
    * @return how many partitions it read; empty when a {@link Requeue} has to come first
@@ -167,10 +146,10 @@ public record GroupAdmin(
   }
 
   /**
-   * Applies a seek to a queue's paged-out partitions; false if {@code admits} holds the change
-   * back. The caller has checked that the plan allows the group.
+   * Applies a seek to a queue's paged-out partitions; false while the group has no room for it. The
+   * caller has checked that the plan allows the group.
    */
-  public boolean movePagedOut(CursorKey key, Seek seek, BiPredicate<Queue, PagedChange> admits) {
+  public boolean movePagedOut(CursorKey key, Seek seek) {
     var queue = directory.find(key.tenant(), key.queue());
     if (queue == null) {
       return true;
@@ -178,11 +157,10 @@ public record GroupAdmin(
     growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
     var group = directory.group(queue, key.group());
     var kind = neverSkips(seek, queue) ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK;
-    var change = new PagedChange.Place(group.name, kind, seek.sinceMicros());
-    if (!admits.test(queue, change)) {
+    if (seek.isByTime() && queue.pagedOut.awaitsCleanup(group)) {
       return false;
     }
-    new PagedChanges(queue.pagedOut).apply(change);
+    new PagedChanges(queue.pagedOut).place(group, kind, seek.sinceMicros());
     queue.idle.sought(group, null, seek);
     errors.forgetPagedOut(group);
     queue.size.readersChanged();

@@ -4,25 +4,20 @@ import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
-import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.store.QueueOptions;
-import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.PagedChange;
 import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
-import java.util.function.BiPredicate;
 import tools.jackson.databind.node.ObjectNode;
 
 /** What management does to queues: creates, configures and empties them. */
@@ -34,42 +29,6 @@ public record QueueAdmin(
     PopDiscovery discovery,
     RetentionSchedule retention) {
   private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
-  private static final Set<String> PAUSE_OPTIONS = Set.of("paused", "pauser");
-
-  /**
-   * Whether new options may be set now. {@code admits} is asked when they change the size estimate,
-   * or if earlier options wait. A pause never waits.
-   */
-  public boolean admitOptions(
-      UUID tenant,
-      String name,
-      ObjectNode changes,
-      boolean replace,
-      BiPredicate<Queue, PagedChange> admits) {
-    var queue = directory.find(tenant, name);
-    boolean onlyPauses =
-        !replace && changes.has("paused") && PAUSE_OPTIONS.containsAll(changes.propertyNames());
-    if (queue == null || !queue.pagedOut.hasBegun() || onlyPauses) {
-      return true;
-    }
-    var options = OptionsJson.apply(queue.options, changes, replace);
-    encryption.check(options);
-    checkDelivery(queue, options);
-    var change = new PagedChange.Resize(sizeUnder(options));
-    if (!change.size().equals(queue.storedSize())) {
-      return admits.test(queue, change);
-    }
-    // A call that names no size option joins the last waiting turn. Any other may undo that turn.
-    boolean mayResize = replace || RetentionPolicy.SIZE_OPTIONS.stream().anyMatch(changes::has);
-    var earlier = queue.pagedOut.waiting.lastWaiting(null).filter(_ -> !mayResize);
-    return !queue.pagedOut.waiting.hasAny(null, _ -> true)
-        || new PagedChanges(queue.pagedOut).isReady(change)
-        || admits.test(queue, earlier.map(turn -> turn.change).orElse(change));
-  }
-
-  private static StoredSize sizeUnder(QueueOptions options) {
-    return RetentionPolicy.of(options).storedSize(options);
-  }
 
   public QueueView configure(
       UUID tenant,
@@ -112,7 +71,7 @@ public record QueueAdmin(
   /** Gives a queue that exists other options. */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
     var before = queue.options;
-    new PagedChanges(queue.pagedOut).apply(new PagedChange.Resize(sizeUnder(options)));
+
     queue.change(namespace, task, options);
     new PagedChanges(queue.pagedOut).optionsChanged(before);
     directory.write(queue);

@@ -170,7 +170,7 @@ final class Backfill {
       }
       walk = new CopyWalk(sources.remove());
     }
-    if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsDeletion()) {
+    if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsRoom()) {
       timeouts.alarmAt(commit.nowMicros() + OpenBudget.Deferral.LATER.pauseMicros, this::step);
     } else if (isScanning()) {
       scan();
@@ -180,13 +180,15 @@ final class Backfill {
   }
 
   /**
-   * Whether the quota is full while the group that the target inherits from still has its copies.
+   * Whether the quota is full, and may have room after a recount, or once the group that the target
+   * inherits from is deleted.
    */
-  private boolean awaitsDeletion() {
+  private boolean awaitsRoom() {
     var group = target.group;
     return budget.isFull(group)
-        && group.isInheriting()
-        && group.queue.groups.values().stream().anyMatch(Group::isBeingDeleted);
+        && (budget.isCounting(group)
+            || (group.isInheriting()
+                && group.queue.groups.values().stream().anyMatch(Group::isBeingDeleted)));
   }
 
   private boolean isScanning() {
@@ -216,7 +218,7 @@ final class Backfill {
         if (frame.delaySeconds() == 0 || dueMicros < sinceMicros || target.isOpen(offset)) {
           continue;
         }
-        if (awaitsDeletion()) {
+        if (awaitsRoom()) {
           scanFrom = offset;
           target.settle();
           step();
@@ -265,7 +267,7 @@ final class Backfill {
       if (isCancelled() || row.createdAtMicros() < sinceMicros || !isMissing(row.offset())) {
         continue;
       }
-      if (awaitsDeletion()) {
+      if (awaitsRoom()) {
         walk = new CopyWalk(walk.cursor);
         break;
       }

@@ -7,6 +7,7 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.PagedChanges;
+import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -146,9 +147,7 @@ public record Cursors(
   public void appended(Partition partition, boolean isFirst) {
     for (var group : partition.queue.groups.values()) {
       var cursor = partition.cursor(group);
-      if (cursor == null
-          && (group.subscribes()
-              || (group.consumers.awaits(partition.name) && !group.awaitsRecount()))) {
+      if (cursor == null && (group.subscribes() || group.consumers.awaits(partition.name))) {
         cursor = placeNew(group, partition, isFirst);
       }
       if (cursor != null) {
@@ -172,49 +171,30 @@ public record Cursors(
   }
 
   public void register(Group group, PopRequest request) {
-    if (group.seeding || group.awaitsRecount() || group.subscribes()) {
+    if (group.seeding || group.subscribes()) {
       return;
     }
-    group.isNewSubscription = !group.registered;
-    if (group.isNewSubscription) {
+    boolean isNew = !group.registered;
+    if (isNew) {
       subscribe(group, request);
     }
-    seedWhenReady(group, group.isNewSubscription && group.mode.equals(NEW) && !group.inherits());
+    seed(group, isNew);
   }
 
   /**
-   * Seeds a group after its recount. It starts at its subscription's time, since messages may have
-   * come meanwhile.
+   * Places the cursors of a registered group; {@code isNew} unless an earlier seeding may have
+   * begun.
    */
-  public void resumeSubscription(Group group) {
-    if (group.registered && !group.seeded) {
-      seedWhenReady(group, false);
-    }
-    group.consumers.touchAll();
-  }
-
-  private void seedWhenReady(Group group, boolean skipsAll) {
-    var changes = new PagedChanges(group.queue.pagedOut);
-    if (changes.isReady(group.subscription())) {
-      seed(group, skipsAll);
-    } else {
-      group.seeded = false;
-      commit.rows().groups.add(group.toRow());
-      changes.enqueue(group.subscription(), group.awaitsRecount(), _ -> {});
-    }
-  }
-
-  private void seed(Group group, boolean skipsAll) {
-    long sinceMicros = group.subscription().sinceMicros();
+  public void seed(Group group, boolean isNew) {
+    boolean skipsAll = isNew && group.mode.equals(NEW) && !group.inherits();
+    long sinceMicros = group.startMicros();
     var toBackfill =
-        skipsAll
-            ? null
-            : Backfill.beforeSubscription(
-                commit, timeouts, group, sinceMicros, group.isNewSubscription);
+        skipsAll ? null : Backfill.beforeSubscription(commit, timeouts, group, sinceMicros, isNew);
     group.seeded = true;
     group.queue.size.readersChanged();
     group.queue.filled.subscribe(group);
-    new PagedChanges(group.queue.pagedOut).apply(group.subscription());
+    new PagedChanges(group.queue.pagedOut)
+        .place(group, PagedGroup.Placement.Kind.SUBSCRIPTION, sinceMicros);
     if (group.mode.equals(Group.MODE_ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       if (toBackfill.isEmpty()) {
@@ -288,7 +268,7 @@ public record Cursors(
     if (isNeeded) {
       commit.rows().groups.add(group.toRow(false));
     }
-    long sinceMicros = group.subscription().sinceMicros();
+    long sinceMicros = group.startMicros();
     Runnable then =
         () -> {
           group.backfilling = false;
@@ -411,7 +391,7 @@ public record Cursors(
   /** Places the cursors by the subscription's instant, once that has been read. */
   private void placeSince(Group group, JobWalk toBackfill) {
     int seeding = begin(group);
-    if (group.inherits() || !toBackfill.isEmpty()) {
+    if (group.inherits() || !toBackfill.isEmpty() || group.queue.pagedOut.hasBegun()) {
       // A page-in writes the group's cursors, and a crash must not leave them without a backfill.
       commit.rows().groups.add(group.toRow(false));
     }
@@ -459,10 +439,8 @@ public record Cursors(
    */
   public void seedPinned(Group group, PopRequest request) {
     var partition = group.queue.partitions.get(request.partition());
-    if (partition == null
-        || group.subscribes()
-        || group.awaitsRecount()
-        || partition.cursor(group) != null) {
+    if (partition == null || group.subscribes() || partition.cursor(group) != null) {
+
       return;
     }
     Instant from = request.from();

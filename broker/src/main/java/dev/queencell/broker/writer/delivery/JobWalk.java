@@ -86,8 +86,7 @@ final class JobWalk implements IdlePartitions.Holder {
   /** Extends a new walk to those of the partitions that are paged out now which pass a filter. */
   void addPagedOut(Predicate<Partition> filter) {
     if (queue.pagedOut.count() > 0) {
-      long epoch = ++queue.pagedOut.epoch;
-      queue.pagedOut.changed();
+      long epoch = queue.pagedOut.beginEpoch();
       isWantedIfPagedOut =
           one -> one.pagedRow.epoch() < epoch && isWanted.test(one) && filter.test(one);
       after = Position.START;

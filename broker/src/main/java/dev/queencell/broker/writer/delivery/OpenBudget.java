@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
@@ -16,7 +17,6 @@ import java.util.SequencedSet;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.function.ToLongFunction;
 
 /**
  * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by
@@ -70,8 +70,7 @@ public final class OpenBudget {
   /** Whether a full disk refuses new data of a tenant. */
   private final Predicate<UUID> lacksDisk;
 
-  /** The stored bytes of a tenant's deferred messages in paged-out partitions. */
-  private final ToLongFunction<UUID> pagedBytes;
+  private final QueueDirectory directory;
 
   private final Budget<UUID> open;
   private final Map<UUID, Account> accounts = new HashMap<>();
@@ -103,12 +102,12 @@ public final class OpenBudget {
       WriterClock clock,
       OpenCommit commit,
       Predicate<UUID> lacksDisk,
-      ToLongFunction<UUID> pagedBytes,
+      QueueDirectory directory,
       LongSupplier heapBytes) {
     this.clock = clock;
     this.commit = commit;
     this.lacksDisk = lacksDisk;
-    this.pagedBytes = pagedBytes;
+    this.directory = directory;
     this.open = new Budget<>(() -> heapBytes.getAsLong() / Limits.OPEN_MESSAGE_BYTES);
   }
 
@@ -194,8 +193,14 @@ public final class OpenBudget {
     var account = accounts.get(tenant);
     long bytesMax =
         group.terms == null ? DEFERRED_BYTES_WITHOUT_TERMS : group.terms.deferredBytesMax();
-    long bytes = (account == null ? 0 : account.deferredBytes) + pagedBytes.applyAsLong(tenant);
+    long bytes =
+        (account == null ? 0 : account.deferredBytes) + directory.pagedDeferredBytes(tenant);
     return bytes >= bytesMax || lacksDisk.test(tenant);
+  }
+
+  /** Whether a recount may show that a full quota has room. */
+  boolean isCounting(Group group) {
+    return directory.isCountingDeferred(group.queue.key.tenant());
   }
 
   /** Keeps room for messages that are being read; a negative number gives it back. */

@@ -60,7 +60,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         paged.dueAfter = Position.before(dueMicros);
         return;
       }
-      pageIn.take(read, page.partitions().get(i));
+      pageIn.take(page.partitions().get(i));
     }
     paged.dueAfter = Objects.requireNonNullElse(page.next(), Position.END);
     if (paged.dueAfter.isEnd()) {
@@ -126,8 +126,8 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         queue,
         Order.LAST_DUE,
         after,
-        (read, page) -> {
-          page.partitions().stream().filter(isWanted).forEach(one -> pageIn.take(read, one));
+        (_, page) -> {
+          page.partitions().stream().filter(isWanted).forEach(one -> pageIn.take(one));
           reached.accept(Objects.requireNonNullElse(page.next(), Position.END));
           queue.pagedOut.changed();
         });
@@ -152,9 +152,9 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
             queue,
             Order.DUE,
             after,
-            (read, page) -> {
+            (_, page) -> {
               if (Objects.equals(best, group.nextDue())) {
-                takeNextDue(group, own, read, page);
+                takeNextDue(group, own, page);
               }
             });
         return true;
@@ -167,7 +167,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     return cursor == null ? Long.MAX_VALUE : cursor.nextDeferredMicros();
   }
 
-  private void takeNextDue(Group group, PagedGroup own, PartitionRead read, PagedReads.Page page) {
+  private void takeNextDue(Group group, PagedGroup own, PagedReads.Page page) {
     own.nextDueSearchedUpTo = Objects.requireNonNullElse(page.next(), Position.END);
     var first =
         page.partitions().stream()
@@ -177,7 +177,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
             .orElse(null);
     if (dueMicrosOf(first) < dueMicrosOf(group.nextDue())) {
       group.setNextDue(first);
-      pageIn.take(read, first.partition);
+      pageIn.take(first.partition);
     } else if (group.nextDue() == null) {
       own.waitingAfter = own.nextDueSearchedUpTo;
     }

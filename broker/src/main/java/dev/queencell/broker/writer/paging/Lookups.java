@@ -147,7 +147,7 @@ public final class Lookups {
     if (named.size() == 0) {
       return false;
     }
-    var asked = new Asked(new PartitionRead(queue, true), named);
+    var asked = new Asked(PartitionRead.begin(queue, true), named);
     int rows = named.size() * (1 + queue.groups.size() + asked.read.searchesMax());
     if (rows > SHARED_ROWS_OF_QUEUE_MAX
         || queue.pagedOut.hasDeferred()

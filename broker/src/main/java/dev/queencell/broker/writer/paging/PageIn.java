@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
-import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
@@ -14,11 +13,9 @@ import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.Recounts;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 
 /** Reads pages of paged-out partitions, and takes partitions into memory again. */
 public record PageIn(
@@ -44,7 +41,8 @@ public record PageIn(
   /** Ends a read; false when its rows must not be used. */
   boolean end(PartitionRead read) {
     commit.pagingDue.add(read.queue);
-    return read.end() && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
+    return read.queue.pagedOut.reads.end(read.rows)
+        && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
   }
 
   /**
@@ -52,7 +50,7 @@ public record PageIn(
    */
   void read(
       Queue queue, Order order, Position after, BiConsumer<PartitionRead, PagedReads.Page> then) {
-    read(new PartitionRead(queue, true), order, after, pageSize(queue), then);
+    read(PartitionRead.begin(queue, true), order, after, pageSize(queue), then);
   }
 
   void read(
@@ -85,63 +83,40 @@ public record PageIn(
         });
   }
 
-  /** Reads some paged-out partitions with their cursors. */
-  void read(PartitionRead read, long[] ids, Runnable then) {
-    reader.ask(
-        read.queue.key.tenant(),
-        stored -> {
-          read.rows.addAll(stored.paged().numbered(ids));
-          return read.complete(stored);
-        },
-        _ -> {
-          if (end(read)) {
-            then.run();
-          }
-        });
-  }
-
   /** Adds up a range of partitions, and reads at most a page of others with their cursors. */
   void scan(
-      PartitionRead read,
+      Queue queue,
       Position after,
       PagedRows.Summable summable,
-      StoredSize size,
-      Consumer<PagedRows.Sum> then) {
-    var queue = read.queue;
+      BiConsumer<PagedRows.Sum, List<Partition>> then) {
+    var read = PartitionRead.begin(queue, true);
     int pageSize = pageSize(queue);
     var reads = queue.pagedOut.reads;
     int rows = Math.clamp(reads.scanRows, pageSize, SCAN_PAGES_MAX * pageSize);
-    var scan = new PagedRows.Scan(queue.id, after, rows, summable, size);
+    var scan = new PagedRows.Scan(queue.id, after, rows, summable, queue.storedSize());
     reader.ask(
         queue.key.tenant(),
         stored -> read.sum(stored, scan, pageSize),
         sum -> {
           reads.scanRows = sum.scanned() * (2 * sum.otherIds().size() <= pageSize ? 2 : 1);
           if (end(read)) {
-            then.accept(sum);
+            then.accept(sum, read.rows.stream().map(row -> read.build(row, cursors)).toList());
           }
         });
-  }
-
-  /** The partitions of a read as they would be after the change that is being counted. */
-  List<Partition> previews(PartitionRead read) {
-    return read.rows.stream().map(row -> read.preview(row, cursors)).toList();
   }
 
   /** Pages in all partitions that a read has found. */
   void takeAll(PartitionRead read) {
     for (var row : read.rows) {
       if (row.epoch() != 0 && !read.queue.partitionsById.containsKey(row.identity().id())) {
-        take(read, read.build(row, cursors));
+        take(read.build(row, cursors));
       }
     }
   }
 
   /** Pages in a partition that a read has built. */
-  void take(PartitionRead read, Partition partition) {
-    if (read.queue.pagedOut.recount() != null) {
-      new Recounts(read.queue.pagedOut).remove(read.preview(partition.pagedRow, cursors));
-    }
+  void take(Partition partition) {
+
     directory.pageIn(partition);
     if (partition.sweepDue) {
       commit.contentsChanged(partition);

@@ -55,7 +55,7 @@ public record Pager(
     int rowsLeft = COMMIT_ROWS + ROWS_PER_SEGMENT * commit.rows().segmentCount();
     while (isDue()) {
       var queue = commit.pagingDue.getFirst();
-      if (!queue.pagedOut.reads.isUnderWay) {
+      if (!queue.pagedOut.reads.isUnderWay()) {
         rowsLeft -= visit(queue, rowsLeft);
       }
       commit.pagingDue.remove(queue);
@@ -75,13 +75,9 @@ public record Pager(
     // A tenant that is to be unloaded or moved gets only the reads that its requests wait for.
     boolean isLoaded =
         tenants.state(tenant) == Tenant.State.LOADED && tenants.moveRefusal(tenant) == null;
-    if (isLoaded) {
-      walks.recounts().releaseIfKnown(queue);
-    } else {
-      walks.recounts().cancel(queue);
-    }
+
     // A holder goes on paging in meanwhile, so its partitions must be able to leave.
-    boolean pagesOut = isLoaded ? !RecountWalk.pausesPageOuts(queue) : queue.idle.hasHolder();
+    boolean pagesOut = isLoaded || queue.idle.hasHolder();
     int rows = 0;
     if (pagesOut && rowsMax > 0 && pageOut.dueMicros(queue) <= now) {
       rows =
@@ -117,15 +113,13 @@ public record Pager(
             one -> isLoaded && delays.pageInOutdated(one),
             one -> isLoaded && delays.pageInUndeferred(one),
             one -> delays.due(one, isLoaded),
-            one -> isLoaded && walks.recounts().read(one),
+            one -> (isLoaded || one.idle.hasHolder()) && walks.recount(one),
             one -> isLoaded && walks.expire(one));
     int turn = queue.pagedOut.reads.turn++;
     if (turn % 2 == 0 && lookups.start(queue)) {
       return true;
     }
-    if (isLoaded && RecountWalk.isCatchingUp(queue) && walks.recounts().read(queue)) {
-      return true;
-    }
+
     for (int i = 0; i < kinds.size(); i++) {
       if (kinds.get(Math.floorMod(turn / 2 + i, kinds.size())).test(queue)) {
         return true;
@@ -158,7 +152,6 @@ public record Pager(
       reads.listings.forEach(
           listing -> commit.later(() -> listing.then().accept(PagedReads.Page.EMPTY)));
       reads.listings.clear();
-      walks.recounts().cancel(queue);
     }
   }
 }

@@ -13,7 +13,6 @@ import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.PagedChange;
 import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -41,7 +40,6 @@ final class PartitionRead {
   /** The last rows, which were taken out of {@link #rows} because of too many deferred messages. */
   final List<PagedRows.Row> leftOut = new ArrayList<>(0);
 
-  private final long epoch;
   private final long[] groupIds;
   private final boolean readsCursors;
   private final boolean countsDeadLetters;
@@ -59,28 +57,20 @@ final class PartitionRead {
 
   private record CursorId(long partitionId, long groupId) {}
 
-  /** Begins the queue's one read. */
   PartitionRead(Queue queue, boolean withCursors) {
-    this(queue, withCursors, null);
-  }
 
-  private PartitionRead(Queue queue, boolean withCursors, Group onlyPreviewed) {
     this.queue = queue;
-    epoch = queue.pagedOut.epoch;
+
     groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
-    queue.pagedOut.groups.forEach(
-        (group, own) -> notePlacements(group == onlyPreviewed ? List.of() : own.placements));
-    if (queue.pagedOut.recount() != null) {
-      notePlacements(queue.pagedOut.recount().assumption.placements());
-    }
-    queue.pagedOut.reads.isUnderWay = true;
+    queue.pagedOut.groups.values().forEach(own -> notePlacements(own.placements));
   }
 
-  /** Begins a read for {@link #preview} alone, which skips the searches for replaced placements. */
-  static PartitionRead ofPreviews(Queue queue) {
-    return new PartitionRead(queue, true, queue.pagedOut.recount().assumption.group());
+  /** Begins the queue's one read. */
+  static PartitionRead begin(Queue queue, boolean withCursors) {
+    queue.pagedOut.reads.begin();
+    return new PartitionRead(queue, withCursors);
   }
 
   private void notePlacements(List<Placement> placements) {
@@ -181,15 +171,10 @@ final class PartitionRead {
         .toArray();
   }
 
-  /**
-   * Ends the read; false when the queue has changed meanwhile, so that the read must be repeated.
-   */
-  boolean end() {
-    var reads = queue.pagedOut.reads;
-    boolean isTrue = rows.stream().noneMatch(row -> reads.outdated.contains(row.identity().id()));
-    reads.isUnderWay = false;
-    reads.outdated.clear();
-    return isTrue && epoch == queue.pagedOut.epoch;
+  private boolean isPurged(PagedRows.Row row) {
+    return row.epoch() < queue.pagedOut.purgedEpoch
+        && (row.contents().firstOffset() < row.contents().nextOffset()
+            || row.deferred().rows() > 0);
   }
 
   /**
@@ -197,26 +182,6 @@ final class PartitionRead {
    * that differ from their rows are dirty.
    */
   Partition build(PagedRows.Row row, Cursors cursors) {
-    return buildWithout(null, row, cursors);
-  }
-
-  /** A paged-out partition as it would be after the change that is being counted. */
-  Partition preview(PagedRows.Row row, Cursors cursors) {
-    var assumed = queue.pagedOut.recount().assumption;
-    var partition = buildWithout(assumed.group(), row, cursors);
-    if (assumed.change() instanceof PagedChange.Place) {
-      addCursor(cursors, partition, assumed.group(), assumed.placements());
-    }
-    return partition;
-  }
-
-  private boolean isPurged(PagedRows.Row row) {
-    return row.epoch() < queue.pagedOut.purgedEpoch
-        && (row.contents().firstOffset() < row.contents().nextOffset()
-            || row.deferred().rows() > 0);
-  }
-
-  private Partition buildWithout(Group leftOutGroup, PagedRows.Row row, Cursors cursors) {
     var identity = row.identity();
     var stored = row.contents();
     boolean isFilled = stored.firstOffset() < stored.nextOffset();
@@ -238,7 +203,7 @@ final class PartitionRead {
     partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
     queue.pagedOut.groups.forEach(
         (group, own) -> {
-          if (readsCursors && group != leftOutGroup) {
+          if (readsCursors) {
             addCursor(cursors, partition, group, own.placements);
           }
         });

@@ -9,11 +9,11 @@ import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.PagedOut.Expiry;
 import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.Recounts;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -49,7 +49,7 @@ public record Walks(
       case PagedReads.Search search -> search(queue, search, finish);
       case PagedReads.Listing(var order, var after, int rowsMax, boolean withCursors, _) ->
           pageIn.read(
-              new PartitionRead(queue, withCursors),
+              PartitionRead.begin(queue, withCursors),
               order,
               after,
               withCursors ? Math.min(rowsMax, pageIn.pageSize(queue)) : rowsMax,
@@ -59,16 +59,12 @@ public record Walks(
   }
 
   private void search(Queue queue, PagedReads.Search search, Consumer<PagedReads.Page> then) {
-    var read = new PartitionRead(queue, true);
     pageIn.scan(
-        read,
+        queue,
         search.after(),
         search.skipped(),
-        queue.storedSize(),
-        sum -> {
-          var others = read.rows.stream().map(row -> read.build(row, cursors)).toList();
-          then.accept(new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next()));
-        });
+        (sum, others) ->
+            then.accept(new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next())));
   }
 
   /**
@@ -80,7 +76,7 @@ public record Walks(
       var group = entry.getKey();
       var own = entry.getValue();
       var before = own.replayAfter;
-      if (!paged.areSumsInDoubt && paged.sums.backlogOf(group).messages() == 0) {
+      if (paged.sums.backlogOf(group).messages() == 0) {
         own.clearBacklog();
       }
       if (!own.replayAfter.equals(before)) {
@@ -90,17 +86,14 @@ public record Walks(
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
         pageIn.read(
-            queue,
-            Order.LAST_WRITE,
-            own.replayAfter,
-            (read, page) -> takeBacklog(group, own, read, page));
+            queue, Order.LAST_WRITE, own.replayAfter, (_, page) -> takeBacklog(group, own, page));
         return true;
       }
     }
     return false;
   }
 
-  private void takeBacklog(Group group, PagedGroup own, PartitionRead read, PagedReads.Page page) {
+  private void takeBacklog(Group group, PagedGroup own, PagedReads.Page page) {
     var paged = group.queue.pagedOut;
     var reached = Objects.requireNonNullElse(page.next(), Position.END);
     own.foundNothing = true;
@@ -111,7 +104,7 @@ public record Walks(
       if (cursor != null && cursor.hasPending() && cursor.isWaiting()) {
         own.addBacklog(partition.writtenMicros(), true);
       } else if (partition.pendingFor(group) > 0) {
-        pageIn.take(read, partition);
+        pageIn.take(partition);
         group.lastPagedIn = cursors.need(partition, group.name);
         own.foundNothing = false;
         if (--missing <= 0) {
@@ -126,10 +119,10 @@ public record Walks(
     }
     group.consumers.touch(null);
     if (own.backlogAfter().isEnd()
-        && !paged.areSumsInDoubt
+        && !paged.isCounting()
         && paged.sums.backlogOf(group).messages() > 0) {
       // A move can reorder times that lie around a step of the clock.
-      new Recounts(paged).rescan(group);
+      new PagedChanges(paged).rescan(group);
     }
   }
 
@@ -137,8 +130,14 @@ public record Walks(
     return new DelayWalks(commit, reader, cursors, pageIn);
   }
 
-  RecountWalk recounts() {
-    return new RecountWalk(commit, cursors, retention, pageIn);
+  boolean recount(Queue queue) {
+    var recount = queue.pagedOut.recount();
+    if (recount != null) {
+      var step = recount.nextStep();
+      pageIn.scan(
+          queue, step.after(), step.summable(), (sum, others) -> recount.add(step, sum, others));
+    }
+    return recount != null;
   }
 
   /**
@@ -184,7 +183,7 @@ public record Walks(
             case DISUSE -> partition.openCount() == 0;
           };
       if (isDue) {
-        pageIn.take(read, partition);
+        pageIn.take(partition);
         paged.expiring.add(partition);
         retention.pagedIn.set(true);
       }

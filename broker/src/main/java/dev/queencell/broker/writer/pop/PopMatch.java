@@ -104,7 +104,6 @@ public final class PopMatch {
     } else {
       forgetAbandonedDeletion(group);
       cursors.seedPinned(group, request);
-      limitRecountWait(group, pop);
     }
     parked.park(pop, group);
   }
@@ -112,13 +111,6 @@ public final class PopMatch {
   private void register(Group group, PopCommand pop) {
     forgetAbandonedDeletion(group);
     cursors.register(group, pop.request);
-    limitRecountWait(group, pop);
-  }
-
-  private void limitRecountWait(Group group, PopCommand pop) {
-    if (!pop.waits && pop.alarm == null && group.awaitsRecount()) {
-      pop.alarm = clock.at(pop.cameNanos + SEARCH_NANOS_MAX, () -> parked.refuseDuringSearch(pop));
-    }
   }
 
   /**
@@ -198,11 +190,7 @@ public final class PopMatch {
         servePinned(pops.pinned.get(name), cursor, nanoTime);
       }
       for (var pop : List.copyOf(pops.impatientPinned.getOrDefault(name, Set.of()))) {
-        parked.endIfImpatient(
-            pop,
-            cursor == null
-                ? partition != null && group.awaitsRecount()
-                : cursor.fetching || group.seeding);
+        parked.endIfImpatient(pop, cursor != null && (cursor.fetching || group.seeding));
       }
     }
   }
@@ -253,7 +241,7 @@ public final class PopMatch {
       if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
       }
-      boolean reads = refills || group.fetching > 0 || group.awaitsRecount();
+      boolean reads = refills || group.fetching > 0;
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsRoom(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
@@ -360,8 +348,7 @@ public final class PopMatch {
         register(group, pop);
         group.popped();
         pop.asks(group);
-        fetching |=
-            group.queue.pagedOut.pagesInFor(group) || group.fetching > 0 || group.awaitsRecount();
+        fetching |= group.queue.pagedOut.pagesInFor(group) || group.fetching > 0;
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);

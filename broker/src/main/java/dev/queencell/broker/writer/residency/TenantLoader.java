@@ -79,6 +79,9 @@ public final class TenantLoader {
     }
     queues.values().forEach(directory::loaded);
     groups.values().stream()
+        .filter(Group::isSeedingInterrupted)
+        .forEach(group -> cursors.seed(group, false));
+    groups.values().stream()
         .filter(group -> group.isQueueMode() && !rows.saved.containsKey(group.queue.id))
         .forEach(group -> group.sortReady(rows.nextMicros));
     return true;

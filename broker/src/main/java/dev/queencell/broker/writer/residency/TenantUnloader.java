@@ -16,7 +16,6 @@ import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TailCache;
-import dev.queencell.broker.writer.state.WaitingChanges;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Collection;
 import java.util.Comparator;
@@ -56,11 +55,8 @@ public record TenantUnloader(
     if (reader.isReadingFor(tenant)
         || isWaitedFor.test(tenant)
         || queues.stream()
-            .anyMatch(
-                queue ->
-                    queue.pagedOut.reads.isBusy()
-                        || queue.pagedOut.waiting.isFirstIn(WaitingChanges.Phase.RELEASED)
-                        || queue.idle.hasHolder())) {
+            .anyMatch(queue -> queue.pagedOut.reads.isBusy() || queue.idle.hasHolder())) {
+
       return true;
     }
     return queues.stream()

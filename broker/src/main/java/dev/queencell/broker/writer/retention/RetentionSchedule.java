@@ -155,13 +155,8 @@ public final class RetentionSchedule {
     if (partition.segmentCount == 0) {
       return usedMicros(partition) + cleanupMicros(partition.queue);
     }
-    int seconds = policyOf(partition.queue).firstSeconds();
+    int seconds = partition.queue.retention.firstSeconds();
     return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros, seconds);
-  }
-
-  /** Completed messages stay while a change waits, since a subscription or seek may want them. */
-  private static RetentionPolicy policyOf(Queue queue) {
-    return queue.pagedOut.waiting.isEmpty() ? queue.retention : queue.retention.keepingCompleted();
   }
 
   private long cleanupMicros(Queue queue) {
@@ -264,7 +259,7 @@ public final class RetentionSchedule {
       return 0;
     }
     int seconds =
-        rule == Expiry.AGE ? queue.retention.allSeconds() : policyOf(queue).completedSeconds();
+        rule == Expiry.AGE ? queue.retention.allSeconds() : queue.retention.completedSeconds();
     return seconds == 0 ? Long.MAX_VALUE : expiryMicros(position.micros(), seconds);
   }
 
@@ -274,7 +269,7 @@ public final class RetentionSchedule {
   }
 
   private boolean mayExpire(Partition partition, long now) {
-    var policy = policyOf(partition.queue);
+    var policy = partition.queue.retention;
     return partition.segmentCount > 0
         && (isOlder(partition.oldestAtMicros, policy.allSeconds(), now)
             || (isOlder(partition.oldestAtMicros, policy.completedSeconds(), now)
@@ -360,7 +355,7 @@ public final class RetentionSchedule {
   }
 
   private boolean expire(Partition partition, List<Head> heads, long now) {
-    var policy = policyOf(partition.queue);
+    var policy = partition.queue.retention;
     long completedBelow = completedBelow(partition);
     int gone = 0;
     for (var head : heads) {

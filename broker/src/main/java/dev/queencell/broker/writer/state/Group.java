@@ -47,9 +47,6 @@ public final class Group {
   /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
   public boolean seeding;
 
-  /** The subscription is new in this term, so no seeding of it has been interrupted. */
-  public boolean isNewSubscription;
-
   /** The seeding has written the group's cursors, and waits only for its {@code Backfill}. */
   public boolean backfilling;
 
@@ -63,6 +60,9 @@ public final class Group {
 
   /** Numbers the seedings of this term, so that the read of an earlier one is ignored. */
   public int seedings;
+
+  /** The group was being seeded when its queue's paging state was last stored. */
+  boolean wasSeeding;
 
   /** The cursors with messages to deliver, longest ready first; an entry may be stale. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
@@ -180,17 +180,9 @@ public final class Group {
         createdAtMicros);
   }
 
-  /** Whether the subscription is stored, and its seeding waits for a recount. */
-  public boolean awaitsRecount() {
-    return !seeded && queue.pagedOut.waiting.hasAny(name, PagedChange::isSubscription);
-  }
-
-  /** What the subscription does to the paged-out partitions. */
-  public PagedChange.Place subscription() {
-    return new PagedChange.Place(
-        name,
-        PagedGroup.Placement.Kind.SUBSCRIPTION,
-        mode.equals(MODE_ALL) ? 0 : subscribedFromMicros);
+  /** The time of the first messages that the subscription covers. */
+  public long startMicros() {
+    return mode.equals(MODE_ALL) ? 0 : subscribedFromMicros;
   }
 
   /** Whether the group is in memory: neither deleted nor unloaded. */
@@ -200,9 +192,7 @@ public final class Group {
 
   /** Whether the group's messages are being requeued for its deletion, or just have been. */
   public boolean isBeingDeleted() {
-    return deletion != null
-        && (commit.nowMicros() < deletion.expiresAtMicros
-            || queue.pagedOut.waiting.hasAny(name, PagedChange.Remove.class::isInstance));
+    return deletion != null && commit.nowMicros() < deletion.expiresAtMicros;
   }
 
   /** Whether the group {@link #inherits} jobs, and has not got all of them yet. */
@@ -234,6 +224,11 @@ public final class Group {
   /** Whether the group reads every partition, also those on which it has no cursor yet. */
   public boolean subscribes() {
     return registered && seeded;
+  }
+
+  /** Whether a load has to resume the seeding, so that retention keeps what the group wants. */
+  public boolean isSeedingInterrupted() {
+    return wasSeeding && registered && !seeded;
   }
 
   /** How many partitions a pop may try: the ready cursors and the unread partitions. */

@@ -122,15 +122,6 @@ public final class PagedGroup {
     return placements.size() >= PLACEMENTS_MAX;
   }
 
-  /** A copy of the placements and of the backlog's position. */
-  PagedGroup copy() {
-    var copy = new PagedGroup();
-    copy.placements.addAll(placements);
-    copy.replayAfter = replayAfter;
-    copy.delayedAfter = delayedAfter;
-    return copy;
-  }
-
   /** The last placement if it was a seek, which leaves no cursor beyond its time; else null. */
   Placement lastSeek() {
     return placements.isEmpty() || !placements.getLast().isSeek() ? null : placements.getLast();

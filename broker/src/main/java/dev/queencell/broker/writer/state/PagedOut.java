@@ -8,10 +8,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -42,7 +40,7 @@ public final class PagedOut {
   }
 
   public PagedSums sums = new PagedSums();
-  public final WaitingChanges waiting = new WaitingChanges();
+
   public final PagedReads reads = new PagedReads();
   public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
 
@@ -70,7 +68,7 @@ public final class PagedOut {
    */
   public Position outdatedAfter = Position.END;
 
-  public long epoch = 1;
+  long epoch = 1;
 
   /** The partitions of earlier epochs are empty, whatever their rows say. */
   public long purgedEpoch;
@@ -90,58 +88,10 @@ public final class PagedOut {
   /** The longest {@link Partition#spanMicros} that was ever paged out. */
   long spanMicrosMax;
 
-  /** The sums contradict the rows, or come from an earlier format, and are counted again. */
-  public boolean areSumsInDoubt;
-
   Recount recount;
 
   final Queue queue;
   private final OpenCommit commit;
-
-  /**
-   * The state after a change, as a recount assumes it. The recount starts over if this changes.
-   *
-   * @param group the group that changes, or null
-   * @param placements those of that group
-   * @param hasReaderOfAll some group reads every partition
-   */
-  public record Assumption(
-      PagedChange change,
-      Group group,
-      List<PagedGroup.Placement> placements,
-      boolean hasReaderOfAll) {
-    boolean changesBacklogOf(Group one) {
-      return one == group || change instanceof PagedChange.Resize;
-    }
-  }
-
-  /** How far a recount has come; see {@link Recounts}. */
-  public static final class Recount {
-    public final Assumption assumption;
-
-    /** The position after which the next scan begins. */
-    public Position after = Position.START;
-
-    /** The partitions up to {@link #after} that were paged out after the scan had passed them. */
-    public final Set<Long> uncounted = new LinkedHashSet<>();
-
-    /** The sums of the other partitions up to {@link #after}, with the change applied. */
-    final PagedSums sums = new PagedSums();
-
-    /** The next scan reaches the backlog of a group that changes. */
-    boolean isNearChanging;
-
-    /** The {@link PagedGroup#hasConsumed} of the group that changes. */
-    boolean hasConsumed;
-
-    Recount(Assumption assumption) {
-      this.assumption = assumption;
-    }
-
-    boolean isFinished() {
-      return after.isEnd() && uncounted.isEmpty();
-    }
-  }
 
   PagedOut(Queue queue, OpenCommit commit) {
     this.queue = queue;
@@ -160,7 +110,7 @@ public final class PagedOut {
 
   /** Whether some of the partitions have deferred messages, or may have. */
   public boolean hasDeferred() {
-    return areSumsInDoubt || sums.deferredBytes() > 0;
+    return sums.deferredBytes() > 0;
   }
 
   /** Whether some of those messages belong to a group. */
@@ -228,11 +178,6 @@ public final class PagedOut {
     return groups.computeIfAbsent(group, _ -> new PagedGroup());
   }
 
-  /** See {@link PagedGroup#copy}. */
-  PagedGroup copyOf(Group group) {
-    return groups.containsKey(group) ? of(group).copy() : new PagedGroup();
-  }
-
   boolean isCaughtUp(Group group) {
     return backlogAfter(group).isEnd();
   }
@@ -274,36 +219,52 @@ public final class PagedOut {
     return recount;
   }
 
-  /** Ends the recount, and discards a read that is under way for it. */
-  public void dropRecount() {
-    if (recount != null) {
-      recount = null;
-      epoch++;
-    }
+  /** Whether the backlogs in the sums are only upper bounds. */
+  public boolean isCounting() {
+    return recount != null;
+  }
+
+  /** The queue's backlog; during a recount, a lower bound. */
+  long backlogAtLeast() {
+    return isCounting() ? recount.backlogSoFar() : sums.backlog().messages();
+  }
+
+  void beginRecount(boolean countsBytes) {
+    recount = new Recount(this, countsBytes || (isCounting() && recount.countsBytes));
+    discardRead();
+  }
+
+  void endRecount() {
+    recount = null;
+    queue.size.readersChanged();
     changed();
   }
 
-  void replaceSums(PagedSums exact) {
-    sums = exact;
-    queue.size.readersChanged();
-    dropRecount();
+  /** Returns an epoch that is later than those of all partitions that are paged out now. */
+  public long beginEpoch() {
+    discardRead();
+    return ++epoch;
   }
 
-  void doubtSums() {
-    areSumsInDoubt = true;
-    dropRecount();
+  /** Discards the read under way, whose result would undo a change. */
+  void discardRead() {
+    reads.discard();
+    changed();
+  }
+
+  /**
+   * Whether a group has no room for a seek by time, until the rows of the jobs that its earlier
+   * seeks have ended are deleted.
+   */
+  public boolean awaitsCleanup(Group group) {
+    return hasOutdatedRows() && groups.containsKey(group) && of(group).isFull();
   }
 
   // Single partitions.
 
   void add(Partition partition) {
     addToSums(partition, 1);
-    if (recount != null && !partition.isAfter(recount.after)) {
-      recount.uncounted.add(partition.id);
-    }
-    for (var cursor : partition.cursors()) {
-      of(cursor.group).hasConsumed |= hasConsumed(cursor);
-    }
+    noteConsumed(partition);
     notePositions(partition);
     if (partition.firstOffset == partition.nextOffset) {
       rewind(Expiry.DISUSE, partition.usedMicros());
@@ -324,12 +285,17 @@ public final class PagedOut {
   }
 
   private void addToSums(Partition partition, int sign) {
-    sums.count(partition, sign, queue.storedSize(), null);
+    sums.count(partition, sign);
+    if (isCounting()) {
+      recount.follow(partition, sign);
+    }
     changed();
   }
 
-  static boolean hasConsumed(GroupCursor cursor) {
-    return cursor.wasDelivered() && cursor.passed() >= 0;
+  void noteConsumed(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      of(cursor.group).hasConsumed |= cursor.wasDelivered() && cursor.passed() >= 0;
+    }
   }
 
   private void notePositions(Partition partition) {
@@ -415,7 +381,7 @@ public final class PagedOut {
    * never.
    */
   public long wakeMicros() {
-    if (areSumsInDoubt || !waiting.isEmpty() || hasOutdatedRows()) {
+    if (isCounting() || hasOutdatedRows()) {
       return 0;
     }
     return hasDeferred() ? dueMicros() : Long.MAX_VALUE;

@@ -46,7 +46,8 @@ public final class PagedReads {
 
   public final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
   public final ArrayDeque<Request> listings = new ArrayDeque<>(0);
-  public boolean isUnderWay;
+  private boolean isUnderWay;
+  private boolean isDiscarded;
 
   /** The length of the next scan. Scans grow while they leave few partitions to be read. */
   public int scanRows;
@@ -55,9 +56,40 @@ public final class PagedReads {
   public int turn;
 
   /** The partitions that have lost dead letters during the read. */
-  public final Set<Long> outdated = new HashSet<>();
+  private final Set<Long> outdated = new HashSet<>();
 
   public boolean isBusy() {
     return isUnderWay || !lookups.isEmpty() || !listings.isEmpty();
+  }
+
+  public boolean isUnderWay() {
+    return isUnderWay;
+  }
+
+  /** Begins the queue's one read. */
+  public void begin() {
+    isUnderWay = true;
+    isDiscarded = false;
+  }
+
+  void discard() {
+    isDiscarded = true;
+  }
+
+  void lostDeadLetter(long partitionId) {
+    if (isUnderWay) {
+      outdated.add(partitionId);
+    }
+  }
+
+  /**
+   * Ends the read; false when the queue has changed meanwhile, so that the read must be repeated.
+   */
+  public boolean end(List<PagedRows.Row> rows) {
+    boolean isCurrent =
+        !isDiscarded && rows.stream().noneMatch(row -> outdated.contains(row.identity().id()));
+    isUnderWay = false;
+    outdated.clear();
+    return isCurrent;
   }
 }

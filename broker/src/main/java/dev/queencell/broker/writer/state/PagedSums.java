@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.state;
 
-import dev.queencell.broker.store.StoredSize;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -134,17 +133,6 @@ public final class PagedSums {
   /** The part of {@link #outliving} in the partitions that a group reads. */
   final Map<Group, Outliving> outlivingByGroup = new HashMap<>();
 
-  PagedSums copy() {
-    var copy = new PagedSums();
-    copy.stored = stored;
-    copy.backlog = backlog;
-    copy.outliving = outliving;
-    copy.readByGroup.putAll(readByGroup);
-    copy.backlogByGroup.putAll(backlogByGroup);
-    copy.outlivingByGroup.putAll(outlivingByGroup);
-    return copy;
-  }
-
   /** What the deferred messages count towards the storage quota. */
   long deferredBytes() {
     long bytes = 0;
@@ -200,20 +188,12 @@ public final class PagedSums {
     return stored.plus(readBy(group), -1).plus(unreadCopies, 1).unread().plus(backlogOf(group), 1);
   }
 
-  /**
-   * Adds (1) or subtracts (-1) a partition.
-   *
-   * @param removed a group to leave out, or null
-   */
-  void count(Partition partition, int sign, StoredSize size, Group removed) {
+  /** Adds (1) or subtracts (-1) a partition. */
+  void count(Partition partition, int sign) {
     long messages = partition.nextOffset - partition.firstOffset;
     var own =
         new Tally(
-            1,
-            Long.signum(messages),
-            messages,
-            partition.segmentCount,
-            partition.storedBytes(size));
+            1, Long.signum(messages), messages, partition.segmentCount, partition.storedBytes());
     var copies = new Outliving(partition.retained() - messages, messages == 0 ? 1 : 0);
     stored = stored.plus(own, sign);
     outliving = outliving.plus(copies, sign);
@@ -223,7 +203,7 @@ public final class PagedSums {
     long ready = 0;
     for (var group : partition.queue.groups.values()) {
       var cursor = partition.cursor(group);
-      if (group != removed && (group.subscribes() || cursor != null)) {
+      if (group.subscribes() || cursor != null) {
         var ofGroup =
             cursor == null
                 ? own.unread()
@@ -293,10 +273,20 @@ public final class PagedSums {
     return outliving() == 0;
   }
 
-  /** Takes the outliving messages from a recount, which may lack groups that have joined since. */
-  void takeOutliving(PagedSums counted) {
+  /** The largest backlog that a reader with these open messages can have. */
+  Tally backlogAtMost(Open open) {
+    long filled = stored.filled + outliving.emptyPartitions;
+    return new Tally(
+        filled, filled, retained(), 0, stored.bytes, new Open(open.messages, 0, 0, open.bytes));
+  }
+
+  /** Takes the result of a recount, which may lack groups that have joined since. */
+  void take(PagedSums counted, boolean withBytes) {
+    stored = withBytes ? stored.withBytes(counted.stored.bytes) : stored;
+    backlog = counted.backlog;
     outliving = counted.outliving;
     for (var group : readByGroup.keySet()) {
+      backlogByGroup.put(group, counted.backlogOf(group));
       outlivingByGroup.put(group, readsAll(group) ? outliving : counted.outlivingReadBy(group));
     }
   }

@@ -31,10 +31,10 @@ final class PagingState {
     paged.sums.stored.save(out);
     paged.sums.backlog.save(out);
     out.each(paged.groups.keySet(), group -> saveGroup(paged, group, out, times));
-    out.number(paged.spanMicrosMax).flag(paged.areSumsInDoubt);
+    out.number(paged.spanMicrosMax).flag(paged.isCounting());
     out.optional(paged.hasDeferred() ? paged : null, _ -> saveDeferred(paged, out));
     out.each(
-        queue.groups.values().stream().filter(one -> one.awaitsRecount() || one.seeding).toList(),
+        queue.groups.values().stream().filter(one -> one.seeding).toList(),
         group -> {
           out.text(group.name);
           group.saveTerms(out);
@@ -81,8 +81,7 @@ final class PagingState {
   static void restore(Queue queue, PagingRow row) {
     var paged = queue.pagedOut;
     var in = new StateInput(row.state());
-    long format = in.number();
-    if (format > FORMAT) {
+    if (in.number() != FORMAT) {
       throw new IllegalStateException("paged_queues has an unknown format for queue " + queue.id);
     }
     LongSupplier times =
@@ -100,35 +99,24 @@ final class PagingState {
     paged.sums.backlog = Tally.restore(in);
     in.each(
         () -> restoreGroup(paged, Objects.requireNonNull(queue.groups.get(in.text())), in, times));
-    if (format == 2) {
-      // Format 2 has two unused times here.
-      var _ = times.getAsLong();
-      var _ = times.getAsLong();
+    paged.groups.values().forEach(own -> own.passedBeforeMicros = times.getAsLong());
+    paged.spanMicrosMax = in.number();
+    boolean wasCounting = in.flag();
+    if (in.flag()) {
+      restoreDeferred(paged, in);
     }
-    // Format 1 lacks these bounds, and the bytes of each group's backlog.
-    paged
-        .groups
-        .values()
-        .forEach(own -> own.passedBeforeMicros = format == 1 ? Long.MAX_VALUE : times.getAsLong());
-    paged.spanMicrosMax = format == 1 ? Long.MAX_VALUE : in.number();
-    boolean wereInDoubt = in.flag();
-    if (wereInDoubt && format < 6) {
-      // These formats have an unused flag here.
-      var _ = in.flag();
-    }
-    // Formats 3 and 4 end with unused values.
-    if (format >= 5 && in.flag()) {
-      restoreDeferred(paged, format, in);
-    }
-    if (format >= 6) {
-      in.each(() -> resumeSubscription(paged, in));
-    }
-    if (format >= 4) {
-      restoreDelays(paged, format, times);
-    }
+    in.each(
+        () -> {
+          var group = queue.groups.get(in.text());
+          group.wasSeeding = true;
+          // The backfill needs the storage quota, which otherwise comes with a pop.
+          group.restoreTerms(in);
+        });
+    restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
-    // Format 5 counts the copies of ended messages until their rows are deleted.
-    paged.areSumsInDoubt = wereInDoubt || format < 3 || (format == 5 && paged.hasOutdatedRows());
+    if (wasCounting) {
+      paged.recount = new Recount(paged, true);
+    }
   }
 
   /**
@@ -149,42 +137,19 @@ final class PagingState {
     }
   }
 
-  /** Queues a subscription whose recount or seeding was interrupted. */
-  private static void resumeSubscription(PagedOut paged, StateInput in) {
-    var group = paged.queue.groups.get(in.text());
-    // The backfill needs the storage quota, which otherwise comes with a pop.
-    group.restoreTerms(in);
-    if (group.registered && !group.seeded) {
-      paged.waiting.add(group.subscription(), false, _ -> {});
-    }
-  }
-
-  private static void restoreDeferred(PagedOut paged, long format, StateInput in) {
+  private static void restoreDeferred(PagedOut paged, StateInput in) {
     var sums = paged.sums;
-    sums.outliving = restoreOutliving(format, in);
-    if (format == 5) {
-      // Format 5 has an unused number here.
-      var _ = in.number();
-    }
+    sums.outliving = PagedSums.Outliving.restore(in);
+
     sums.backlog = sums.backlog.with(PagedSums.Open.restore(in));
     for (var group : paged.groups.keySet()) {
-      sums.outlivingByGroup.put(group, restoreOutliving(format, in));
+      sums.outlivingByGroup.put(group, PagedSums.Outliving.restore(in));
       sums.backlogByGroup.put(group, sums.backlogOf(group).with(PagedSums.Open.restore(in)));
     }
   }
 
-  private static PagedSums.Outliving restoreOutliving(long format, StateInput in) {
-    if (format > 5) {
-      return PagedSums.Outliving.restore(in);
-    }
-    var tally = Tally.restore(in);
-    return new PagedSums.Outliving(tally.messages(), tally.filled());
-  }
-
-  private static void restoreDelays(PagedOut paged, long format, LongSupplier times) {
-    // Format 4 has an unused time here.
-    long outdatedMicros = times.getAsLong();
-    paged.outdatedAfter = format == 4 ? Position.END : Position.before(outdatedMicros);
+  private static void restoreDelays(PagedOut paged, LongSupplier times) {
+    paged.outdatedAfter = Position.before(times.getAsLong());
     paged.undeferredAfter = Position.before(times.getAsLong());
     paged.groups.values().forEach(own -> own.delayedAfter = Position.before(times.getAsLong()));
     paged.dueAfter = Position.START;
@@ -197,16 +162,9 @@ final class PagingState {
     own.replayAfter = Position.before(times.getAsLong());
     group.replayedUpTo = own.replayAfter;
     own.hasConsumed = in.flag();
-    in.each(() -> own.placements.add(restorePlacement(in, times)));
-  }
-
-  /** An inheritance of format 2 replays from the beginning, which loses no job. */
-  private static Placement restorePlacement(StateInput in, LongSupplier times) {
-    var kind = in.text();
-    long epoch = in.number();
-    long sinceMicros = times.getAsLong();
-    return kind.equals("INHERITANCE")
-        ? new Placement(Placement.Kind.SEEK_BACK, epoch, 0)
-        : new Placement(Placement.Kind.valueOf(kind), epoch, sinceMicros);
+    in.each(
+        () ->
+            own.placements.add(
+                new Placement(Placement.Kind.valueOf(in.text()), in.number(), times.getAsLong())));
   }
 }

@@ -8,7 +8,6 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.DeferredTotals;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.store.StoredSize;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -190,12 +189,8 @@ public final class Partition {
 
   /** What the partition counts towards its tenant's storage. */
   public long storedBytes() {
-    return storedBytes(queue.storedSize());
-  }
-
-  long storedBytes(StoredSize size) {
     return retainedBytes
-        + size.overheadBytes(segmentCount, sealedEnd() - firstOffset, spanMicros());
+        + queue.storedSize().overheadBytes(segmentCount, sealedEnd() - firstOffset, spanMicros());
   }
 
   /** The time between the oldest and the newest stored message. */

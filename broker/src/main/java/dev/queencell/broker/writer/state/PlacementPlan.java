@@ -20,21 +20,21 @@ final class PlacementPlan {
   private final boolean subscribesFirst;
   private final boolean mayKeepDeferred;
 
-  PlacementPlan(PagedOut paged, Group group, PagedChange.Place place) {
+  PlacementPlan(PagedOut paged, Group group, Placement.Kind asked, long sinceMicros) {
     this.paged = paged;
     this.group = group;
     long read = paged.sums.readBy(group).partitions();
-    boolean isBack = place.kind() == Placement.Kind.SEEK_BACK;
-    skipsAll = place.sinceMicros() > paged.newestMicros;
-    boolean onlyAddsCursors = place.kind() == Placement.Kind.SUBSCRIPTION || (isBack && skipsAll);
+    boolean isBack = asked == Placement.Kind.SEEK_BACK;
+    skipsAll = sinceMicros > paged.newestMicros;
+    boolean onlyAddsCursors = asked == Placement.Kind.SUBSCRIPTION || (isBack && skipsAll);
     changesNothing = paged.count() == 0 || (onlyAddsCursors && read == paged.count());
 
     // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
-    kind = read == 0 || (isBack && paged.isCaughtUp(group)) ? Placement.Kind.SEEK : place.kind();
+    kind = read == 0 || (isBack && paged.isCaughtUp(group)) ? Placement.Kind.SEEK : asked;
     // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
     subscribesFirst = kind == Placement.Kind.SEEK_BACK && read < paged.count();
     // Unlike a seek to the end, a seek to a time behind all messages keeps the scheduled jobs.
-    startMicros = skipsAll && !paged.hasDeferred(group) ? Long.MAX_VALUE : place.sinceMicros();
+    startMicros = skipsAll && !paged.hasDeferred(group) ? Long.MAX_VALUE : sinceMicros;
     mayKeepDeferred = paged.hasDeferred(group) && !endsAllDeferred();
   }
 
@@ -56,15 +56,6 @@ final class PlacementPlan {
     return !changesNothing && !(skipsAll && paged.isCaughtUp(group) && paged.sums.hasReaderOfAll());
   }
 
-  /** Whether the group has no room for the placement until the rows of ended jobs are deleted. */
-  boolean awaitsCleanup() {
-    return !changesNothing
-        && kind == Placement.Kind.SEEK
-        && startMicros != Long.MAX_VALUE
-        && paged.hasOutdatedRows()
-        && paged.copyOf(group).isFull();
-  }
-
   /** Records the placement in a group's state, for the partitions paged out before an epoch. */
   void addTo(PagedGroup own, long epoch) {
     if (subscribesFirst) {
@@ -77,18 +68,13 @@ final class PlacementPlan {
     own.add(new Placement(kind, epoch, startMicros), paged.hasOutdatedRows());
   }
 
-  /** A copy of the group's state in which the placement applies to all partitions. */
-  PagedGroup preview() {
-    var placed = paged.copyOf(group);
-    addTo(placed, Long.MAX_VALUE);
-    return placed;
-  }
-
-  /** The group's backlog after the placement; empty unless it is all messages or none. */
+  /**
+   * The group's backlog, once the placement is recorded; empty unless it is all messages or none.
+   */
   Optional<Tally> backlog() {
     if (readsAll() && !mayKeepDeferred) {
       return Optional.of(paged.sums.stored.unread());
     }
-    return preview().backlogAfter().isEnd() ? Optional.of(Tally.NONE) : Optional.empty();
+    return paged.isCaughtUp(group) ? Optional.of(Tally.NONE) : Optional.empty();
   }
 }

@@ -207,7 +207,7 @@ public final class Queue {
   }
 
   private long pending() {
-    return pagedOut.sums.backlog().messages()
+    return pagedOut.backlogAtLeast()
         + partitions.values().stream().mapToLong(Partition::pending).sum();
   }
 

@@ -463,6 +463,11 @@ public final class QueueDirectory {
     return bytes;
   }
 
+  /** Whether those bytes are only an upper bound. */
+  public boolean isCountingDeferred(UUID tenant) {
+    return withPagedDeferred.of(tenant).stream().anyMatch(queue -> queue.pagedOut.isCounting());
+  }
+
   /** Adds the changed {@link PagedOut} of each queue to a commit that closes. */
   public void closePaging() {
     commit.pagingChanged.forEach(
@@ -503,7 +508,7 @@ public final class QueueDirectory {
 
   /** Deletes a group that has no cursors. */
   public void remove(Group group) {
-    new PagedChanges(group.queue.pagedOut).apply(new PagedChange.Remove(group.name));
+    new PagedChanges(group.queue.pagedOut).remove(group);
     group.queue.groups.remove(group.name);
     group.queue.charge.count(group, -1);
     if (group.subscribes()) {
@@ -532,9 +537,7 @@ public final class QueueDirectory {
       partition.addDeadLetters(-1);
     } else if (queue.pagedOut.count() > 0) {
       queue.deadLetters.decrementAndGet();
-      if (queue.pagedOut.reads.isUnderWay) {
-        queue.pagedOut.reads.outdated.add(row.partitionId());
-      }
+      queue.pagedOut.reads.lostDeadLetter(row.partitionId());
     }
   }
 
@@ -556,10 +559,6 @@ public final class QueueDirectory {
     queue.charge.release();
     queue.groups.values().forEach(group -> group.seeding = false);
     commit.rows().deletedQueues.add(queue.id);
-    if (!queue.pagedOut.waiting.isEmpty()) {
-      // The pager cancels the waiting changes.
-      commit.pagingDue.add(queue);
-    }
   }
 
   /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */

@@ -17,9 +17,9 @@ public final class PartitionsInStorage {
   /** Call this between two passes of the writer. */
   public static List<Partition> of(Queue queue, Storage.Reader stored, Cursors cursors)
       throws SQLException {
-    boolean wasReading = queue.pagedOut.reads.isUnderWay;
+
     var read = new PartitionRead(queue, true);
-    queue.pagedOut.reads.isUnderWay = wasReading;
+
     read.rows.addAll(
         stored.paged().page(queue.id, Order.LAST_WRITE, Position.START, Integer.MAX_VALUE));
     read.complete(stored);

@@ -1,0 +1,93 @@
+package dev.queencell.broker.writer.state;
+
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.PagedRows.Position;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Counts the {@link PagedSums} again, after a change whose effect arithmetic can't tell. Until then
+ * their backlogs are upper bounds. It scans in the order of last writes: PostgreSQL adds up the
+ * partitions whose backlog follows from their own row, and the others are read with their cursors.
+ */
+public final class Recount {
+  /** The stored bytes are counted too, so the scan covers the finished partitions. */
+  final boolean countsBytes;
+
+  private final PagedOut paged;
+
+  /** The sums of the partitions up to {@link #after}. */
+  private final PagedSums counted = new PagedSums();
+
+  private Position after;
+
+  /**
+   * One scan.
+   *
+   * @param summable selects the partitions that PostgreSQL adds up
+   * @param isBacklog all their messages are in the queue's backlog; otherwise none is
+   * @param lagging the groups that have completed none of those messages
+   */
+  public record Step(
+      Position after, PagedRows.Summable summable, boolean isBacklog, List<Group> lagging) {}
+
+  Recount(PagedOut paged, boolean countsBytes) {
+    this.paged = paged;
+    this.countsBytes = countsBytes;
+    after =
+        countsBytes || !paged.sums.hasReaderOfAll()
+            ? Position.START
+            : lagging().stream()
+                .map(paged::backlogAfter)
+                .min(Comparator.naturalOrder())
+                .orElse(Position.END);
+  }
+
+  private List<Group> lagging() {
+    return paged.groups.keySet().stream().filter(group -> !paged.isCaughtUp(group)).toList();
+  }
+
+  /**
+   * Adds up the partitions that the last seek of each lagging group has rewound to their beginning.
+   */
+  public Step nextStep() {
+    var lagging = lagging();
+    boolean isRead = paged.sums.hasReaderOfAll();
+    long beforeEpoch = isRead || paged.sums.isUnread() ? Long.MAX_VALUE : 0;
+    long sinceMicros = 0;
+    for (var group : lagging) {
+      var seek = paged.of(group).lastSeek();
+      beforeEpoch = Math.min(beforeEpoch, seek == null ? 0 : seek.epoch());
+      sinceMicros = Math.max(sinceMicros, seek == null ? 0 : seek.sinceMicros());
+    }
+    var summable = new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, sinceMicros);
+    return new Step(after, summable, !isRead || !lagging.isEmpty(), lagging);
+  }
+
+  /** Adds the result of a scan: a sum, and the partitions that the sum leaves out. */
+  public void add(Step step, PagedRows.Sum sum, List<Partition> others) {
+    var tally =
+        new PagedSums.Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
+    counted.addSummed(tally, step.isBacklog, step.lagging);
+    for (var partition : others) {
+      counted.count(partition, 1);
+      paged.noteConsumed(partition);
+    }
+    after = sum.next();
+    if (after.isEnd()) {
+      paged.sums.take(counted, countsBytes);
+      paged.endRecount();
+    }
+  }
+
+  /** Follows a partition that is paged out (1) or in (-1). */
+  void follow(Partition partition, int sign) {
+    if (!partition.isAfter(after)) {
+      counted.count(partition, sign);
+    }
+  }
+
+  long backlogSoFar() {
+    return counted.backlog().messages();
+  }
+}
