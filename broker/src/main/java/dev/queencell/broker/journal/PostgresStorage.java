@@ -19,6 +19,7 @@ import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -77,6 +78,11 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
     @Override
     public StoredKeys keys(SegmentReader.Source partition) {
       return new KeyReader(storeTx, partition, disk);
+    }
+
+    @Override
+    public Set<Long> keyTails(List<StoredKeys.Tail> tails) throws SQLException {
+      return KeyReader.tails(storeTx, tails);
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -37,6 +38,12 @@ public interface Storage {
 
     /** The transaction keys of one partition. */
     StoredKeys keys(Source partition) throws SQLException;
+
+    /**
+     * Visits the keys of some tails, each in order. Returns the partitions whose tails are too
+     * short.
+     */
+    Set<Long> keyTails(List<StoredKeys.Tail> tails) throws SQLException;
 
     /** The deferred and shelved messages of one cursor. */
     DeferredRows deferred(long partitionId, long groupId) throws SQLException;

@@ -5,7 +5,9 @@ import dev.queencell.platform.sql.Tx;
 import java.nio.ByteBuffer;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Reads a partition's stored transaction keys: those of whole commits, to be kept in memory, and
@@ -52,6 +54,25 @@ public final class KeyReader implements StoredKeys {
   @Override
   public void each(long from, long to, Visitor visitor) throws SQLException {
     tx.visit("read_hashes", row -> visit(row, visitor), id, slotMax, from, to);
+  }
+
+  /** See {@code Storage.Reader.keyTails}. */
+  public static Set<Long> tails(Tx tx, List<StoredKeys.Tail> tails) throws SQLException {
+    var tooShort = new HashSet<Long>();
+    tx.visit(
+        "read_hash_tails",
+        row -> {
+          var tail = tails.get(row.getInt(4) - 1);
+          if (row.getLong(1) >= tail.from()) {
+            visit(row, tail.visitor());
+          } else if (row.getLong(2) >= tail.sinceMicros()) {
+            tooShort.add(tail.source().partitionId());
+          }
+        },
+        tails.stream().mapToLong(tail -> tail.source().partitionId()).toArray(),
+        tails.stream().mapToLong(StoredKeys.Tail::from).toArray(),
+        (short) tails.stream().mapToInt(tail -> tail.source().slotMax()).max().orElse(0));
+    return tooShort;
   }
 
   @Override

@@ -204,8 +204,9 @@ public final class SegmentReader implements StoredSegments {
     return times;
   }
 
-  /** The segments of the first addresses, up to the one that passes {@code bytesMax} unpacked. */
-  List<Optional<Segment>> holding(List<Address> addresses, long bytesMax) throws SQLException {
+  @Override
+  public List<Optional<Segment>> holding(List<Address> addresses, long bytesMax)
+      throws SQLException {
     var segments = new ArrayList<Optional<Segment>>();
     var found = new Found(addresses.size(), bytesMax);
     tx.visit(

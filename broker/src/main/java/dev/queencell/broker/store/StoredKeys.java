@@ -16,6 +16,11 @@ public interface StoredKeys {
    */
   record Mark(long nextOffset, long newestAtMicros) {}
 
+  /**
+   * Asks for a partition's keys since an instant, if the commits from an offset on hold them all.
+   */
+  record Tail(SegmentReader.Source source, long from, long sinceMicros, Visitor visitor) {}
+
   /** Up to where a partition's keys since an instant are in the index. */
   Mark mark(long sinceMicros) throws SQLException;
 

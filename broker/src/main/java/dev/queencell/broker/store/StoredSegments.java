@@ -35,4 +35,8 @@ public interface StoredSegments {
 
   /** A straggler's copy of its message, as a segment of its own. */
   Optional<Segment> copy(long partitionId, long groupId, long offset) throws SQLException;
+
+  /** The segments of the first addresses, up to the one that passes {@code bytesMax} unpacked. */
+  List<Optional<Segment>> holding(List<ReadAhead.Address> addresses, long bytesMax)
+      throws SQLException;
 }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.journal;
 
+import dev.queencell.broker.store.ReadAhead;
 import dev.queencell.broker.store.Rows.OpenKey;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
@@ -98,5 +99,20 @@ record MemorySegments(MemoryTables tables) implements StoredSegments {
     return Optional.ofNullable(tables.copies.get(key))
         .map(
             frame -> new Segment(offset, 1, tables.openMessages.get(key).createdAtMicros(), frame));
+  }
+
+  @Override
+  public List<Optional<Segment>> holding(List<ReadAhead.Address> addresses, long bytesMax) {
+    var found = new ArrayList<Optional<Segment>>();
+    for (long bytes = 0; bytes < bytesMax && found.size() < addresses.size(); ) {
+      var at = addresses.get(found.size());
+      found.add(
+          at.copyGroupId() != 0
+              ? copy(at.partitionId(), at.copyGroupId(), at.offset())
+              : newest(at.partitionId(), at.offset() + 1, Long.MAX_VALUE)
+                  .filter(one -> one.holds(at.offset())));
+      bytes += found.getLast().map(one -> one.frames().length).orElse(0);
+    }
+    return found;
   }
 }

@@ -16,10 +16,12 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
@@ -154,6 +156,19 @@ public final class MemoryStorage implements Storage {
       requireAlive();
       var index = indexes.computeIfAbsent(partition.partitionId(), _ -> new MemoryKeys.Index());
       return new MemoryKeys(tables, partition, index);
+    }
+
+    @Override
+    public Set<Long> keyTails(List<StoredKeys.Tail> tails) throws SQLException {
+      var tooShort = new HashSet<Long>();
+      for (var tail : tails) {
+        var keys = keys(tail.source());
+        keys.each(tail.from(), Long.MAX_VALUE, tail.visitor());
+        if (keys.firstSince(0, tail.from(), tail.sinceMicros()) < tail.from()) {
+          tooShort.add(tail.source().partitionId());
+        }
+      }
+      return tooShort;
     }
 
     @Override

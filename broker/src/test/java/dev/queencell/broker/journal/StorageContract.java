@@ -21,6 +21,7 @@ import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.store.ReadAhead;
 import dev.queencell.broker.store.Rows.ClockRow;
 import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.CopyRow;
@@ -45,6 +46,7 @@ import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
 import dev.queencell.broker.store.SegmentReader.Source;
+import dev.queencell.broker.store.StoredKeys;
 import dev.queencell.broker.store.StoredKeys.Mark;
 import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.store.TenantSummary;
@@ -538,6 +540,46 @@ abstract class StorageContract extends StorageFixture {
     keys.writeRanges(keys(1));
     assertArrayEquals(keys(1), reader.keys(new Source(id, SLOT)).ranges());
     assertEquals(0, reader.keys(Source.of(neighbour)).mark(start).nextOffset());
+  }
+
+  @Test
+  void aTailOfKeysIsTooShortIfTheCommitBeforeItIsWithinTheWindow() throws SQLException {
+    write(commit -> commit.hashes.add(new HashRow(id, 0, SLOT, start + 10, keys(7, 0, 8))));
+    write(commit -> commit.hashes.add(new HashRow(id, 3, SLOT, start + 20, keys(9))));
+    var seen = new ArrayList<String>();
+    StoredKeys.Visitor note = (_, low, offset, _) -> seen.add(low + "@" + offset);
+    var source = new Source(id, SLOT);
+    var tails =
+        List.of(
+            new StoredKeys.Tail(Source.of(neighbour), 5, 0, note),
+            new StoredKeys.Tail(source, 2, start + 11, note),
+            new StoredKeys.Tail(source, 0, 0, note));
+    assertEquals(Set.of(), reader.keyTails(tails));
+    assertEquals(List.of("9@3", "7@0", "8@2", "9@3"), seen);
+    assertEquals(
+        Set.of(id), reader.keyTails(List.of(new StoredKeys.Tail(source, 2, start + 10, note))));
+  }
+
+  @Test
+  void theSegmentsAndCopiesOfManyMessagesAreReadTogether() throws SQLException {
+    writeThreeSegments();
+    write(
+        commit -> commit.cursor(cursor(1, -1, 0)),
+        commit -> commit.open.opened.add(open(5, 1, 0)),
+        commit -> commit.open.copies.add(new CopyRow(id, id, 5, new byte[] {1})));
+    var wanted =
+        List.of(
+            new ReadAhead.Address(id, 3),
+            new ReadAhead.Address(id, 6),
+            new ReadAhead.Address(id, 0),
+            new ReadAhead.Address(id, 5, id),
+            new ReadAhead.Address(id, 5, neighbour));
+    assertEquals(
+        List.of(2L, -1L, 0L, 5L, -1L),
+        reader.segments().holding(wanted, 1_000).stream()
+            .map(one -> one.map(Segment::base).orElse(-1L))
+            .toList());
+    assertEquals(3, reader.segments().holding(wanted, FRAME_BYTES + 1).size());
   }
 
   private static byte[] keys(long... lows) {

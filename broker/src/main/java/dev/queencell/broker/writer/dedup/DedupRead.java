@@ -16,10 +16,14 @@ import dev.queencell.broker.writer.state.Partition;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * A read of one partition's stored transaction keys: its window, a search for single keys, or a
@@ -30,6 +34,9 @@ import java.util.UUID;
 final class DedupRead {
   /** So many keys are cheaper to read than to ask about. */
   static final int FEW_KEYS = 1_000;
+
+  /** Windows within the last so many offsets of their partitions are read together. */
+  private static final int TAIL_OFFSETS = 128;
 
   /** Offsets whose keys one step reads. */
   private static final int PAGE_OFFSETS = 16_384;
@@ -133,6 +140,35 @@ final class DedupRead {
     return window;
   }
 
+  /**
+   * Reads the windows of many partitions at once, in place of their steps; empty for a long one.
+   */
+  static List<Optional<DedupWindow>> shortWindows(Storage.Reader stored, List<DedupRead> reads)
+      throws SQLException {
+    var windows = new ArrayList<DedupWindow>();
+    var tails = new ArrayList<StoredKeys.Tail>();
+    for (var read : reads) {
+      windows.add(new DedupWindow(read.sinceMicros));
+      tails.add(
+          new StoredKeys.Tail(
+              read.keySource,
+              Math.max(0, read.nextOffset - TAIL_OFFSETS),
+              read.sinceMicros,
+              into(windows.getLast())));
+    }
+    var tooShort = stored.keyTails(tails);
+    return IntStream.range(0, reads.size())
+        .mapToObj(
+            i ->
+                Optional.of(windows.get(i))
+                    .filter(_ -> !tooShort.contains(reads.get(i).keySource.partitionId())))
+        .toList();
+  }
+
+  private static StoredKeys.Visitor into(DedupWindow window) {
+    return (high, low, offset, at) -> window.add(new TransactionKey(high, low), offset, at);
+  }
+
   /** The newest occurrence of each key that the searches found. */
   Map<TransactionKey, Seen> found() {
     return found;
@@ -158,9 +194,8 @@ final class DedupRead {
 
   private void readWhole(long first) {
     window = new DedupWindow(sinceMicros);
-    StoredKeys.Visitor add =
-        (high, low, offset, at) -> window.add(new TransactionKey(high, low), offset, at);
-    planPages(first, nextOffset, (from, to) -> keys.each(from, to, add));
+
+    planPages(first, nextOffset, (from, to) -> keys.each(from, to, into(window)));
   }
 
   private KeyRanges storedRanges() throws SQLException {

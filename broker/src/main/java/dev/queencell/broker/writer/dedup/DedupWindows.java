@@ -9,6 +9,7 @@ import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.ReadBatch;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,6 +39,7 @@ public final class DedupWindows {
   private final ColdReader reader;
   public final DedupBudget budget;
   private final DedupReadQueue wholeReads;
+  private final ReadBatch<DedupRead, DedupWindow> shortReads;
   private final Map<Partition, List<PendingLookup>> waiting = new HashMap<>();
   private final Map<Command, Pins> pins = new HashMap<>();
   private final Map<PartitionKey, Verdict> verdicts = new HashMap<>();
@@ -74,6 +76,9 @@ public final class DedupWindows {
     this.reader = reader;
     this.budget = new DedupBudget(share, this::since, this::forgot);
     this.wholeReads = new DedupReadQueue(budget::readKeysMax);
+    this.shortReads =
+        reader.newBatch(
+            (stored, _, reads) -> DedupRead.shortWindows(stored, reads), DedupWindow::bytes);
   }
 
   /**
@@ -155,11 +160,20 @@ public final class DedupWindows {
     // Windows that drive each other out are not read whole again and again.
     read.planWindow(partition.windowRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
     partition.windowRead = true;
+    shortReads.add(
+        read.tenant, read, window -> admit(partition, window), () -> readAlone(partition, read));
+  }
+
+  private void admit(Partition partition, DedupWindow window) {
+    budget.admit(partition, window);
+    resume(partition);
+  }
+
+  private void readAlone(Partition partition, DedupRead read) {
     Runnable admit =
         () -> {
           wholeReads.leave(read.deferredKeys());
-          budget.admit(partition, read.window());
-          resume(partition);
+          admit(partition, read.window());
         };
     run(
         read,

@@ -360,6 +360,30 @@ public final class DeferredMessages {
     readByTime(loaded, messagesMax + 1, messagesMax, then);
   }
 
+  /** Loads the due message without a read, if it is the only one: memory has its row. */
+  public void loadIfOnlyDue() {
+    if (dueCount == 1 && isSettled() && !cursor.dirty && contains(firstDue.offset())) {
+      loaded = counted;
+      load(firstDue);
+      outdated = false;
+    }
+  }
+
+  /** Counts a cursor's only message when it has fallen due, which needs no read. */
+  private void countIfOnly() {
+    if (upcomingIsDue
+        && reads.isEmpty()
+        && !outdated
+        && count == 1
+        && contains(upcoming.offset())) {
+      firstDue = upcoming;
+      counted = DueKey.of(upcoming);
+      dueCount = 1;
+      upcoming = null;
+      upcomingIsDue = false;
+    }
+  }
+
   /** Loads the messages at some offsets into the cursor's memory. */
   void loadAt(List<Long> wanted, Runnable then) {
     readAt(wanted, rows -> load(rows, then));
@@ -484,6 +508,7 @@ public final class DeferredMessages {
   long dueMicros(long nowMicros) {
     upcoming = count == dueCount ? null : upcoming;
     upcomingIsDue = upcoming != null && upcoming.dueAtMicros() <= nowMicros;
+    countIfOnly();
     long next = upcomingMicros();
     long review = outdated || upcomingIsDue ? 0 : expiryMicros();
     return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));

@@ -105,12 +105,12 @@ final class LookAhead {
       passDelayed(cached);
       return;
     }
-    var source = cursor.partition.source();
+
     int moves = cursor.moves;
     reading = true;
-    reader.read(
-        cursor.tenant(),
-        stored -> stored.forward(source, head, head + 1, 1, Long.MAX_VALUE),
+    reader.segmentAt(
+        cursor.partition,
+        head,
         found -> {
           reading = false;
           if (cursor.moves == moves && cursor.nextWanted() == head) {

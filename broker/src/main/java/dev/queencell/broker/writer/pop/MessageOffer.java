@@ -102,6 +102,14 @@ public final class MessageOffer implements PopClaims.Offer {
         || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
       return;
     }
+    if (cursor.offloaded().dueDeferredCount() == 1
+        && !cursor.returned().hasNext()
+        && cursor.admitsNew()
+        && !cursor.starved
+        && wantsMore()
+        && (autoAck || room() > 0)) {
+      cursor.deferred().loadIfOnlyDue();
+    }
     var end = addReturned();
     tooOld.forEach(cursor::close);
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));

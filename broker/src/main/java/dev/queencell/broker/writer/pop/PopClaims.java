@@ -10,9 +10,12 @@ import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.ReadBatch;
+import dev.queencell.broker.writer.state.ShortRead;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -31,7 +34,7 @@ public final class PopClaims {
   /** An answer ends with the message that exceeds this, or its tenant's allowance. */
   private static final long ANSWER_BYTES_MAX = 32L * 1024 * 1024;
 
-  /** The cold reads that one pop may start in one pass. */
+  /** The cold reads that one pop may start in one pass, beside one batch of short ones. */
   private static final int READS_MAX = 8;
 
   private final Offers source;
@@ -49,6 +52,7 @@ public final class PopClaims {
 
   private final boolean patient;
   private int wanted;
+  private int longReads;
 
   /** The wanted messages that the reads under way will bring. */
   private int coming;
@@ -118,7 +122,8 @@ public final class PopClaims {
         && wanted - coming > 0
         && (bytes == 0 || bytes < bytesMax)
         && offers.size() + (patient ? reading.size() : 0) < partitionsMax
-        && reading.size() < READS_MAX;
+        && longReads < READS_MAX
+        && reading.size() < (patient ? ReadBatch.READS_MAX : READS_MAX);
   }
 
   private boolean waitsForRoom(GroupCursor cursor) {
@@ -167,6 +172,15 @@ public final class PopClaims {
     source.collect(cursor, this);
     if (cursor.fetching) {
       reading.add(cursor);
+      boolean loadsRows =
+          cursor instanceof MessageCursor messages
+              && messages.offloaded().shelvedCount() + messages.offloaded().dueDeferredCount() > 0;
+      longReads +=
+          !loadsRows
+                  && !cursor.group.conflation
+                  && ShortRead.suits(cursor.partition, cursor.pending())
+              ? 0
+              : 1;
       if (patient) {
         long there = Math.max(1, cursor.deliverableAfterRead());
         coming += (int) Math.min(wanted - coming, there);

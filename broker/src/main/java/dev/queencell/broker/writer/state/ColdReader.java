@@ -30,6 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -63,6 +64,9 @@ public final class ColdReader {
   private final Map<Partition, List<WantedId>> wantedIds = new LinkedHashMap<>();
   private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
   private final Permits turns;
+  private final List<ReadBatch<?, ?>> batches = new ArrayList<>();
+  private final ReadBatch<ShortRead, List<Segment>> shortReads =
+      newBatch(this::readShort, Segment::bytesOf);
 
   /** Reads whose turn comes after the term's end are dropped. */
   private final ExecutorService executor;
@@ -100,6 +104,44 @@ public final class ColdReader {
 
   private record WantedId(long offset, Consumer<UUID> then) {}
 
+  /** Makes a batch whose reads this reader starts; {@code bytesOf} tells the heap of a result. */
+  public <K, V> ReadBatch<K, V> newBatch(ReadBatch.Query<K, V> query, ToLongFunction<V> bytesOf) {
+    var batch = new ReadBatch<>(query, bytesOf);
+    batches.add(batch);
+    return batch;
+  }
+
+  private List<Optional<List<Segment>>> readShort(
+      Storage.Reader stored, UUID tenant, List<ShortRead> reads) throws SQLException {
+    return ShortRead.readAll(
+        stored.segments(),
+        reads,
+        Math.min(ShortRead.BATCH_BYTES_MAX, shares.answers.allowance(tenant)));
+  }
+
+  private void askShort(UUID tenant, ShortRead read, Consumer<List<Segment>> then, Runnable alone) {
+    if (read == null) {
+      alone.run();
+    } else {
+      shortReads.add(tenant, read, then, alone);
+    }
+  }
+
+  /** Reads the segment that holds an offset; the result lacks it if it has been deleted. */
+  public void segmentAt(Partition partition, long offset, Consumer<List<Segment>> then) {
+    var tenant = partition.queue.key.tenant();
+    var source = partition.source();
+    askShort(
+        tenant,
+        ShortRead.of(partition, 0, LongStream.of(offset)),
+        then,
+        () ->
+            readInSteps(
+                tenant,
+                stored -> stored.forward(source, offset, offset + 1, 1, Long.MAX_VALUE),
+                then));
+  }
+
   /**
    * Brings the segments from an offset on into the cache, adds them to what was fetched for the
    * cursor, and makes it ready.
@@ -120,6 +162,7 @@ public final class ColdReader {
     readFor(
         popIsOver,
         cursor,
+        ShortRead.of(partition, 0, LongStream.range(from, to)),
         (reader, bytesMax) ->
             reader.forward(
                 source, from, to, FETCH_SEGMENTS_MAX, Math.min(FETCH_BYTES_MAX, bytesMax)),
@@ -139,6 +182,7 @@ public final class ColdReader {
     readFor(
         popIsOver,
         cursor,
+        null,
         (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
         segments ->
             segments.stream()
@@ -153,18 +197,19 @@ public final class ColdReader {
   /**
    * Adds segments to those of a cursor, if its tenant has room when its turn comes.
    *
+   * @param shortRead is tried before {@code reading}; or null
    * @param found sees the segments; not called when nothing was read
    */
   private void readFor(
       BooleanSupplier popIsOver,
       GroupCursor cursor,
+      ShortRead shortRead,
       BoundedReading reading,
       Consumer<List<Segment>> found) {
     int moves = cursor.beginFetch();
     var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.answers.open(cursor.tenant()));
     share.resize(Segment.bytesOf(cursor.fetched));
-    this.<Optional<List<Segment>>>read(
-        cursor.tenant(),
+    SqlFunction<StoredSegments, Optional<List<Segment>>> alone =
         reader -> {
           long bytesMax = shares.answers.allowance(cursor.tenant());
           if (bytesMax == 0) {
@@ -173,7 +218,8 @@ public final class ColdReader {
           var segments = reading.read(reader, bytesMax);
           share.resize(share.bytes() + Segment.bytesOf(segments));
           return Optional.of(segments);
-        },
+        };
+    Consumer<Optional<List<Segment>>> end =
         segments -> {
           segments.ifPresent(found);
           cursor.fetched =
@@ -182,7 +228,20 @@ public final class ColdReader {
             drop(cursor);
           }
           cursor.endFetch();
-        });
+        };
+    askShort(
+        cursor.tenant(),
+        shortRead,
+        segments -> {
+          share.resize(share.bytes() + Segment.bytesOf(segments));
+          end.accept(Optional.of(segments));
+        },
+        () -> read(cursor.tenant(), alone, end));
+  }
+
+  private static ShortRead shortRead(GroupCursor cursor, List<Long> offsets) {
+    return ShortRead.of(
+        cursor.partition, cursor.group.id, offsets.stream().mapToLong(Long::longValue));
   }
 
   /** Caches a segment that was read for another purpose, and that a pop will soon need. */
@@ -213,7 +272,7 @@ public final class ColdReader {
 
   /** Whether the result of a tenant's read has yet to reach the writer. */
   public boolean isReadingFor(UUID tenant) {
-    return underWay.containsKey(tenant);
+    return underWay.containsKey(tenant) || batches.stream().anyMatch(batch -> batch.has(tenant));
   }
 
   /**
@@ -232,7 +291,18 @@ public final class ColdReader {
     }
   }
 
+  private static UUID idAt(List<Segment> found, long offset) {
+    return found.isEmpty() || !found.getFirst().holds(offset)
+        ? PushOutcome.UNKNOWN_ID
+        : found.getFirst().frameAt(offset).id();
+  }
+
   private void readIds(Partition partition, List<WantedId> wanted) {
+    if (wanted.size() == 1 && ShortRead.suits(partition, 1)) {
+      var only = wanted.getFirst();
+      segmentAt(partition, only.offset, found -> answer(only, idAt(found, only.offset)));
+      return;
+    }
     var source = partition.source();
     read(
         partition.queue.key.tenant(),
@@ -267,7 +337,15 @@ public final class ColdReader {
    */
   public void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
     var wanted = ScatteredRead.of(cursor, offsets);
-    readInSteps(cursor.tenant(), reader -> wanted.messages(reader, FETCH_BYTES_MAX), then);
+    askShort(
+        cursor.tenant(),
+        shortRead(cursor, offsets),
+        segments -> then.accept(wanted.messages(segments)),
+        () ->
+            readInSteps(
+                cursor.tenant(),
+                reader -> wanted.messages(wanted.segments(reader, FETCH_BYTES_MAX)),
+                then));
   }
 
   /** Reads segments that no share counts, so the reader must not run ahead of the writer. */
@@ -311,6 +389,7 @@ public final class ColdReader {
     readFor(
         popIsOver,
         cursor,
+        shortRead(cursor, offsets),
         (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
         segments -> {
           for (var segment : segments) {
@@ -348,6 +427,7 @@ public final class ColdReader {
       wantedIds.forEach(this::readIds);
       wantedIds.clear();
     }
+    batches.forEach(batch -> batch.start(this));
     afterCommit.forEach(whenDurable::execute);
     afterCommit.clear();
   }

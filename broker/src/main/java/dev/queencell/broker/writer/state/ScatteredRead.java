@@ -38,11 +38,11 @@ public record ScatteredRead(Source source, long groupId, List<Long> offsets) {
     return found;
   }
 
-  /** Like {@link #segments}, but with a separate segment for each message. */
-  List<Segment> messages(StoredSegments reader, long bytesMax) throws SQLException {
+  /** A separate segment for each message in the result of {@link #segments}. */
+  List<Segment> messages(List<Segment> segments) {
     var found = new ArrayList<Segment>();
     var walk = new Segment.Walk();
-    for (var segment : segments(reader, bytesMax)) {
+    for (var segment : segments) {
       if (segment.count() == 0) {
         found.add(segment);
       }

@@ -1,0 +1,70 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.PushOutcome;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Work on many small partitions costs some reads for each page, and none for each partition. */
+class PagedReadsTest extends PagingFixture {
+  @BeforeEach
+  void skipInvariants() {
+    simulation.skipInvariants();
+  }
+
+  private void assertReadsByPage(Runnable work) {
+    var reads = simulation.engine().calls().term().counters.coldReads;
+    long before = reads.sum();
+    work.run();
+    assertTrue(reads.sum() - before < ORDERS / 20, (reads.sum() - before) + " reads");
+  }
+
+  @Test
+  void returningEntitiesWithTransactionIds() {
+    var ids = push(0, BATCH).stream().map(PushOutcome::messageId).toList();
+    drain("billing");
+    handle(BATCH, ORDERS);
+    simulation.kill();
+
+    assertReadsByPage(
+        () ->
+            assertEquals(
+                ids, push(0, ORDERS).stream().limit(BATCH).map(PushOutcome::messageId).toList()));
+    assertEquals(0, lag("billing"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared", "ordered"})
+  void aReplay(String delivery) {
+    queue.configure("'delivery':'" + delivery + "'");
+    handle(0, ORDERS);
+    simulation.kill();
+
+    assertReadsByPage(() -> assertEquals(range(0, ORDERS), drain("audit")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 60})
+  void remindersThatAreDeferredAndFallDue(int retentionSeconds) {
+    inMemoryMax = ORDERS;
+    queue.configure(
+        "'delivery':'shared','retentionEnabled':true,'completedRetentionSeconds':"
+            + retentionSeconds);
+    range(0, ORDERS).forEach(n -> queue.pushTo("order-" + n, 3_600, "" + n));
+    simulation.kill();
+
+    assertReadsByPage(
+        () -> {
+          assertEquals(List.of(), drain("billing"));
+          IntStream.range(0, 3).forEach(_ -> simulation.pass(Duration.ofMinutes(21)));
+          assertEquals(range(0, ORDERS), drain("billing"));
+        });
+  }
+}
