@@ -43,12 +43,8 @@ public interface Host {
     return 8;
   }
 
-  /**
-   * How many idle partitions of a queue are never paged out. 0 is for tests: partitions then leave
-   * at once, and are read in tiny pages.
-   */
-  default int idlePartitionsKept() {
-    return Boolean.getBoolean("queencell.pageOutAtOnce") ? 0 : 64;
+  default PagingSizes pagingSizes() {
+    return Boolean.getBoolean("queencell.pageOutAtOnce") ? PagingSizes.AT_ONCE : PagingSizes.USUAL;
   }
 
   /** For tests: whether a tenant is unloaded as soon as nothing of it is under way. */

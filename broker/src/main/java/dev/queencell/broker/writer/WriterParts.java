@@ -288,11 +288,7 @@ final class WriterParts {
 
   private OpenCommit newCommit(Term term, Host host) {
     return new OpenCommit(
-        term::later,
-        new IdMint(host.randomSeed()),
-        cursorWrites,
-        host.idlePartitionsKept(),
-        term.disk);
+        term::later, new IdMint(host.randomSeed()), cursorWrites, host.pagingSizes(), term.disk);
   }
 
   private PageIn newPageIn() {
@@ -305,7 +301,7 @@ final class WriterParts {
   }
 
   private Pager newPager() {
-    var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache, ended);
+    var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache, ended, cursors);
     var walks = new Walks(commit, reader, cursors, retention, newPageIn());
     return new Pager(
         clock,

@@ -2,6 +2,7 @@ package dev.queencell.broker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.journal.FaultyStorage.Fault;
 import dev.queencell.broker.writer.PlantedFault;
 import dev.queencell.broker.writer.Simulation;
@@ -82,7 +83,7 @@ final class RandomHistory implements Simulation.Listener {
       simulation.restartWithOverlappingCommits();
     }
     if (seed % 3 == 0) {
-      simulation.restartPagingOutAtOnce(true);
+      simulation.restartWith(seed % 2 == 0 ? PagingSizes.AT_ONCE : Simulation.SMALL_SIZES);
     }
     startNanos = simulation.clock().nanoTime();
   }

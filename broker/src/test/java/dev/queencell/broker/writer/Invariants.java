@@ -162,7 +162,7 @@ final class Invariants {
           .forEach(
               one ->
                   require(
-                      one.hasWork || !one.isFilled() || known.contains(one),
+                      one.isFresh() || !one.isFilled() || known.contains(one),
                       "a replay can find each idle partition",
                       one));
     }
@@ -244,9 +244,9 @@ final class Invariants {
 
   private void check(Queue queue) {
     require(
-        queue.idle.withWork()
+        queue.idle.withWork() - queue.pagedOut.withWork()
             == queue.partitions.values().stream()
-                .filter(one -> one.hasWork && !one.isFinished())
+                .filter(one -> one.hasWork() && !one.isFinished())
                 .count(),
         "the partitions with work add up, and none of them is finished",
         queue.key);

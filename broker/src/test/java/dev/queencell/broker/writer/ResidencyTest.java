@@ -257,6 +257,7 @@ class ResidencyTest {
 
   @Test
   void aLargeTenantDoesNotDisplaceABusyOneOfItsSizeAndItsRefusalIsCounted() {
+    simulation.restartWith(Simulation.LARGE_SIZES);
     simulation.restartWithLedger(5 * LEDGER_BYTES);
     var late = unloaded(wide(1, 800, "p"));
     var poll = wide(2, 800, "p").startOn("empty", 60_000);
@@ -403,6 +404,7 @@ class ResidencyTest {
 
   @Test
   void aSmallTenantIsLoadedWhileALargeOneIsBeingLoadedWithOrWithoutItsSummary() {
+    simulation.restartWith(Simulation.LARGE_SIZES);
     simulation.restartWithLedger(1_000 * LEDGER_BYTES);
     var large = wide(1, 17_000, "p".repeat(240));
     var small = drained(2, "");

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.host.Host;
+import dev.queencell.broker.host.PagingSizes;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
@@ -28,7 +29,7 @@ final class SimulatedHost implements Host {
   boolean overlapsCommits;
 
   boolean unloadsAtOnce;
-  boolean pagesOutAtOnce;
+  PagingSizes pagingSizes = PagingSizes.USUAL;
 
   CpuGauge cpu = () -> false;
 
@@ -77,8 +78,8 @@ final class SimulatedHost implements Host {
   }
 
   @Override
-  public int idlePartitionsKept() {
-    return pagesOutAtOnce ? 0 : Host.super.idlePartitionsKept();
+  public PagingSizes pagingSizes() {
+    return pagingSizes;
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.VirtualClock;
 import dev.queencell.broker.host.CpuGauge;
+import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.FaultyStorage;
@@ -51,6 +52,13 @@ public final class Simulation implements AutoCloseable {
   private static final int SETTLE_STEPS_MAX = 100_000;
 
   private static final int FILL_PARTITIONS_MAX = 2_000;
+
+  /** Sizes at which a few partitions reach every bound of paging. */
+  public static final PagingSizes SMALL_SIZES = new PagingSizes(0, 0, false, 1, 1, 2, 4, 2, 300);
+
+  /** Sizes at which a backlog stays in memory, so that one queue can fill it. */
+  public static final PagingSizes LARGE_SIZES =
+      new PagingSizes(64, 1_000, true, 1_000, 1_000_000, 1_000, 256, 256, 1_000_000);
 
   /** Hears of what no client sees. */
   public interface Listener {
@@ -141,7 +149,11 @@ public final class Simulation implements AutoCloseable {
 
   /** Restarts the broker so that it pages out every partition as soon as it can. */
   public synchronized void restartPagingOutAtOnce(boolean atOnce) {
-    host.pagesOutAtOnce = atOnce;
+    restartWith(atOnce ? PagingSizes.AT_ONCE : PagingSizes.USUAL);
+  }
+
+  public synchronized void restartWith(PagingSizes sizes) {
+    host.pagingSizes = sizes;
     restart();
   }
 

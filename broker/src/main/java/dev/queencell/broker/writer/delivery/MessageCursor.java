@@ -207,7 +207,21 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
+  public long blockedUntilMicros() {
+    var first = ordered ? open.after(-1) : null;
+    boolean waits =
+        first != null
+            && first.state() == State.WAITING
+            && first.offset < offloaded().shelvedFrom(0);
+    return Math.max(super.blockedUntilMicros(), waits ? first.dueMicros : 0);
+  }
+
+  @Override
   public long delayedUntilMicros() {
+    long blocked = blockedUntilMicros();
+    if (blocked > nowMicros()) {
+      return blocked;
+    }
     return lookAhead == null ? headDueMicros : lookAhead.delayedUntilMicros();
   }
 
@@ -218,19 +232,21 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long nextDeferredMicros() {
-    return deferred == null ? Long.MAX_VALUE : deferred.upcomingMicros();
+    return Math.min(
+        open.waiting().isEmpty() ? Long.MAX_VALUE : open.waiting().first().dueMicros,
+        deferred == null ? Long.MAX_VALUE : deferred.upcomingMicros());
   }
 
   @Override
   public long deferredUntilMicros() {
-    return deferred == null
-        ? Long.MAX_VALUE
-        : Math.min(deferred.upcomingMicros(), deferred.expiryMicros());
+    return Math.min(
+        nextDeferredMicros(), deferred == null ? Long.MAX_VALUE : deferred.expiryMicros());
   }
 
   @Override
   protected long deferredBytes() {
-    return deferred == null ? 0 : deferred.bytes();
+    long others = openCount() - offloaded().deferredCount();
+    return others * DeferredMessages.ROW_OVERHEAD_BYTES + (deferred == null ? 0 : deferred.bytes());
   }
 
   /** Whether the look-ahead has yet to decide on the first new message. */
@@ -799,6 +815,16 @@ public final class MessageCursor extends GroupCursor {
   /** Restores the recent deliveries; the next {@link #settle} charges their memory. */
   public void load(RateRow row, long nowMicros) {
     rate = PartitionRate.load(row.log(), nowMicros);
+  }
+
+  /** Takes the rows of a paged-out cursor; those that fall due before a time count as due. */
+  public void load(DeferredMessages.PagedOutRows rows, long waitingFromMicros) {
+    new StoredCursor(this).loadPagedOut(rows, waitingFromMicros);
+  }
+
+  @Override
+  public void pagedIn() {
+    new StoredCursor(this).pagedIn(budget);
   }
 
   @Override

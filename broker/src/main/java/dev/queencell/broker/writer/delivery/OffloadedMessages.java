@@ -22,6 +22,9 @@ public record OffloadedMessages(MessageCursor cursor) {
    */
   private static final int UNSWEPT_MAX = 100;
 
+  /** A page-in takes the waiting messages of a cursor into memory, whatever the budget says. */
+  private static final int WAITING_PAGED_MAX = 16;
+
   public int deferredCount() {
     return cursor.deferred == null ? 0 : cursor.deferred.count();
   }
@@ -41,25 +44,28 @@ public record OffloadedMessages(MessageCursor cursor) {
     return row == null ? null : new OpenMessage(row);
   }
 
-  /** Whether the deferred message that is due first waits for its delay, and not for a retry. */
+  /**
+   * Whether all open messages are deferred, and the first waits for its delay, and not for a retry.
+   */
   public boolean startsWithJob() {
     return deferredCount() > 0
+        && deferredCount() == cursor.openCount()
         && cursor.deferred.first() != null
         && cursor.deferred.first().deliveries() == 0;
   }
 
-  /** Whether all open messages are deferred, and their rows tell all that memory knows. */
-  public boolean isAllDeferred() {
-    return cursor.openCount() == deferredCount()
+  /**
+   * Whether the rows of the open messages tell all that memory knows. A copy that is not deferred
+   * needs the cursor's alarm to expire.
+   */
+  public boolean isAllInRows() {
+    return cursor.processing() == 0
         && !cursor.awaitsRead
+        && !cursor.overdue
+        && cursor.open.waiting().size() <= WAITING_PAGED_MAX
+        && cursor.open.all().stream().allMatch(message -> message.copyBytes == 0)
+        && (cursor.shelved == null || !(cursor.shelved.isReading() || cursor.shelved.hasCopies()))
         && (cursor.deferred == null || cursor.deferred.isSettled());
-  }
-
-  /** Follows the page-in of the cursor's partition. */
-  public void pagedIn() {
-    if (cursor.deferred != null) {
-      cursor.deferred.pagedIn();
-    }
   }
 
   public int shelvedCount() {

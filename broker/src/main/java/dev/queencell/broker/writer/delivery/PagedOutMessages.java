@@ -83,6 +83,10 @@ public final class PagedOutMessages {
     return reads > 0;
   }
 
+  boolean hasCopies() {
+    return copyBytes > 0;
+  }
+
   /** The first offset from one on; {@link Long#MAX_VALUE} for none. */
   long firstFrom(long offset) {
     var entry = runs.ceilingEntry(offset);

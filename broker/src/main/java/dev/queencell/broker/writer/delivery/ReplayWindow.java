@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
+import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -10,20 +11,16 @@ import java.util.TreeMap;
  * Admits idle partitions to a group's ready list, oldest write first and a bounded number at a
  * time. The admitted ones are the replay's <em>window</em>. Only pops refill it, and by the same
  * rule from memory as from pages, so the order of delivery does not depend on which partitions are
- * paged out. A partition with work joins the ready list at once, because it counts against the
- * plan's cap.
+ * paged out. A fresh partition joins the ready list at once, so new messages take turns with an old
+ * backlog.
  */
 public record ReplayWindow(Cursors cursors, Group group) {
-  /** A pop finds at least so many partitions in the window, and a refill adds as many more. */
-  private static final int STEP = 256;
-
-  private static final int TEST_STEP = 1;
 
   /** One pop reads the segments of at most so many partitions from PostgreSQL. */
   private static final int PAGED_WIDTH_MAX = 512;
 
   /** The largest window that is filled from pages. */
-  public static final int SIZE_MAX = PAGED_WIDTH_MAX + STEP;
+  public static final int SIZE_MAX = PAGED_WIDTH_MAX + PagingSizes.USUAL.windowStep();
 
   /** All pops wait so long for the pages of a refill, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
@@ -38,12 +35,21 @@ public record ReplayWindow(Cursors cursors, Group group) {
     }
   }
 
+  /**
+   * Leaves the idle partitions written since a time to the replay, so that they can be paged out.
+   */
+  public void rewindTo(long writtenMicros) {
+    group.replayedUpTo = group.replayedUpTo.rewoundTo(writtenMicros);
+    group.removeReadyIf(GroupCursor::awaitsReplay);
+    group.touchLater();
+  }
+
   /** Refills a window that runs low, before a pop takes up to so many partitions. */
   public void refillFor(int width) {
     if (!group.isReplaying() || !delivers()) {
       return;
     }
-    int step = group.queue.idle.pagesOutAtOnce() ? TEST_STEP : STEP;
+    int step = cursors.commit().sizes.windowStep();
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, PAGED_WIDTH_MAX);
     int before = group.windowSize;
@@ -94,7 +100,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
     var paged = group.queue.pagedOut;
     return paged.pagesInFor(group)
         && (paged.nowMicros() < refillWaitEndMicros()
-            || (group.readyCount() < Math.min(width, STEP)
+            || (group.readyCount() < Math.min(width, PagingSizes.USUAL.windowStep())
                 && !paged.groups.get(group).foundNothing));
   }
 

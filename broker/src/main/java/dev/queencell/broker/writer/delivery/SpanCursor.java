@@ -272,6 +272,16 @@ public final class SpanCursor extends GroupCursor {
     hasStoredRetry = true;
     if (row.retryAtMicros() > leases.microsAt(leases.nanoTime())) {
       suspendUntil(Suspension.Why.RETRY, row.retryAtMicros());
+      if (partition.isPagedOut) {
+        suspension.alarm().cancel();
+      }
+    }
+  }
+
+  @Override
+  public void pagedIn() {
+    if (suspension != null) {
+      suspendUntil(suspension.why(), suspendedUntilMicros());
     }
   }
 

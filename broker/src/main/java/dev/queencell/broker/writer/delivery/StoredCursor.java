@@ -47,6 +47,43 @@ record StoredCursor(MessageCursor cursor) {
     return !row.leased() && (row.dueAtMicros() <= nowMicros || hasLease);
   }
 
+  /** Takes the rows of a paged-out cursor, which may be only looked at, and so charges nothing. */
+  void loadPagedOut(DeferredMessages.PagedOutRows rows, long waitingFromMicros) {
+    var deferred = rows.kept().stream().filter(OpenRow::deferred).toList();
+    if (!deferred.isEmpty() || !rows.ended().isEmpty()) {
+      cursor
+          .deferred()
+          .restore(new DeferredMessages.PagedOutRows(deferred, rows.ended()), waitingFromMicros);
+    }
+    for (var row : rows.kept()) {
+      if (!row.deferred()) {
+        var message = new OpenMessage(row);
+        if (row.dueAtMicros() < waitingFromMicros) {
+          message.become(State.VISIBLE);
+        }
+        cursor.open = cursor.open.size() == 0 ? new OpenMessages() : cursor.open;
+        cursor.open.add(message);
+        cursor.open.list(message);
+      }
+    }
+  }
+
+  /** Charges the messages of a cursor that has been paged in. */
+  void pagedIn(OpenBudget budget) {
+    if (cursor.deferred != null) {
+      cursor.deferred.pagedIn();
+    }
+    var uncharged = cursor.open;
+    cursor.open = OpenMessages.NONE;
+    for (var message : uncharged.all()) {
+      if (budget.roomToLoad(cursor.group) > 0) {
+        keep(message.toRow(cursor), cursor.nowMicros());
+      } else {
+        load(message.toRow(cursor), cursor.nowMicros());
+      }
+    }
+  }
+
   /** Takes a row into memory; its deadline is capped, in case the wall clock has gone back. */
   OpenMessage keep(OpenRow row, long nowMicros) {
     var message = new OpenMessage(row);

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.platform.HttpProblem;
@@ -90,7 +91,7 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
   private static Stream<String> countedPartitions(Queue queue) {
     return queue == null
         ? Stream.empty()
-        : queue.partitions.values().stream().filter(one -> one.hasWork).map(one -> one.name);
+        : queue.partitions.values().stream().filter(Partition::hasWork).map(one -> one.name);
   }
 
   /**

@@ -4,7 +4,6 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -24,18 +23,15 @@ public record PageIn(
     Cursors cursors,
     RetentionSchedule retention,
     ColdReader reader) {
-  private static final int PAGE_PARTITIONS_MAX = 256;
+
   private static final int PAGE_CURSORS_MAX = 2_048;
-  private static final int TEST_PAGE_PARTITIONS = 2;
 
   /** A scan that only adds up rows covers up to so many pages. */
   private static final int SCAN_PAGES_MAX = 32;
 
   /** How many partitions one read brings with their cursors. */
   int pageSize(Queue queue) {
-    return queue.idle.pagesOutAtOnce()
-        ? TEST_PAGE_PARTITIONS
-        : Math.clamp(PAGE_CURSORS_MAX / Math.max(1, queue.groups.size()), 1, PAGE_PARTITIONS_MAX);
+    return Math.clamp(PAGE_CURSORS_MAX / Math.max(1, queue.groups.size()), 1, commit.sizes.page());
   }
 
   /** Ends a read; false when its rows must not be used. */
@@ -126,9 +122,7 @@ public record PageIn(
         cursor.dirty = false;
         partition.withoutUse(cursor::markDirty);
       }
-      if (cursor instanceof MessageCursor messages) {
-        messages.offloaded().pagedIn();
-      }
+      cursor.pagedIn();
       cursor.reconsider();
     }
 

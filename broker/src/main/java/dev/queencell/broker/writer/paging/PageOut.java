@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.ReplayWindow;
@@ -16,6 +17,7 @@ import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TailCache;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -30,7 +32,8 @@ public record PageOut(
     RetentionSchedule retention,
     DedupBudget windows,
     TailCache cache,
-    EndedLeases ended) {
+    EndedLeases ended,
+    Cursors cursors) {
   /** All queues are reviewed at the same instants, so that they share commits. */
   private static final long REVIEW_MICROS = 10_000_000;
 
@@ -39,9 +42,6 @@ public record PageOut(
 
   /** So many partitions leave beyond the excess, so that few commits have to page out. */
   private static final int EXCESS_MARGIN = 128;
-
-  /** A consuming group keeps its ready partitions in memory only if it has at most this many. */
-  private static final int READY_KEPT_MAX = 1_000;
 
   private static final int STEP_VISITS_MAX = 2_000;
   private static final long BACKOFF_MICROS = 200_000;
@@ -57,9 +57,8 @@ public record PageOut(
     if (idle.recentToReview + idle.recurringToReview > 0) {
       return 0;
     }
-    return idle.excess() > 0
-        ? Math.min(idle.backoffUntilMicros, idle.reviewAtMicros)
-        : idle.reviewAtMicros;
+    long due = Math.min(idle.reviewAtMicros, idle.sheddingDueMicros());
+    return idle.excess() > 0 ? Math.min(idle.backoffUntilMicros, due) : due;
   }
 
   /**
@@ -70,6 +69,9 @@ public record PageOut(
    */
   int step(Queue queue, Predicate<Partition> isNamed, int rowsMax) {
     var idle = queue.idle;
+    if (idle.sheddingDueMicros() <= commit.nowMicros()) {
+      shed(queue);
+    }
     if (idle.reviewAtMicros <= commit.nowMicros()) {
       idle.reviewAtMicros = Long.MAX_VALUE;
       idle.recentToReview = idle.recent.size();
@@ -77,7 +79,7 @@ public record PageOut(
     }
     int rowsEach = 1 + queue.groups.size();
     int before = idle.count();
-    int floor = Math.max(commit.idlePartitionsKept, before - Math.ceilDiv(rowsMax, rowsEach));
+    int floor = Math.max(commit.sizes.kept(), before - Math.ceilDiv(rowsMax, rowsEach));
     boolean isSettled =
         queue.groups.values().stream().noneMatch(group -> group.seeding && !group.backfilling);
     Predicate<Partition> mayLeave = one -> isSettled && !isNamed.test(one) && mayLeave(one);
@@ -95,16 +97,68 @@ public record PageOut(
       }
     }
     // Back off when few partitions could leave, so that not every commit scans the rest.
-    boolean foundFew =
-        removed < commit.idlePartitionsKept && idle.count() > floor && idle.excess() > 0;
+    boolean foundFew = removed < commit.sizes.kept() && idle.count() > floor && idle.excess() > 0;
     idle.backoffUntilMicros =
         removed == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + removed) : 0;
     return removed * rowsEach;
   }
 
+  /** A fresh partition with the most messages that it has for a consuming group. */
+  private record Demand(Partition partition, long messages) {}
+
+  /**
+   * Makes the surplus of fresh partitions idle. Those that consumers want stay while the tenant's
+   * share of memory allows. The longest backlogs stay first, since a busy partition would never
+   * become the oldest of a replay. Then the oldest stay, which are delivered first.
+   */
+  private void shed(Queue queue) {
+    var consuming =
+        queue.groups.values().stream()
+            .filter(group -> group.consumers.awaitsAny() || hasPoppedLately(group))
+            .toList();
+    var fresh =
+        queue.partitions.values().stream()
+            .filter(Partition::isFresh)
+            .map(one -> new Demand(one, demand(one, consuming)))
+            .toList();
+    long wanted = fresh.stream().filter(one -> one.messages > 0).count();
+    long kept =
+        Math.max(queue.idle.sizes().fresh(), queue.charge.admitsReplay() ? wanted : wanted / 2);
+    var surplus =
+        fresh.stream()
+            .filter(one -> one.messages == 0 || kept < wanted)
+            .sorted(
+                Comparator.comparingLong(Demand::messages)
+                    .thenComparingLong(one -> -one.partition.writtenMicros()))
+            .limit(Math.max(0, fresh.size() - kept))
+            .map(Demand::partition)
+            .toList();
+    queue.idle.shed(surplus);
+    for (var group : queue.groups.values()) {
+      surplus.stream()
+          .filter(one -> one.pendingFor(group) > 0)
+          .mapToLong(Partition::writtenMicros)
+          .min()
+          .ifPresent(new ReplayWindow(cursors, group)::rewindTo);
+    }
+  }
+
+  private long demand(Partition partition, List<Group> consuming) {
+    long messages = 0;
+    for (var group : consuming) {
+      var cursor = partition.cursor(group);
+      if (cursor == null) {
+        messages = Math.max(messages, partition.pendingFor(group));
+      } else if (!isDelayed(cursor) && !isAboutToDefer(cursor)) {
+        messages = Math.max(messages, cursor.pending() - cursor.waitingCount());
+      }
+    }
+    return messages;
+  }
+
   private void trim(Queue queue, int floor, Predicate<Partition> mayLeave) {
     var idle = queue.idle;
-    boolean takesRecurring = queue.charge.isMemoryShort() || queue.idle.pagesOutAtOnce();
+    boolean takesRecurring = !idle.sizes().keepsRecurring();
     for (var list : takesRecurring ? List.of(idle.recurring, idle.recent) : List.of(idle.recent)) {
       for (int visits = Math.min(list.size(), STEP_VISITS_MAX);
           visits > 0 && idle.count() > floor && idle.excess() > -EXCESS_MARGIN;
@@ -122,7 +176,7 @@ public record PageOut(
               && mayLeave.test(one);
         };
     for (int visits = 0; visits < STEP_VISITS_MAX; visits++) {
-      boolean hasSpare = idle.count() > commit.idlePartitionsKept;
+      boolean hasSpare = idle.count() > commit.sizes.kept();
       idle.recentToReview = hasSpare ? Math.min(idle.recentToReview, idle.recent.size()) : 0;
       idle.recurringToReview =
           hasSpare ? Math.min(idle.recurringToReview, idle.recurring.size()) : 0;
@@ -143,7 +197,7 @@ public record PageOut(
   private void visit(Partition partition, Predicate<Partition> leaves) {
     var idle = partition.queue.idle;
     partition.isListedIdle = false;
-    if (partition.hasWork || !directory.isThere(partition)) {
+    if (partition.isFresh() || !directory.isThere(partition)) {
       return;
     }
     if (leaves.test(partition)) {
@@ -157,7 +211,8 @@ public record PageOut(
   }
 
   private boolean mayLeave(Partition partition) {
-    if (partition.contentsChanged
+    if (partition.open != null
+        || partition.contentsChanged
         || partition.sweepDue
         || partition.windowLoading
         || partition.windowPins > 0
@@ -171,7 +226,7 @@ public record PageOut(
       if (cursor.dirty
           || cursor.fetching
           || !cursor.fetched.isEmpty()
-          || (cursor.suspension != null && !isDelayed(cursor))
+          || needsSuspension(cursor)
           || (cursor instanceof MessageCursor messages && needsOpenMessages(messages))
           || (cursor instanceof SpanCursor span && span.lease != null)
           || isAboutToDefer(cursor)
@@ -183,13 +238,24 @@ public record PageOut(
   }
 
   /**
-   * Deferred messages need no memory until the next one falls due or expires. A cursor that waits
-   * for a retry stays unless the queue is overfull, so that its group's status shows the failure.
+   * A backoff or a rate limit stays unless the queue is overfull, so that its group's status shows
+   * it.
+   */
+  private boolean needsSuspension(GroupCursor cursor) {
+    return cursor.suspension != null
+        && (!isDelayed(cursor)
+            || !(cursor.suspension.why() == GroupCursor.Suspension.Why.DELAY
+                || cursor.partition.queue.idle.isOverfull()));
+  }
+
+  /**
+   * Open messages without a lease need no memory until the next one falls due or expires. Those
+   * that have failed stay like a backoff.
    */
   private boolean needsOpenMessages(MessageCursor cursor) {
     var offloaded = cursor.offloaded();
     return cursor.openCount() > 0
-        && (!offloaded.isAllDeferred()
+        && (!offloaded.isAllInRows()
             || cursor.deferredUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS
             || !(offloaded.startsWithJob() || cursor.partition.queue.idle.isOverfull()));
   }
@@ -233,7 +299,10 @@ public record PageOut(
     if (group.seeding || group.isBeingDeleted() || (cursor != null && cursor.isWaiting())) {
       return false;
     }
-    if (cursor != null && isDelayed(cursor) && cursor.openCount() == cursor.waitingCount()) {
+    if (cursor != null
+        && isDelayed(cursor)
+        && (cursor.openCount() == cursor.waitingCount()
+            || cursor.blockedUntilMicros() > commit.nowMicros())) {
       return cursor.delayedUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS;
     }
     if (cursor != null && cursor.inReady && keepsPlace(cursor)) {
@@ -256,14 +325,12 @@ public record PageOut(
   private boolean keepsPlace(GroupCursor cursor) {
     var group = cursor.group;
     var queue = group.queue;
-    if (queue.idle.pagesOutAtOnce()) {
-      return false;
-    }
+
     return hasPoppedLately(group)
-        ? (cursor.inWindow ? group.windowSize : group.idleWaiting) <= READY_KEPT_MAX
+        ? (cursor.inWindow ? group.windowSize : group.idleWaiting) <= commit.sizes.ready()
             && queue.idle.admitsPage()
         : cursor.inWindow
-            && queue.idle.inWindows <= ReplayWindow.SIZE_MAX
+            && queue.idle.inWindows <= Math.min(ReplayWindow.SIZE_MAX, commit.sizes.ready())
             && !queue.charge.isMemoryShort();
   }
 

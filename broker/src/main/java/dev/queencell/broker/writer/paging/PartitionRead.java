@@ -216,7 +216,10 @@ final class PartitionRead {
     var id = new CursorId(partition.id, group.id);
     var row = cursorRows.get(id);
     boolean isMoved = row != null && isPurged;
-    long next = row == null || isMoved ? partition.firstOffset : row.committed() + 1;
+    long next =
+        row == null || isMoved
+            ? partition.firstOffset
+            : Math.max(row.committed(), row.leaseEnd()) + 1;
     Predicate<OpenRow> isEnded = _ -> isPurged;
     for (var placement : placements) {
       if (placement.epoch() > partition.pagedRow.epoch()
@@ -231,7 +234,8 @@ final class PartitionRead {
     if (row == null && (!isMoved || (group.subscribes() && next == partition.firstOffset))) {
       return;
     }
-    var cursor = cursors.add(group, partition, next - 1);
+    var cursor =
+        cursors.add(group, partition, row == null ? next - 1 : Math.min(row.committed(), next - 1));
     if (row != null) {
       cursor.revision = row.revision();
       cursor.load(row);
@@ -246,13 +250,12 @@ final class PartitionRead {
     if (cursor instanceof MessageCursor messages && deferred.containsKey(id)) {
       var byEnd = deferred.get(id).stream().collect(Collectors.partitioningBy(isEnded));
       // The queue's sums count as waiting what waited at the page-out.
-      messages
-          .deferred()
-          .restore(
-              new DeferredMessages.PagedOutRows(byEnd.get(false), byEnd.get(true)),
-              partition.pagedRow.wakeMicros());
+      messages.load(
+          new DeferredMessages.PagedOutRows(byEnd.get(false), byEnd.get(true)),
+          partition.pagedRow.wakeMicros());
     }
     if (isMoved) {
+      cursor.endSuspension();
       cursor.pass(next - 1);
       cursor.dirty = true;
     }

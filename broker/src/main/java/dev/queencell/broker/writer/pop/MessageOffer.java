@@ -413,7 +413,7 @@ public final class MessageOffer implements PopClaims.Offer {
   /** Whether a job may wait in memory, which keeps its partition from being paged out. */
   private boolean mayHoldPartition(OpenMessage delayed) {
     var partition = cursor.partition;
-    return partition.hasWork
+    return partition.isFresh()
         || !MessageCursor.waitsLong(delayed, visible.nowMicros())
         || !partition.queue.idle.isOverfull();
   }

@@ -301,7 +301,7 @@ public final class Group {
 
   /** Whether a partition is idle, and the group's replay has older ones to deliver first. */
   public boolean isAheadOfReplay(Partition partition) {
-    return !partition.hasWork && partition.isAfter(replayedUpTo);
+    return !partition.isFresh() && partition.isAfter(replayedUpTo);
   }
 
   /** Whether the group has a paged-out backlog of which no partition is in memory. */

@@ -156,24 +156,29 @@ public abstract class GroupCursor {
     return openCount() > waitingCount() + processing();
   }
 
-  /** When the delay of the next new message ends; 0 if no delay is known. */
-  public long delayedUntilMicros() {
-    return suspension != null && suspension.why() == Suspension.Why.DELAY
-        ? suspendedUntilMicros()
-        : 0;
+  /** No message can be delivered before this time; 0 if nothing is known. */
+  public long blockedUntilMicros() {
+    return suspension == null ? 0 : suspendedUntilMicros();
   }
 
-  /** When the next deferred message falls due; the largest number if none waits. */
+  /** The same for new messages. */
+  public long delayedUntilMicros() {
+    return blockedUntilMicros();
+  }
+
+  /** When the next waiting message falls due; the largest number if none waits. */
   public long nextDeferredMicros() {
     return Long.MAX_VALUE;
   }
 
-  /** When a deferred message next falls due or expires; the largest number for never. */
+  /**
+   * When an open message without a lease next falls due or expires; the largest number for never.
+   */
   public long deferredUntilMicros() {
     return Long.MAX_VALUE;
   }
 
-  /** What the deferred messages count towards the storage quota. */
+  /** What the open messages count towards the storage quota while the partition is paged out. */
   protected long deferredBytes() {
     return 0;
   }
@@ -215,7 +220,7 @@ public abstract class GroupCursor {
     }
     inReady = true;
     countWaiting();
-    setInWindow(!partition.hasWork && !hasRedelivery());
+    setInWindow(!partition.isFresh() && !hasRedelivery());
   }
 
   /** Notes that the cursor leaves the ready list; the caller removes its entry. */
@@ -234,7 +239,7 @@ public abstract class GroupCursor {
    * Updates {@link Group#idleWaiting}, after the cursor has begun or ceased to be ready or starved.
    */
   public void countWaiting() {
-    boolean waits = !partition.hasWork && (inReady || isStarved());
+    boolean waits = !partition.isFresh() && (inReady || isStarved());
     if (waits != isIdleWaiting) {
       isIdleWaiting = waits;
       group.idleWaiting += waits ? 1 : -1;
@@ -472,6 +477,9 @@ public abstract class GroupCursor {
 
   /** Restores the lease and the counts of a stored row. */
   public abstract void load(CursorRow row);
+
+  /** Sets the alarms and takes the budgets that a cursor lacks while its partition is paged out. */
+  public abstract void pagedIn();
 
   // What the rows lack, see SavedQueue.
 

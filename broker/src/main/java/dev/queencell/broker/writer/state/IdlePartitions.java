@@ -1,24 +1,23 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.host.PagingSizes;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Counts the partitions of a queue that have work, and lists the other partitions in memory, which
- * may be paged out.
+ * Lists the partitions of a queue that may be paged out, and counts the others.
  *
- * <p>A partition <em>has work</em> from a new message until every group that reads it has completed
- * all its messages. A later seek or subscription does not change that: what it replays is paged in
- * and out as it is read, so it takes little heap, and no producer is refused for it.
+ * <p>A partition <em>has work</em>, and counts against a plan's cap, from a new message until every
+ * group that reads it has completed all its messages. A later seek or subscription does not change
+ * that. The message also makes it <em>fresh</em>: it stays in memory, and pops find it at once.
+ * That ends with its work, or when its queue has too many fresh partitions. Every other partition
+ * is <em>idle</em>, and a replay delivers its backlog.
  */
 public final class IdlePartitions {
-  /** So many idle partitions may wait for their time to leave; further ones leave at once. */
-  private static final int WAITING_MAX = 1_000;
 
-  /** The same while memory is short. */
-  private static final int WAITING_MAX_WHEN_SHORT = 300;
+  private static final long SHEDDING_MICROS = 10_000_000;
 
   /** A replay may keep so many times as many partitions in memory, whatever its tenant holds. */
   private static final int OVERFLOW_FACTOR = 8;
@@ -69,6 +68,12 @@ public final class IdlePartitions {
   private final Queue queue;
   private final OpenCommit commit;
   private int withWork;
+  private int fresh;
+
+  /** How many fresh partitions the last {@link #shed} has left, and when. */
+  private int freshLeft;
+
+  private long shedAtMicros;
   private List<Holder> holders = List.of();
 
   IdlePartitions(Queue queue, OpenCommit commit) {
@@ -78,19 +83,22 @@ public final class IdlePartitions {
 
   /** The partitions that count against the plan's cap. */
   public int withWork() {
-    return withWork;
+    return withWork + queue.pagedOut.withWork;
   }
 
   /** The idle partitions in memory. */
   public int count() {
-    return queue.partitions.size() - withWork;
+    return queue.partitions.size() - fresh;
   }
 
   /** Counts a partition that gets a message. */
   public void appended(Partition partition) {
-    if (!partition.hasWork) {
+    if (!partition.isFresh) {
       partition.recurs = partition.nextOffset > 0;
       addWork(partition);
+      if (hasSurplus()) {
+        commit.pagingDue.add(queue);
+      }
     }
   }
 
@@ -114,8 +122,8 @@ public final class IdlePartitions {
 
   private void addWork(Partition partition) {
     partition.isStoredIdle = false;
-    partition.hasWork = true;
-    withWork++;
+    setWork(partition, true);
+    setFresh(partition, true);
   }
 
   /** Follows a change of a partition's cursors or messages. */
@@ -126,7 +134,10 @@ public final class IdlePartitions {
 
   private void recheck(Partition partition) {
     partition.idleReviews = 0;
-    if (!partition.hasWork || partition.isFinished()) {
+    if (partition.hasWork && partition.isFinished()) {
+      setWork(partition, false);
+    }
+    if (!partition.hasWork || !partition.isFresh) {
       add(partition);
     }
   }
@@ -174,7 +185,7 @@ public final class IdlePartitions {
 
   /** Takes a partition as idle, whatever its backlog. */
   void add(Partition partition) {
-    endWork(partition);
+    setFresh(partition, false);
     if (!partition.isListedIdle && isPageable()) {
       partition.isListedIdle = true;
       recent.add(partition);
@@ -227,28 +238,59 @@ public final class IdlePartitions {
   }
 
   /** A standard queue of SQS has a few partitions, and chooses among them by their number. */
-  private boolean isPageable() {
+  public boolean isPageable() {
     return queue.options.sqs() == null || queue.isFifo();
   }
 
-  /** Whether a test has every idle partition paged out at once. */
-  public boolean pagesOutAtOnce() {
-    return commit.idlePartitionsKept == 0;
+  public PagingSizes sizes() {
+    return queue.charge.isMemoryShort() ? commit.shortSizes : commit.sizes;
   }
 
   /** Whether the queue has more partitions than always stay in memory. */
   public boolean mayPageOut() {
-    return isPageable() && queue.partitionCount() > commit.idlePartitionsKept;
+    return isPageable() && queue.partitionCount() > commit.sizes.kept();
   }
 
-  private void endWork(Partition partition) {
-    withWork -= partition.hasWork ? 1 : 0;
-    partition.hasWork = false;
+  void setWork(Partition partition, boolean hasWork) {
+    withWork += Boolean.compare(hasWork, partition.hasWork);
+    partition.hasWork = hasWork;
+  }
+
+  private void setFresh(Partition partition, boolean isFresh) {
+    fresh += Boolean.compare(isFresh, partition.isFresh);
+    partition.isFresh = isFresh;
+  }
+
+  /** Whether more partitions are fresh than may stay without a consumer. */
+  boolean hasSurplus() {
+    return fresh > commit.shortSizes.fresh() && fresh > sizes().fresh() && isPageable();
+  }
+
+  /**
+   * When to {@link #shed} next. The choice visits all partitions, so their number must have grown
+   * by a quarter, or some time passed.
+   */
+  public long sheddingDueMicros() {
+    if (!hasSurplus()) {
+      return Long.MAX_VALUE;
+    }
+    return fresh > freshLeft + freshLeft / 4 ? 0 : shedAtMicros + SHEDDING_MICROS;
+  }
+
+  /** Makes some fresh partitions idle. They keep their work. */
+  public void shed(List<Partition> partitions) {
+    for (var partition : partitions) {
+      add(partition);
+      Stream.of(partition.cursors()).forEach(GroupCursor::countWaiting);
+    }
+    freshLeft = fresh;
+    shedAtMicros = commit.nowMicros();
   }
 
   /** Forgets a partition that has left its queue. */
   void remove(Partition partition) {
-    endWork(partition);
+    setWork(partition, false);
+    setFresh(partition, false);
     if (partition.isListedIdle && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
       recent.removeIf(one -> queue.partitionsById.get(one.id) != one);
       recurring.removeIf(one -> queue.partitionsById.get(one.id) != one);
@@ -257,33 +299,28 @@ public final class IdlePartitions {
 
   /** Whether enough partitions could leave to be worth a commit. */
   public boolean isWorthReview() {
-    return Math.min(count(), recent.size() + recurring.size()) > commit.idlePartitionsKept * 3 / 2;
+    return Math.min(count(), recent.size() + recurring.size()) > commit.sizes.kept() * 3 / 2;
   }
 
   /** How many partitions have to leave before their time. */
   public int excess() {
-    if (pagesOutAtOnce()) {
-      return Math.min(count(), recent.size() + recurring.size());
-    }
-    if (count() <= WAITING_MAX_WHEN_SHORT) {
+
+    if (count() <= commit.shortSizes.waiting()) {
       return 0;
     }
-    int waiting = recent.size() + (queue.charge.isMemoryShort() ? recurring.size() : 0);
-    return Math.min(count(), waiting) - waitingMax();
+    var sizes = sizes();
+    int waiting = recent.size() + (sizes.keepsRecurring() ? 0 : recurring.size());
+    return Math.min(count(), waiting) - sizes.waiting();
   }
 
   /** Whether more than twice as many partitions wait to leave as may. */
   public boolean isOverfull() {
-    return excess() > waitingMax();
-  }
-
-  private int waitingMax() {
-    return queue.charge.isMemoryShort() ? WAITING_MAX_WHEN_SHORT : WAITING_MAX;
+    return excess() > sizes().slack();
   }
 
   /** Whether more partitions may be paged in that no request names. */
   public boolean admitsPage() {
-    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * waitingMax()
+    return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * sizes().slack()
         || queue.charge.admitsReplay();
   }
 

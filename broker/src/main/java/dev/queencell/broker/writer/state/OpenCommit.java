@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Rows.PagedRow;
@@ -52,8 +53,8 @@ public final class OpenCommit {
   /** The queues whose {@link PagedOut} the commit stores. */
   final Set<Queue> pagingChanged = new LinkedHashSet<>();
 
-  /** See {@code Host.idlePartitionsKept}. */
-  public final int idlePartitionsKept;
+  public final PagingSizes sizes;
+  final PagingSizes shortSizes;
 
   private final Disk disk;
   private final IdMint mint;
@@ -67,9 +68,10 @@ public final class OpenCommit {
   private Timeline timeline = Timeline.STEADY;
 
   public OpenCommit(
-      Executor later, IdMint mint, CursorWrites cursors, int idlePartitionsKept, Disk disk) {
+      Executor later, IdMint mint, CursorWrites cursors, PagingSizes sizes, Disk disk) {
     this.disk = disk;
-    this.idlePartitionsKept = idlePartitionsKept;
+    this.sizes = sizes;
+    this.shortSizes = sizes.whenShort();
     this.mint = mint;
     this.cursors = cursors;
     this.later = later;

@@ -125,7 +125,11 @@ public record PagedChanges(PagedOut paged) {
   public void optionsChanged(QueueOptions before) {
     if (paged.count() > 0) {
       resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
-      if (Visibility.delayMicros(paged.queue.options) < Visibility.delayMicros(before)) {
+      var options = paged.queue.options;
+      if (Visibility.delayMicros(options) < Visibility.delayMicros(before)
+          || options.windowBuffer() < before.windowBuffer()
+          || options.partitionRate() != before.partitionRate()
+          || options.partitionRateSeconds() < before.partitionRateSeconds()) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.
         searchJobsToDefer();

@@ -88,6 +88,12 @@ public final class PagedOut {
   /** The longest {@link Partition#spanMicros} that was ever paged out. */
   long spanMicrosMax;
 
+  /**
+   * How many of the partitions left with work. Which ones is not stored: the first that return with
+   * a backlog get it.
+   */
+  int withWork;
+
   Recount recount;
 
   final Queue queue;
@@ -106,6 +112,10 @@ public final class PagedOut {
 
   public long count() {
     return sums.stored.partitions();
+  }
+
+  public int withWork() {
+    return withWork;
   }
 
   /** Whether some of the partitions have deferred messages, or may have. */
@@ -156,6 +166,7 @@ public final class PagedOut {
 
   /** Has the open commit store this state, and the pager review the queue. */
   public void changed() {
+    withWork = (int) Math.min(withWork, sums.backlog().partitions());
     if (!queue.charge.isReleased()) {
       commit.pagingChanged.add(queue);
     }
@@ -263,6 +274,7 @@ public final class PagedOut {
   // Single partitions.
 
   void add(Partition partition) {
+    withWork += partition.hasWork ? 1 : 0;
     addToSums(partition, 1);
     noteConsumed(partition);
     notePositions(partition);
@@ -281,6 +293,10 @@ public final class PagedOut {
   }
 
   void remove(Partition partition) {
+    if (withWork > 0 && !partition.isFinished()) {
+      withWork--;
+      queue.idle.setWork(partition, true);
+    }
     addToSums(partition, -1);
   }
 
@@ -325,7 +341,7 @@ public final class PagedOut {
       undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros);
     }
     if (cursor.openCount() > cursor.waitingCount()) {
-      own.addBacklog(writtenMicros, false);
+      own.addBacklog(writtenMicros, cursor.blockedUntilMicros() > nowMicros());
     }
     if (cursor.waitingCount() > 0) {
       own.addBacklog(writtenMicros, true);

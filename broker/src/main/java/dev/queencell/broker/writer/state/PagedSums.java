@@ -7,7 +7,7 @@ import java.util.Map;
 /** The sums of some paged-out partitions: what they store, and what is still to be completed. */
 public final class PagedSums {
   /**
-   * The open messages of a backlog, which are all deferred.
+   * The open messages of a backlog, none of which is leased.
    *
    * @param waiting those that were not due when their partition was paged out
    * @param waitingPartitions the partitions whose whole backlog waits

@@ -39,6 +39,7 @@ final class PagingState {
           out.text(group.name);
           group.saveTerms(out);
         });
+    out.number(paged.withWork);
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -112,6 +113,8 @@ final class PagingState {
           // The backfill needs the storage quota, which otherwise comes with a pop.
           group.restoreTerms(in);
         });
+    // The state of a release 0.5 ends here.
+    paged.withWork = in.hasMore() ? in.integer() : 0;
     restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
     if (wasCounting) {

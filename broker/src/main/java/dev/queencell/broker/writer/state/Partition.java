@@ -53,7 +53,8 @@ public final class Partition {
   boolean checkpointDue;
 
   // See IdlePartitions.
-  public boolean hasWork;
+  boolean hasWork;
+  boolean isFresh;
   public boolean recurs;
   boolean isStoredIdle;
   public boolean isListedIdle;
@@ -170,6 +171,16 @@ public final class Partition {
   /** Whether the partition holds sealed messages. */
   public boolean isFilled() {
     return filledAs != 0;
+  }
+
+  /** See {@link IdlePartitions}. */
+  public boolean hasWork() {
+    return hasWork;
+  }
+
+  /** See {@link IdlePartitions}. */
+  public boolean isFresh() {
+    return isFresh;
   }
 
   /** Whether some group stands at the partition's beginning without a cursor. */

@@ -182,7 +182,7 @@ public final class QueueCharge {
   }
 
   /** See {@link MemoryAccounting#admitsReplay}. */
-  boolean admitsReplay() {
+  public boolean admitsReplay() {
     return accounting.admitsReplay(queue.key.tenant());
   }
 

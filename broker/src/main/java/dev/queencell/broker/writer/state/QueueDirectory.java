@@ -477,7 +477,7 @@ public final class QueueDirectory {
 
   /** Has the pager look at a queue that has been loaded. */
   public void loaded(Queue queue) {
-    if (queue.pagedOut.hasBegun() || queue.idle.isWorthReview()) {
+    if (queue.pagedOut.hasBegun() || queue.idle.isWorthReview() || queue.idle.hasSurplus()) {
       commit.pagingDue.add(queue);
     }
   }

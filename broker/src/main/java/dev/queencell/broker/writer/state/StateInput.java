@@ -28,6 +28,10 @@ public final class StateInput {
     }
   }
 
+  boolean hasMore() {
+    return in.hasRemaining();
+  }
+
   public int integer() {
     return Math.toIntExact(number());
   }

@@ -1,0 +1,47 @@
+package dev.queencell.broker.host;
+
+/**
+ * How many partitions of one queue stay in memory, and how many are read at a time. Tests make
+ * these small.
+ *
+ * @param kept idle partitions that are never paged out
+ * @param waiting idle partitions that may wait for their time to leave; further ones leave at once
+ * @param keepsRecurring partitions that have had work more than once wait in any number
+ * @param slack with so many idle partitions beyond {@code waiting}, the queue is overfull
+ * @param fresh partitions with a backlog of new messages that stay without a consumer
+ * @param ready idle partitions that keep their places in the ready list of a consuming group
+ * @param page the partitions of one read
+ * @param windowStep a pop finds so many partitions in a replay's window, and a refill adds as many
+ * @param shortMax bounds {@code waiting}, {@code slack} and {@code fresh} while memory is short
+ */
+public record PagingSizes(
+    int kept,
+    int waiting,
+    boolean keepsRecurring,
+    int slack,
+    int fresh,
+    int ready,
+    int page,
+    int windowStep,
+    int shortMax) {
+  public static final PagingSizes USUAL =
+      new PagingSizes(64, 1_000, true, 1_000, 2_000, 1_000, 256, 256, 300);
+
+  /** Pages out every idle partition at once, and reads tiny pages. */
+  public static final PagingSizes AT_ONCE =
+      new PagingSizes(0, 0, false, 1_000, 2_000, 0, 2, 1, 300);
+
+  /** The sizes while memory is short. */
+  public PagingSizes whenShort() {
+    return new PagingSizes(
+        kept,
+        Math.min(waiting, shortMax),
+        false,
+        Math.min(slack, shortMax),
+        Math.min(fresh, shortMax),
+        ready,
+        page,
+        windowStep,
+        shortMax);
+  }
+}
