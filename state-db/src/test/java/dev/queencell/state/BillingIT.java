@@ -97,6 +97,31 @@ class BillingIT {
   }
 
   @Test
+  void anUpgradeRaisesOnlyThePartitionLimitsThatNobodyHasSet() throws Exception {
+    state.execute(
+        "UPDATE queen_proxy.plans SET max_partitions_per_queue = 200, max_message_groups = 2000");
+    assertEquals(
+        200,
+        client
+            .put(
+                "/api/cp/plans/pro",
+                "{\"max_partitions_per_queue\":5000,\"max_message_groups\":20000}")
+            .status());
+
+    state.execute(
+        "SET search_path = queen_proxy; "
+            + Files.readString(
+                Path.of(
+                    "src/main/resources/dev/queencell/state/schema/V29__backlog_by_storage.sql")));
+
+    for (var limit : List.of("max_partitions_per_queue", "max_message_groups")) {
+      var raised = "SELECT count(*) FROM queen_proxy.plans WHERE " + limit + " = 1000000000";
+      assertEquals(1, state.count(raised));
+      assertEquals(1, state.count(raised + " AND code = 'free'"));
+    }
+  }
+
+  @Test
   void anUpgradeSetsNoDefaultRetention() throws Exception {
     state.execute(
         "SET search_path = queen_proxy; ALTER TABLE plans DROP default_retention_seconds;"

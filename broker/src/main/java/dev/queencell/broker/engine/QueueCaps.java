@@ -14,6 +14,11 @@ public final class QueueCaps {
   /** Spooled messages and the broker's own copies may fill so many times the cap on partitions. */
   public static final int PARTITIONS_FACTOR = 4;
 
+  /**
+   * The cap on partitions of the stock plans. It is more than their storage holds, and so no quota.
+   */
+  public static final int BEYOND_STORAGE = 1_000_000_000;
+
   /** For a request without a plan, and for messages that were accepted earlier. */
   public static final QueueCaps NONE = enforced(PlanHeaders.NO_LIMIT, PlanHeaders.NO_LIMIT);
 
@@ -51,6 +56,11 @@ public final class QueueCaps {
 
   public boolean isUnlimited() {
     return queuesMax == PlanHeaders.NO_LIMIT && partitionsMax == PlanHeaders.NO_LIMIT;
+  }
+
+  /** Whether the request has to know which of its partitions exist. */
+  public boolean hasPartitionQuota() {
+    return partitionsMax < BEYOND_STORAGE;
   }
 
   /**

@@ -7,7 +7,11 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
@@ -22,6 +26,12 @@ public final class TenantLimits {
 
   private static final long NOT_NAMED = -1;
   private static final String PLAN = "plan";
+
+  /** By the storage quota up to which they hold; those of the stock plans. */
+  private static final NavigableMap<Long, Integer> INCLUDED_PARTITIONS =
+      Collections.unmodifiableNavigableMap(
+          new TreeMap<>(
+              Map.of(1L << 30, 2_000, 3L << 30, 3_000, 20L << 30, 5_000, UNLIMITED, 10_000)));
 
   /** The limits that a proxy sends together. A further row needs no migration. */
   private static final List<InternalHeader> HEADERS =
@@ -118,6 +128,16 @@ public final class TenantLimits {
   public boolean capsPartitions() {
     int cap = countOrZero(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
     return cap != 0 && cap != PlanHeaders.NO_LIMIT;
+  }
+
+  /**
+   * The partitions of a queue whose rows count towards no storage quota; 0 while that is unknown.
+   */
+  public int includedPartitions() {
+    int cap = countOrZero(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+    return capsPartitions() && cap >= QueueCaps.BEYOND_STORAGE
+        ? INCLUDED_PARTITIONS.ceilingEntry(get(PlanLimit.MAX_RETAINED_BYTES)).getValue()
+        : cap;
   }
 
   /** The code that names the plan in metrics; empty while no proxy has told it. */

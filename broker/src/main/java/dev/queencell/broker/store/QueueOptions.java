@@ -19,7 +19,7 @@ import dev.queencell.platform.Json;
  *     waiting jobs; else 0
  * @param defaultRetentionSeconds the default retention of the plan under which the queue was made;
  *     0 for none
- * @param partitionsMax the plan's cap, once the queue has outgrown it; else 0
+ * @param partitionsMax the partitions that the plan includes, once the queue has more; else 0
  * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
  * @param timeShift null unless a move between cells has converted the stored times
  * @param sqs the further options of an SQS queue; null for a native queue

@@ -412,6 +412,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
   @Override
   public void namePartitions(PartitionNames names) {
     pushes().forEach(names::addOf);
+    CapCheck.name(caps, destinations, names);
     batches.keySet().forEach(batch -> names.add(batch.partitionId));
     participants.forEach(participant -> participant.partitions(names::add, names::add));
   }

@@ -222,7 +222,7 @@ final class WriterParts {
   }
 
   CapCheck capCheck() {
-    return new CapCheck(directory, entries);
+    return new CapCheck(directory, growth, entries);
   }
 
   Requeue newRequeue(Runnable then) {

@@ -106,12 +106,13 @@ class QueueCapsTest {
       push("q/a" + i, "q/b" + i);
       assertEquals(1, cell.pop(EngineFixture.request("q", null, "slow", 1)).size());
       consume(PopRequest.QUEUE_MODE);
-      assertRefused("consume some", () -> push("q/c"));
+      assertRefused("group \"slow\" lags", () -> push("q/c"));
       cell.seek("slow", "q", null, null);
     }
 
     push("q/a0", "q/b0");
-    assertRefused(PARTITIONS, () -> push("q/a1"));
+    assertRefused(PARTITIONS, () -> push("q/c"));
+    push("q/a1");
   }
 
   private void consume(String group) throws Exception {

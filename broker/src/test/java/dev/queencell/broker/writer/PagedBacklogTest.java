@@ -1,13 +1,18 @@
 package dev.queencell.broker.writer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Seeds;
+import dev.queencell.broker.store.Slice;
+import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -158,6 +164,29 @@ class PagedBacklogTest {
       }
       drain();
     }
+  }
+
+  @Test
+  void aQuotaCountsPagedOutBacklogsAndRefusesOnlyNewNames() {
+    start(1, "span", "'retryDelay':0");
+    pushToAll(0);
+    checkPagedOut();
+    simulation.kill();
+    Consumer<String> pushUnderQuota =
+        name ->
+            simulation
+                .engine()
+                .push(
+                    TENANT,
+                    List.of(new PushItem("orders", name, null, null, Slice.utf8("m"))),
+                    QueueCaps.enforced(1, ENTITIES + 1));
+
+    pushUnderQuota.accept("last");
+    assertThrows(HttpProblem.class, () -> pushUnderQuota.accept("beyond"));
+    pushUnderQuota.accept("e30");
+    assertThrows(HttpProblem.class, () -> pushUnderQuota.accept("beyond"));
+    complete(queue.startOn("e31", 0).resultNow());
+    pushUnderQuota.accept("beyond");
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.store.Caller;
@@ -159,7 +160,13 @@ abstract class PagingFixture {
 
   void admitOnFree() {
     var free =
-        Map.of(PlanHeaders.DEFAULT_RETENTION_SECONDS, "86400", PlanHeaders.PARTITIONS_MAX, "2000");
+        Map.of(
+            PlanHeaders.DEFAULT_RETENTION_SECONDS,
+            "86400",
+            PlanHeaders.RETAINED_BYTES_MAX,
+            "" + (1 << 30),
+            PlanHeaders.PARTITIONS_MAX,
+            "" + QueueCaps.BEYOND_STORAGE);
     simulation.engine().calls().admit(TENANT, TenantLimits.of(free::get));
   }
 }

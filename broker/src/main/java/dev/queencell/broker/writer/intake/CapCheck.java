@@ -5,7 +5,9 @@ import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.entries.Entries;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -19,11 +21,13 @@ import java.util.stream.Stream;
 
 /**
  * Holds a request to its plan's caps on queues and partitions, before the request changes anything.
- * Only new queues and partitions without work are checked, so the others keep working under a
- * lowered cap. The destination of a pending timer counts as if it existed, because a timer's
- * message is never refused.
+ * Only new names are checked, so existing queues and partitions keep working under a lowered cap.
+ * The destination of a pending timer counts as if it existed, because a timer's message is never
+ * refused.
  */
-public record CapCheck(QueueDirectory directory, Entries entries) {
+public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries entries) {
+  private static final int SAMPLE_PARTITIONS = 100;
+
   private enum Verdict {
     FITS,
     EXCEEDS,
@@ -47,7 +51,8 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
       if (queue == null) {
         newQueues.add(to.queue());
       }
-      if (to.partition() != null && (queue == null || !queue.hasWorkIn(to.partition()))) {
+      if (to.partition() != null
+          && (queue == null || !queue.partitions.containsKey(to.partition()))) {
         newPartitions.computeIfAbsent(to.queue(), _ -> new HashSet<>()).add(to.partition());
       }
     }
@@ -75,16 +80,49 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
       WriterCommand<?> work, QueueCaps caps, String queueName, Set<String> added) {
     var queue = directory.find(work.tenant, queueName);
     int withWork = queue == null ? 0 : queue.idle.withWork();
-    int cap = caps.partitionsMax;
-    var verdict = check(work, queueName, withWork, countedPartitions(queue), added, cap);
+    int cap = growth.partitionsMax(queue, caps.partitionsMax);
+    // The names of paged-out partitions are unknown, so they lower the cap.
+    int pagedOut = queue == null ? 0 : queue.pagedOut.withWork();
+    var verdict =
+        check(
+            work,
+            queueName,
+            withWork - pagedOut,
+            countedPartitions(queue),
+            added,
+            Math.max(0, cap - pagedOut));
     if (verdict == Verdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_PARTITIONS_PER_QUEUE,
           "one more partition of this queue would exceed max_partitions_per_queue = "
               + cap
-              + "; only partitions with uncompleted messages count, so consume some and retry");
+              + "; only partitions with uncompleted messages count, so consume some and retry"
+              + laggard(queue));
     }
     return verdict;
+  }
+
+  /** Names the group that lags in the most partitions, judged by a sample of those in memory. */
+  private static String laggard(Queue queue) {
+    if (queue == null || queue.idle.withWork() == 0) {
+      return "";
+    }
+    var sample =
+        queue.partitions.values().stream()
+            .filter(Partition::hasWork)
+            .limit(SAMPLE_PARTITIONS)
+            .toList();
+    return queue.groups.values().stream()
+        .map(
+            group ->
+                Map.entry(
+                    group.name,
+                    queue.pagedOut.sums.backlogOf(group).partitions()
+                        + sample.stream().filter(one -> one.pendingFor(group) > 0).count()))
+        .filter(lag -> lag.getValue() > 0)
+        .max(Map.Entry.comparingByValue())
+        .map(lag -> " (consumer group \"%s\" lags most)".formatted(lag.getKey()))
+        .orElse(" (no consumer group reads them)");
   }
 
   /** The names of the partitions that count against the cap; none for a missing queue. */
@@ -127,5 +165,15 @@ public record CapCheck(QueueDirectory directory, Entries entries) {
       return Verdict.READING;
     }
     return unpromised == 0 ? Verdict.FITS : Verdict.EXCEEDS;
+  }
+
+  /**
+   * Has the destinations of a command looked up, if a quota has to tell new partitions from
+   * paged-out ones.
+   */
+  public static void name(QueueCaps caps, List<Destination> destinations, PartitionNames names) {
+    if (caps.hasPartitionQuota()) {
+      destinations.forEach(to -> names.add(to.queue(), to.partition()));
+    }
   }
 }

@@ -77,9 +77,11 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
         || tenants.sums(tenant).groups() < groupsMax;
   }
 
-  /** Whether this partition has work, or its tenant's FIFO queues may have one more. */
+  /** Whether this partition exists, or its tenant's FIFO queues may have one more. */
   public boolean admitsMessageGroup(Queue queue, String partition, long groupsMax) {
-    if (!queue.isFifo() || directory.partitionCount() < groupsMax || queue.hasWorkIn(partition)) {
+    if (!queue.isFifo()
+        || directory.partitionCount() + directory.pagedOutCount() < groupsMax
+        || queue.partitions.containsKey(partition)) {
       return true;
     }
     long groups = 0;
@@ -98,15 +100,27 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     // A tenant at its limit still has room for each message group in a dead-letter queue.
     return queue.isFifo()
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
-        : queue.hasWorkIn(partition)
+        : queue.partitions.containsKey(partition)
             || queue.idle.withWork()
                 < (long) QueueCaps.PARTITIONS_FACTOR
-                    * plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+                    * partitionsMax(queue, plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
   }
 
   /** How many partitions a queue lacks to reach its plan's cap. */
   public int partitionsLeft(Queue queue) {
     return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)
         - queue.partitions.size();
+  }
+
+  /**
+   * What a cap allows a queue, which may be null. A queue that is never paged gets only the
+   * included partitions.
+   */
+  public int partitionsMax(Queue queue, int cap) {
+    if (queue == null || queue.idle.isPageable() || cap < QueueCaps.BEYOND_STORAGE) {
+      return cap;
+    }
+    var plan = tenants.limits(queue.key.tenant());
+    return plan.capsPartitions() ? plan.includedPartitions() : cap;
   }
 }

@@ -159,7 +159,7 @@ public final class Queue {
     return groups.values().stream().mapToInt(group -> group.consumers.count()).sum();
   }
 
-  /** Whether the queue has more partitions than its plan's cap, which empty ones may cause. */
+  /** Whether the queue has more partitions than its plan includes, which empty ones may cause. */
   public boolean isCrowded() {
     return options.partitionsMax() > 0 && partitionCount() > options.partitionsMax();
   }
@@ -197,7 +197,10 @@ public final class Queue {
         + partitionRowBytes();
   }
 
-  /** The rows of the partitions beyond the plan's cap, which only the storage quota bounds. */
+  /**
+   * The rows of the partitions beyond those that the plan includes, which only the storage quota
+   * bounds.
+   */
   public long partitionRowBytes() {
     int free = isFifo() ? FIFO_PARTITIONS_FREE : options.partitionsMax();
     return free == 0
@@ -214,12 +217,6 @@ public final class Queue {
   /** All partitions, in memory or paged out. */
   public int partitionCount() {
     return (int) Math.min(Integer.MAX_VALUE, partitions.size() + pagedOut.count());
-  }
-
-  /** Whether a message for a partition adds nothing to the partitions that a plan caps. */
-  public boolean hasWorkIn(String name) {
-    var partition = partitions.get(name);
-    return partition != null && partition.hasWork;
   }
 
   /** Whether this is a FIFO queue of SQS. */

@@ -371,9 +371,12 @@ public final class QueueDirectory {
     return partition;
   }
 
-  /** Records the plan's cap in a queue that outgrows it, and follows the cap's later changes. */
+  /**
+   * Records the plan's included partitions in a queue that outgrows them, and follows later
+   * changes.
+   */
   private void noteCap(Queue queue) {
-    int cap = tenants.limits(queue.key.tenant()).countOrZero(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+    int cap = tenants.limits(queue.key.tenant()).includedPartitions();
     int noted = queue.options.partitionsMax();
     boolean matters = noted != 0 || queue.partitionCount() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
