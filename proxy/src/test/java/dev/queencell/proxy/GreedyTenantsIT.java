@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -226,7 +227,9 @@ class GreedyTenantsIT {
     var crowd = cell.bench.state.tenant("bench");
     var loaded = new HashSet<String>();
     tenants.forEach(tenant -> loaded.add(tenant.identity().brokerTenantUuid()));
-    var item = "{'queue':'q','partition':'%0200d','payload':1}";
+    // Queues with few partitions, since those of a large one are paged out.
+    var item = "{'queue':'q%d','partition':'%0200d','payload':1}";
+    var items = new AtomicInteger();
     Await.until(
         "the silent tenants are unloaded",
         CALM_DEADLINE,
@@ -237,7 +240,7 @@ class GreedyTenantsIT {
                   "push",
                   random
                       .longs(500)
-                      .mapToObj(item::formatted)
+                      .mapToObj(name -> item.formatted(items.getAndIncrement() / 250, name))
                       .collect(Collectors.joining(",", "{'items':[", "]}")));
           assertTrue(Set.of(201, 503, 507).contains(pushed.status()), pushed::text);
           modestTenantIsServed();

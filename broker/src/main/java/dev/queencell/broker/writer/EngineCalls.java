@@ -26,6 +26,7 @@ import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.admin.ExpiryForecast;
 import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.state.EngineCounters;
@@ -130,7 +131,11 @@ public abstract class EngineCalls implements Engine {
             work.finish(null);
           }
         };
-    return terms.required().start(new WriterTask<>(tenant, check));
+    return terms
+        .required()
+        .start(
+            new WriterTask<>(tenant, check)
+                .using(names -> CapCheck.name(caps, destinations, names)));
   }
 
   @Override

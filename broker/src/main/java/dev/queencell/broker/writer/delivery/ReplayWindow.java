@@ -49,7 +49,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
     if (!group.isReplaying() || !delivers()) {
       return;
     }
-    int step = cursors.commit().sizes.windowStep();
+    int step = group.queue.idle.sizes().windowStep();
     int needed = Math.max(width, step);
     int neededFromPages = Math.min(needed, PAGED_WIDTH_MAX);
     int before = group.windowSize;
