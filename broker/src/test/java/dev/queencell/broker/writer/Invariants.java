@@ -143,7 +143,7 @@ final class Invariants {
   }
 
   private static void checkWindows(Queue queue) {
-    int inWindows = 0;
+
     for (var group : queue.groups.values()) {
       long size = group.ready.stream().filter(cursor -> cursor.inWindow).count();
       require(size == group.windowSize, "a replay's window is counted", group.name);
@@ -151,9 +151,8 @@ final class Invariants {
           group.idleWaiting >= 0 && group.idleWaiting <= group.ready.size() + group.starvedCursors,
           "only waiting cursors are counted",
           group.name);
-      inWindows += group.windowSize;
     }
-    require(inWindows == queue.idle.inWindows, "a queue's windows add up", queue.key);
+
     if (queue.idle.mayPageOut()) {
       var known = queue.idle.listed().collect(Collectors.toSet());
       queue

@@ -11,7 +11,6 @@ import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
-import dev.queencell.broker.writer.state.IdlePartitions;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -22,9 +21,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Chooses the {@link IdlePartitions} that leave memory: those that some reviews in a row have found
- * unused, and the oldest ones while a queue has too many. A partition stays while memory knows
- * anything of it that its rows can't hold.
+ * Takes partitions out of memory. A partition stays while memory knows anything of it that its rows
+ * can't hold.
  */
 public record PageOut(
     OpenCommit commit,
@@ -34,32 +32,8 @@ public record PageOut(
     TailCache cache,
     EndedLeases ended,
     Cursors cursors) {
-  /** All queues are reviewed at the same instants, so that they share commits. */
-  private static final long REVIEW_MICROS = 10_000_000;
-
-  private static final int IDLE_REVIEWS = 3;
-  private static final int IDLE_REVIEWS_IF_RECURRING = 12;
-
-  /** So many partitions leave beyond the excess, so that few commits have to page out. */
-  private static final int EXCESS_MARGIN = 128;
-
-  private static final int STEP_VISITS_MAX = 2_000;
-  private static final long BACKOFF_MICROS = 200_000;
-
-  /** When a queue needs its next {@link #step}; the largest number for never. */
-  long dueMicros(Queue queue) {
-    var idle = queue.idle;
-    if (!idle.isWorthReview()) {
-      idle.reviewAtMicros = Long.MAX_VALUE;
-    } else if (idle.reviewAtMicros == Long.MAX_VALUE) {
-      idle.reviewAtMicros = (commit.nowMicros() / REVIEW_MICROS + 1) * REVIEW_MICROS;
-    }
-    if (idle.recentToReview + idle.recurringToReview > 0) {
-      return 0;
-    }
-    long due = Math.min(idle.reviewAtMicros, idle.sheddingDueMicros());
-    return idle.excess() > 0 ? Math.min(idle.backoffUntilMicros, due) : due;
-  }
+  /** A group counts as consuming for so long after a pop. */
+  private static final long CONSUMING_MICROS = 10_000_000;
 
   /**
    * Pages out some partitions of a queue that has no read under way.
@@ -72,22 +46,15 @@ public record PageOut(
     if (idle.sheddingDueMicros() <= commit.nowMicros()) {
       shed(queue);
     }
-    if (idle.reviewAtMicros <= commit.nowMicros()) {
-      idle.reviewAtMicros = Long.MAX_VALUE;
-      idle.recentToReview = idle.recent.size();
-      idle.recurringToReview = idle.recurring.size();
-    }
+
     int rowsEach = 1 + queue.groups.size();
-    int before = idle.count();
-    int floor = Math.max(commit.sizes.kept(), before - Math.ceilDiv(rowsMax, rowsEach));
+
     boolean isSettled =
         queue.groups.values().stream().noneMatch(group -> group.seeding && !group.backfilling);
-    Predicate<Partition> mayLeave = one -> isSettled && !isNamed.test(one) && mayLeave(one);
-    if (idle.excess() > 0) {
-      trim(queue, floor, mayLeave);
-    }
-    review(idle, floor, mayLeave);
-    int removed = before - idle.count();
+    int removed =
+        idle.evict(
+            Math.ceilDiv(rowsMax, rowsEach),
+            one -> isSettled && !isNamed.test(one) && tryPageOut(one));
     if (removed > 0) {
       commit.dropPagedOut();
       cache.pagedOut(removed);
@@ -96,10 +63,7 @@ public record PageOut(
         commit.later(queue.pagedOut::touchLaggingGroups);
       }
     }
-    // Back off when few partitions could leave, so that not every commit scans the rest.
-    boolean foundFew = removed < commit.sizes.kept() && idle.count() > floor && idle.excess() > 0;
-    idle.backoffUntilMicros =
-        removed == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + removed) : 0;
+
     return removed * rowsEach;
   }
 
@@ -156,58 +120,14 @@ public record PageOut(
     return messages;
   }
 
-  private void trim(Queue queue, int floor, Predicate<Partition> mayLeave) {
-    var idle = queue.idle;
-    boolean takesRecurring = !idle.sizes().keepsRecurring();
-    for (var list : takesRecurring ? List.of(idle.recurring, idle.recent) : List.of(idle.recent)) {
-      for (int visits = Math.min(list.size(), STEP_VISITS_MAX);
-          visits > 0 && idle.count() > floor && idle.excess() > -EXCESS_MARGIN;
-          visits--) {
-        visit(list.remove(), one -> (takesRecurring || !one.recurs) && mayLeave.test(one));
-      }
-    }
-  }
-
-  private void review(IdlePartitions idle, int floor, Predicate<Partition> mayLeave) {
-    Predicate<Partition> leaves =
-        one -> {
-          one.idleReviews = (byte) Math.min(IDLE_REVIEWS_IF_RECURRING, one.idleReviews + 1);
-          return one.idleReviews >= (one.recurs ? IDLE_REVIEWS_IF_RECURRING : IDLE_REVIEWS)
-              && mayLeave.test(one);
-        };
-    for (int visits = 0; visits < STEP_VISITS_MAX; visits++) {
-      boolean hasSpare = idle.count() > commit.sizes.kept();
-      idle.recentToReview = hasSpare ? Math.min(idle.recentToReview, idle.recent.size()) : 0;
-      idle.recurringToReview =
-          hasSpare ? Math.min(idle.recurringToReview, idle.recurring.size()) : 0;
-      if (idle.count() <= floor || idle.recentToReview + idle.recurringToReview == 0) {
-        return;
-      }
-      if (idle.recentToReview > 0) {
-        idle.recentToReview--;
-        visit(idle.recent.remove(), leaves);
-      } else {
-        idle.recurringToReview--;
-        visit(idle.recurring.remove(), leaves);
-      }
-    }
-  }
-
-  /** Pages out a partition that was taken off its list, or lists it again if it is still idle. */
-  private void visit(Partition partition, Predicate<Partition> leaves) {
-    var idle = partition.queue.idle;
-    partition.isListedIdle = false;
-    if (partition.isFresh() || !directory.isThere(partition)) {
-      return;
-    }
-    if (leaves.test(partition)) {
+  private boolean tryPageOut(Partition partition) {
+    boolean leaves = mayLeave(partition);
+    if (leaves) {
       retention.cancel(partition);
       windows.remove(partition);
       directory.pageOut(partition);
-    } else {
-      partition.isListedIdle = true;
-      (partition.recurs ? idle.recurring : idle.recent).add(partition);
     }
+    return leaves;
   }
 
   private boolean mayLeave(Partition partition) {
@@ -315,7 +235,7 @@ public record PageOut(
   }
 
   private boolean hasPoppedLately(Group group) {
-    return group.lastPopMicros > commit.nowMicros() - REVIEW_MICROS;
+    return group.lastPopMicros > commit.nowMicros() - CONSUMING_MICROS;
   }
 
   /**
@@ -330,7 +250,8 @@ public record PageOut(
         ? (cursor.inWindow ? group.windowSize : group.idleWaiting) <= commit.sizes.ready()
             && queue.idle.admitsPage()
         : cursor.inWindow
-            && queue.idle.inWindows <= Math.min(ReplayWindow.SIZE_MAX, commit.sizes.ready())
+            && queue.groups.values().stream().mapToInt(one -> one.windowSize).sum()
+                <= Math.min(ReplayWindow.SIZE_MAX, commit.sizes.ready())
             && !queue.charge.isMemoryShort();
   }
 

@@ -16,9 +16,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Keeps the heap of a queue independent of how many finished partitions it has. At the end of a
- * pass it looks at the queues that have asked: it pages idle partitions out, and starts the queue's
- * next read beside the writer.
+ * Keeps the heap of a queue independent of how many partitions it has. At the end of a pass it
+ * looks at the queues that have asked: it pages idle partitions out, and starts the queue's next
+ * read beside the writer.
  *
  * <p>A queue has one such read at a time, and pages nothing out meanwhile. A read begins when all
  * earlier decisions are durable. So the rows that it brings are exactly the partitions that are
@@ -79,7 +79,7 @@ public record Pager(
     // A holder goes on paging in meanwhile, so its partitions must be able to leave.
     boolean pagesOut = isLoaded || queue.idle.hasHolder();
     int rows = 0;
-    if (pagesOut && rowsMax > 0 && pageOut.dueMicros(queue) <= now) {
+    if (pagesOut && rowsMax > 0 && queue.idle.dueMicros() <= now) {
       rows =
           pageOut.step(
               queue, lookups.namedBy(waitingWorks.apply(tenant), queue)::contains, rowsMax);
@@ -92,9 +92,9 @@ public record Pager(
       long read = Math.min(retention.pagedOutDueMicros(queue), walks.delays().dueMicros(queue));
       long due =
           Math.min(
-              Math.max(pageOut.dueMicros(queue), now + STEP_PAUSE_MICROS),
+              Math.max(queue.idle.dueMicros(), now + STEP_PAUSE_MICROS),
               read > now ? read : now + RETRY_MICROS);
-      wakeAt(queue, isLoaded ? due : now + RETRY_MICROS);
+      queue.idle.wakeAt(clock, isLoaded ? due : now + RETRY_MICROS);
     }
     return rows;
   }
@@ -126,21 +126,6 @@ public record Pager(
       }
     }
     return lookups.start(queue);
-  }
-
-  private void wakeAt(Queue queue, long micros) {
-    var idle = queue.idle;
-    if (micros != Long.MAX_VALUE && (idle.alarm == null || micros < idle.alarmMicros)) {
-      idle.cancelAlarm();
-      idle.alarmMicros = micros;
-      idle.alarm =
-          clock.atMicros(
-              micros,
-              () -> {
-                idle.alarm = null;
-                commit.pagingDue.add(queue);
-              });
-    }
   }
 
   /** Lets the requests of a deleted queue go on; they find no partition. */

@@ -250,7 +250,6 @@ public abstract class GroupCursor {
     if (isIn != inWindow) {
       inWindow = isIn;
       group.windowSize += isIn ? 1 : -1;
-      group.queue.idle.inWindows += isIn ? 1 : -1;
     }
   }
 

@@ -4,6 +4,7 @@ import dev.queencell.broker.host.PagingSizes;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -17,7 +18,17 @@ import java.util.stream.Stream;
  */
 public final class IdlePartitions {
 
-  private static final long SHEDDING_MICROS = 10_000_000;
+  /** All queues are reviewed at the same instants, so that they share commits. */
+  private static final long REVIEW_MICROS = 10_000_000;
+
+  private static final int IDLE_REVIEWS = 3;
+  private static final int IDLE_REVIEWS_IF_RECURRING = 12;
+
+  /** So many partitions leave beyond the excess, so that few commits have to page out. */
+  private static final int EXCESS_MARGIN = 128;
+
+  private static final int STEP_VISITS_MAX = 2_000;
+  private static final long BACKOFF_MICROS = 200_000;
 
   /** A replay may keep so many times as many partitions in memory, whatever its tenant holds. */
   private static final int OVERFLOW_FACTOR = 8;
@@ -42,28 +53,25 @@ public final class IdlePartitions {
   }
 
   /** Longest idle first. A listed partition may have work again, or be deleted. */
-  public final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
+  private final ArrayDeque<Partition> recent = new ArrayDeque<>(0);
 
   /** The same for partitions that have had work more than once, and so are likely to again. */
-  public final ArrayDeque<Partition> recurring = new ArrayDeque<>(0);
+  private final ArrayDeque<Partition> recurring = new ArrayDeque<>(0);
 
   // How many partitions of each list the review under way has yet to visit.
-  public int recentToReview;
-  public int recurringToReview;
+  private int recentToReview;
+  private int recurringToReview;
 
   /** When the next review begins; the largest number while none is planned. */
-  public long reviewAtMicros = Long.MAX_VALUE;
+  private long reviewAtMicros = Long.MAX_VALUE;
 
   /** Hardly any partition could leave at the last try, so none is tried before this time. */
-  public long backoffUntilMicros;
+  private long backoffUntilMicros;
 
   /** Has the pager look at the queue at {@link #alarmMicros}; null for none. */
-  public Alarms.Alarm<Runnable> alarm;
+  private Alarms.Alarm<Runnable> alarm;
 
-  public long alarmMicros;
-
-  /** The cursors in the replay windows of all groups. */
-  public int inWindows;
+  private long alarmMicros;
 
   private final Queue queue;
   private final OpenCommit commit;
@@ -274,7 +282,7 @@ public final class IdlePartitions {
     if (!hasSurplus()) {
       return Long.MAX_VALUE;
     }
-    return fresh > freshLeft + freshLeft / 4 ? 0 : shedAtMicros + SHEDDING_MICROS;
+    return fresh > freshLeft + freshLeft / 4 ? 0 : shedAtMicros + REVIEW_MICROS;
   }
 
   /** Makes some fresh partitions idle. They keep their work. */
@@ -298,12 +306,12 @@ public final class IdlePartitions {
   }
 
   /** Whether enough partitions could leave to be worth a commit. */
-  public boolean isWorthReview() {
+  boolean isWorthReview() {
     return Math.min(count(), recent.size() + recurring.size()) > commit.sizes.kept() * 3 / 2;
   }
 
   /** How many partitions have to leave before their time. */
-  public int excess() {
+  private int excess() {
 
     if (count() <= commit.shortSizes.waiting()) {
       return 0;
@@ -322,6 +330,108 @@ public final class IdlePartitions {
   public boolean admitsPage() {
     return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * sizes().slack()
         || queue.charge.admitsReplay();
+  }
+
+  /** When partitions may next leave; the largest number for never. */
+  public long dueMicros() {
+    if (!isWorthReview()) {
+      reviewAtMicros = Long.MAX_VALUE;
+    } else if (reviewAtMicros == Long.MAX_VALUE) {
+      reviewAtMicros = (commit.nowMicros() / REVIEW_MICROS + 1) * REVIEW_MICROS;
+    }
+    if (recentToReview + recurringToReview > 0) {
+      return 0;
+    }
+    long due = Math.min(reviewAtMicros, sheddingDueMicros());
+    return excess() > 0 ? Math.min(backoffUntilMicros, due) : due;
+  }
+
+  /**
+   * Offers the partitions that some reviews in a row have found unused, and the oldest ones while
+   * there are too many.
+   *
+   * @param evicts takes a partition out of the queue, or returns false
+   * @return how many have left
+   */
+  public int evict(int partitionsMax, Predicate<Partition> evicts) {
+    if (reviewAtMicros <= commit.nowMicros()) {
+      reviewAtMicros = Long.MAX_VALUE;
+      recentToReview = recent.size();
+      recurringToReview = recurring.size();
+    }
+    int before = count();
+    int floor = Math.max(commit.sizes.kept(), before - partitionsMax);
+    if (excess() > 0) {
+      trim(floor, evicts);
+    }
+    review(floor, evicts);
+    int removed = before - count();
+    // Back off when few partitions could leave, so that not every commit scans the rest.
+    boolean foundFew = removed < commit.sizes.kept() && count() > floor && excess() > 0;
+    backoffUntilMicros =
+        removed == 0 || foundFew ? commit.nowMicros() + BACKOFF_MICROS / (1 + removed) : 0;
+    return removed;
+  }
+
+  private void trim(int floor, Predicate<Partition> evicts) {
+    boolean takesRecurring = !sizes().keepsRecurring();
+    for (var list : takesRecurring ? List.of(recurring, recent) : List.of(recent)) {
+      for (int visits = Math.min(list.size(), STEP_VISITS_MAX);
+          visits > 0 && count() > floor && excess() > -EXCESS_MARGIN;
+          visits--) {
+        visit(list.remove(), one -> (takesRecurring || !one.recurs) && evicts.test(one));
+      }
+    }
+  }
+
+  private void review(int floor, Predicate<Partition> evicts) {
+    Predicate<Partition> leaves =
+        one -> {
+          one.idleReviews = (byte) Math.min(IDLE_REVIEWS_IF_RECURRING, one.idleReviews + 1);
+          return one.idleReviews >= (one.recurs ? IDLE_REVIEWS_IF_RECURRING : IDLE_REVIEWS)
+              && evicts.test(one);
+        };
+    for (int visits = 0; visits < STEP_VISITS_MAX; visits++) {
+      boolean hasSpare = count() > commit.sizes.kept();
+      recentToReview = hasSpare ? Math.min(recentToReview, recent.size()) : 0;
+      recurringToReview = hasSpare ? Math.min(recurringToReview, recurring.size()) : 0;
+      if (count() <= floor || recentToReview + recurringToReview == 0) {
+        return;
+      }
+      if (recentToReview > 0) {
+        recentToReview--;
+        visit(recent.remove(), leaves);
+      } else {
+        recurringToReview--;
+        visit(recurring.remove(), leaves);
+      }
+    }
+  }
+
+  /** Offers a partition that was taken off its list, and lists it again if it stays idle. */
+  private void visit(Partition partition, Predicate<Partition> evicts) {
+    partition.isListedIdle = false;
+    if (!partition.isFresh
+        && queue.partitionsById.get(partition.id) == partition
+        && !evicts.test(partition)) {
+      partition.isListedIdle = true;
+      (partition.recurs ? recurring : recent).add(partition);
+    }
+  }
+
+  /** Has the pager look at the queue at a time, or earlier. */
+  public void wakeAt(WriterClock clock, long micros) {
+    if (micros != Long.MAX_VALUE && (alarm == null || micros < alarmMicros)) {
+      cancelAlarm();
+      alarmMicros = micros;
+      alarm =
+          clock.atMicros(
+              micros,
+              () -> {
+                alarm = null;
+                commit.pagingDue.add(queue);
+              });
+    }
   }
 
   public void cancelAlarm() {

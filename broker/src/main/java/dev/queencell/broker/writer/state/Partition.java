@@ -55,10 +55,10 @@ public final class Partition {
   // See IdlePartitions.
   boolean hasWork;
   boolean isFresh;
-  public boolean recurs;
+  boolean recurs;
   boolean isStoredIdle;
-  public boolean isListedIdle;
-  public byte idleReviews;
+  boolean isListedIdle;
+  byte idleReviews;
 
   /** The row from which the object was built, until it is paged in; else null. */
   public PagedRows.Row pagedRow;
