@@ -136,17 +136,20 @@ class BrokerArchitectureTest {
           Map.entry("state", List.of("inbox")),
           Map.entry(
               "residency",
-              List.of("admin", "retention", "pop", "delivery", "dedup", "state", "inbox")),
+              List.of(
+                  "admin", "retention", "paging", "pop", "delivery", "dedup", "state", "inbox")),
           Map.entry("paging", List.of("retention", "delivery", "dedup", "state", "inbox")),
           Map.entry("dedup", List.of("state", "inbox")),
           Map.entry("entries", List.of("state", "inbox")),
           Map.entry("intake", List.of("dedup", "entries", "state", "inbox")),
           Map.entry("delivery", List.of("intake", "state")),
-          Map.entry("pop", List.of("delivery", "intake", "state", "inbox")),
+          Map.entry("pop", List.of("paging", "delivery", "intake", "state", "inbox")),
           Map.entry("ack", List.of("delivery", "state", "inbox")),
           Map.entry("retention", List.of("dedup", "state")),
           Map.entry(
-              "admin", List.of("retention", "ack", "pop", "delivery", "entries", "state", "inbox")),
+              "admin",
+              List.of(
+                  "paging", "retention", "ack", "pop", "delivery", "entries", "state", "inbox")),
           Map.entry(
               "sqs", List.of("admin", "pop", "delivery", "intake", "entries", "state", "inbox")));
 

@@ -15,6 +15,7 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.intake.AppendWatch;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.state.FormerIds;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -146,7 +147,7 @@ public record LogCalls(WriterCalls calls) {
         queue.namespace,
         queue.task,
         queue.options,
-        queue.pagedOut.purgedEpoch);
+        PagedQueue.of(queue).purgedEpoch());
   }
 
   /** Those of some partitions that exist. */
@@ -179,7 +180,7 @@ public record LogCalls(WriterCalls calls) {
   private static Written written(Partition partition) {
     boolean hasPagedCopies = partition.pagedRow != null && partition.pagedRow.deferred().rows() > 0;
     return new Written(
-        stateOf(partition), hasPagedCopies && partition.queue.pagedOut.hasOutdatedRows());
+        stateOf(partition), hasPagedCopies && PagedQueue.of(partition.queue).hasOutdatedRows());
   }
 
   private static Candidates candidates(
@@ -195,7 +196,7 @@ public record LogCalls(WriterCalls calls) {
                 ? queue.partitions.values()
                 : Stream.ofNullable(queue.partitions.get(name)).toList();
         newest.addAll(partitions);
-        if (queue.pagedOut.sums.retained() > 0) {
+        if (queue.pagedOut.totals().retained() > 0) {
           pagedQueues.add(queue.key.name());
         }
       }

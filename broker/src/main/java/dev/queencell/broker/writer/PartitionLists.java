@@ -4,8 +4,9 @@ import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.PagedReads;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.util.Comparator;
@@ -187,8 +188,10 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
             work.finish(Optional.empty());
             return;
           }
-          queue.pagedOut.list(
-              listing.apply(page -> work.finish(Optional.of(reader.read(writer, queue, page)))));
+          PagedQueue.of(queue)
+              .list(
+                  listing.apply(
+                      page -> work.finish(Optional.of(reader.read(writer, queue, page)))));
         });
   }
 }

@@ -9,7 +9,7 @@ import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.inbox.PartitionNames;
-import dev.queencell.broker.writer.state.PagedChanges;
+import dev.queencell.broker.writer.paging.PagedChanges;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -116,8 +116,7 @@ public record QueueCalls(WriterCalls calls) {
       return null;
     }
     return partition == null
-        ? new Purge(
-            List.copyOf(queue.partitions.keySet()), new PagedChanges(queue.pagedOut).purge())
+        ? new Purge(List.copyOf(queue.partitions.keySet()), PagedChanges.of(queue).purge())
         : new Purge(List.of(partition), 0);
   }
 

@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.admin.DeferredSweep;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -242,12 +243,12 @@ record SeekCalls(WriterCalls calls) {
     var group = queue.groups.get(key.group());
     // A cursor that leases spans goes to the seek's time in either direction.
     boolean needsSearch =
-        isWhole && !queue.options.leasesSpans() && queue.pagedOut.mayHavePassed(group, since);
+        isWhole && !queue.options.leasesSpans() && PagedQueue.of(queue).mayHavePassed(group, since);
     return new Survey(
         queue.id,
         movesOf(partitions, key.group(), since),
         isWhole ? queue.partitionCount() - queue.partitions.size() : 0,
-        needsSearch ? queue.pagedOut.notPassed(group, since) : null);
+        needsSearch ? PagedQueue.of(queue).notPassed(group, since) : null);
   }
 
   private static List<Move> movesOf(Stream<Partition> partitions, String group, long since) {

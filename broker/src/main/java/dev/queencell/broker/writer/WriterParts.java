@@ -42,6 +42,7 @@ import dev.queencell.broker.writer.intake.Overload;
 import dev.queencell.broker.writer.paging.Lookups;
 import dev.queencell.broker.writer.paging.PageIn;
 import dev.queencell.broker.writer.paging.PageOut;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.Pager;
 import dev.queencell.broker.writer.paging.Walks;
 import dev.queencell.broker.writer.pop.GroupPops;
@@ -260,7 +261,16 @@ final class WriterParts {
   private QueueDirectory newDirectory(HighestIds ids, Function<Group, Group.Consumers> consumers) {
     var former = new FormerIds(clock, accounting);
     return new QueueDirectory(
-        queues, ids, tenants, accounting, former, commit, history, counters.tenants, consumers);
+        queues,
+        ids,
+        tenants,
+        accounting,
+        former,
+        commit,
+        history,
+        counters.tenants,
+        PagedQueue.NONE,
+        consumers);
   }
 
   private Entries newEntries(long epoch, StoredTime time, EngineConfig config) {

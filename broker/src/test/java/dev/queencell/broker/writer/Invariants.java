@@ -7,7 +7,9 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.TenantSummary;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
-import dev.queencell.broker.writer.delivery.ReplayWindow;
+import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.PartitionsInStorage;
+import dev.queencell.broker.writer.paging.ReplayWindow;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
@@ -169,11 +171,11 @@ final class Invariants {
 
   /** Whether a replay waits for memory, or for paged-out messages to fall due. */
   private static boolean isReplayLimited(Group group, long nowMicros) {
-    var paged = group.queue.pagedOut;
+    var paged = PagedQueue.of(group.queue);
     return !group.queue.idle.admitsPage()
         || (paged.replayAfter(group).isEnd()
             && paged.hasDelayedBacklog(group)
-            && paged.dueMicros() >= nowMicros);
+            && PartitionsInStorage.dueMicros(group.queue) >= nowMicros);
   }
 
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
@@ -192,11 +194,11 @@ final class Invariants {
           pinned != null
               || pop.group.readyCount() > 0
               || pop.group.queue.options.paused().pops()
-              || pop.group.queue.pagedOut.reads.isUnderWay()
+              || PagedQueue.of(pop.group.queue).isReading()
               || pop.group.seeding
               || pop.group.queue.pagedOut.isCounting()
               || isReplayLimited(pop.group, writer.clock.now())
-              || pop.group.queue.pagedOut.sums.backlogOf(pop.group).messages() == 0,
+              || pop.group.queue.pagedOut.totals().backlogOf(pop.group).messages() == 0,
           "no pop waits beside a paged-out backlog",
           pop.group.name);
       for (var partition : pop.group.queue.partitions.values()) {

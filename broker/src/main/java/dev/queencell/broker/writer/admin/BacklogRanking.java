@@ -274,15 +274,15 @@ public final class BacklogRanking {
       return false;
     }
     long waiting = count.group.cursors().stream().mapToLong(GroupCursor::waitingCount).sum();
-    waiting += count.group.queue.pagedOut.sums.backlogOf(count.group).open().waiting();
+    waiting += count.group.queue.pagedOut.totals().backlogOf(count.group).open().waiting();
     return count.messages > waiting || count.group.queue.options.paused().pops();
   }
 
   private void count(Queue queue, long nowMicros, List<Count> into) {
     var pending = new HashMap<Group, Long>();
     long kept = 0;
-    var pagedOut = queue.pagedOut.sums;
-    long pushedMicros = queue.pagedOut.newestMicros;
+    var pagedOut = queue.pagedOut.totals();
+    long pushedMicros = queue.pagedOut.newestMicros();
     for (var partition : queue.partitions.values()) {
       long here = partition.nextOffset - partition.firstOffset;
       kept += here;

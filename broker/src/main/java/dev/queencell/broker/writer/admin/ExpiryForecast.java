@@ -12,9 +12,10 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.PagedReads;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.sql.SQLException;
@@ -79,7 +80,7 @@ public final class ExpiryForecast {
   public void start(Consumer<ExpiringMessages> then) {
     if (ageMicros > 0 || visibility.ttlMicros() > 0) {
       queue.partitions.values().forEach(this::plan);
-      pagedOutAfter = queue.pagedOut.sums.backlog().messages() > 0 ? Position.START : null;
+      pagedOutAfter = queue.pagedOut.totals().backlog().messages() > 0 ? Position.START : null;
     }
     step(then);
   }
@@ -91,17 +92,18 @@ public final class ExpiryForecast {
       return;
     }
     if (reads.isEmpty()) {
-      queue.pagedOut.list(
-          new PagedReads.Listing(
-              Order.LAST_WRITE,
-              pagedOutAfter,
-              READ_ROWS_MAX,
-              true,
-              page -> {
-                page.partitions().forEach(this::plan);
-                pagedOutAfter = page.next();
-                step(then);
-              }));
+      PagedQueue.of(queue)
+          .list(
+              new PagedReads.Listing(
+                  Order.LAST_WRITE,
+                  pagedOutAfter,
+                  READ_ROWS_MAX,
+                  true,
+                  page -> {
+                    page.partitions().forEach(this::plan);
+                    pagedOutAfter = page.next();
+                    step(then);
+                  }));
       return;
     }
     reader.ask(

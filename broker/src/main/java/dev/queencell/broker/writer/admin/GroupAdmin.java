@@ -8,17 +8,16 @@ import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
-import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.Requeue;
 import dev.queencell.broker.writer.inbox.WriterCommand;
+import dev.queencell.broker.writer.paging.PagedChanges;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedChanges;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
@@ -156,11 +155,11 @@ public record GroupAdmin(
     }
     growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
     var group = directory.group(queue, key.group());
-    var kind = neverSkips(seek, queue) ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK;
-    if (seek.isByTime() && queue.pagedOut.awaitsCleanup(group)) {
+
+    if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
       return false;
     }
-    new PagedChanges(queue.pagedOut).place(group, kind, seek.sinceMicros());
+    PagedChanges.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
     queue.idle.sought(group, null, seek);
     errors.forgetPagedOut(group);
     queue.size.readersChanged();
@@ -174,8 +173,7 @@ public record GroupAdmin(
 
   /** Restarts a group's replay at the oldest partitions, after a seek of the whole queue. */
   public void restartReplay(CursorKey key) {
-    named(key.tenant(), key.group(), key.queue())
-        .forEach(group -> new ReplayWindow(cursors, group).restart());
+    named(key.tenant(), key.group(), key.queue()).forEach(cursors::restartReplay);
   }
 
   /** How many partitions a step of a seek has taken, and how many of them were there. */
@@ -234,7 +232,7 @@ public record GroupAdmin(
 
   private int delete(Group group, boolean deleteMetadata) {
     parked.endEmpty(group);
-    int deleted = (int) group.queue.pagedOut.sums.readBy(group).partitions();
+    int deleted = (int) group.queue.pagedOut.totals().readBy(group).partitions();
     for (var partition : group.queue.partitions.values()) {
       var cursor = partition.cursor(group);
       if (cursor != null) {

@@ -8,6 +8,7 @@ import dev.queencell.broker.writer.ack.RecentErrors;
 import dev.queencell.broker.writer.delivery.CursorLag;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -112,9 +113,9 @@ public record GroupStates(
   }
 
   private static GroupState.PagedCursors pagedOut(Group group) {
-    var paged = group.queue.pagedOut;
-    long count = paged.sums.readBy(group).partitions();
-    var backlog = paged.sums.backlogOf(group);
+    var paged = PagedQueue.of(group.queue);
+    long count = paged.totals().readBy(group).partitions();
+    var backlog = paged.totals().backlogOf(group);
     return count == 0
         ? GroupState.PagedCursors.NONE
         : new GroupState.PagedCursors(
@@ -123,7 +124,7 @@ public record GroupStates(
             backlog.messages(),
             backlog.open().messages(),
             backlog.open().waiting(),
-            paged.groups.get(group).hasConsumed);
+            paged.hasConsumed(group));
   }
 
   private GroupState.Cursor of(GroupCursor cursor) {

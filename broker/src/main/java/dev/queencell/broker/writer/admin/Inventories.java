@@ -34,7 +34,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       long deadLetterBytes) {
     public static Size of(Queue queue) {
       var partitions = queue.partitions.values();
-      var pagedOut = queue.pagedOut.sums;
+      var pagedOut = queue.pagedOut.totals();
       return new Size(
           queue.key.name(),
           queue.partitionCount(),
@@ -167,7 +167,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       long print =
           queue.id * MIX
               + queue.bytesBesidePartitions()
-              - MIX * queue.pagedOut.sums.backlog().bytes();
+              - MIX * queue.pagedOut.totals().backlog().bytes();
       for (var partition : queue.partitions.values()) {
         print = print * MIX + partition.id;
         print = print * MIX + partition.storedBytes();

@@ -7,11 +7,11 @@ import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
+import dev.queencell.broker.writer.paging.PagedChanges;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.PagedChanges;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -73,7 +73,7 @@ public record QueueAdmin(
     var before = queue.options;
 
     queue.change(namespace, task, options);
-    new PagedChanges(queue.pagedOut).optionsChanged(before);
+    PagedChanges.of(queue).optionsChanged(before);
     directory.write(queue);
     // The new options may release messages that the old ones held back.
     for (var partition : queue.partitions.values()) {

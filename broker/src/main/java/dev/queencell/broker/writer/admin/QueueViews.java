@@ -25,7 +25,7 @@ public final class QueueViews {
   public static QueueView of(
       Queue queue, String groupName, boolean withPartitions, Timeline timeline) {
     var group = groupName == null ? null : queue.groups.get(groupName);
-    var pagedOut = queue.pagedOut.sums;
+    var pagedOut = queue.pagedOut.totals();
     var backlog = groupName == null ? pagedOut.backlog() : pagedOut.depthOf(group);
     long retained = pagedOut.retained();
     long pending = backlog.messages();

@@ -140,8 +140,8 @@ final class Backfill {
 
   private static boolean mayHavePagedSources(Group group, long sinceMicros) {
     var paged = group.queue.pagedOut;
-    return paged.sums.outliving() > 0
-        && sinceMicros <= paged.newestMicros
+    return paged.totals().outliving() > 0
+        && sinceMicros <= paged.newestMicros()
         && group.queue.groups.values().stream()
             .anyMatch(other -> other != group && paged.hasDeferred(other));
   }

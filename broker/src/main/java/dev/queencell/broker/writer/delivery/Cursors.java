@@ -1,13 +1,12 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedChanges;
-import dev.queencell.broker.writer.state.PagedGroup;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -126,6 +125,28 @@ public record Cursors(
   }
 
   /**
+   * Empties a replay's window after a seek or subscription, if the queue is large enough to page.
+   */
+  public void restartReplay(Group group) {
+    if (group.queue.idle.mayPageOut()) {
+      group.replayedUpTo = PagedRows.Position.START;
+      group.removeReadyIf(GroupCursor::awaitsReplay);
+      group.queue.partitions.values().forEach(one -> addCursorIfAhead(group, one));
+      group.consumers.touch(null);
+    }
+  }
+
+  /** Gives an unread partition a cursor if the replay has not reached it, so that pops skip it. */
+  public void addCursorIfAhead(Group group, Partition partition) {
+    if (group.unread > 0
+        && partition.isFilled()
+        && group.isAheadOfReplay(partition)
+        && group.queue.charge.admitsSpareCursors()) {
+      var _ = need(partition, group.name);
+    }
+  }
+
+  /**
    * Places a cursor anew, as if nothing had been delivered from there on; its leases and its
    * suspension end.
    */
@@ -193,8 +214,7 @@ public record Cursors(
     group.seeded = true;
     group.queue.size.readersChanged();
     group.queue.filled.subscribe(group);
-    new PagedChanges(group.queue.pagedOut)
-        .place(group, PagedGroup.Placement.Kind.SUBSCRIPTION, sinceMicros);
+    group.queue.pagedOut.subscribe(group);
     if (group.mode.equals(Group.MODE_ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       if (toBackfill.isEmpty()) {
@@ -258,7 +278,7 @@ public record Cursors(
 
   private void sortReady(Group group) {
     group.sortReady(Map.of());
-    new ReplayWindow(this, group).restart();
+    restartReplay(group);
   }
 
   /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
@@ -274,7 +294,7 @@ public record Cursors(
           group.backfilling = false;
           if (isNeeded && group.seeding) {
             // No look-ahead has run in the partitions that were paged out during the backfill.
-            new PagedChanges(group.queue.pagedOut).searchJobsToDefer();
+            group.queue.pagedOut.searchJobsToDefer();
           }
           end(group, seeding);
         };
@@ -364,14 +384,11 @@ public record Cursors(
 
   /** Retention keeps all messages during a seeding, and looks again when a cursor changes. */
   private void resumeRetention(Group group) {
-    new PagedChanges(group.queue.pagedOut).readersChanged();
+    group.queue.pagedOut.readersChanged();
     var waiting =
         group.cursors().stream().filter(cursor -> cursor.partition.waitsForGroup).toList();
     // Some of these partitions may be paged out between two commits, so the pager looks once more.
-    writeWhile(
-        group::exists,
-        waiting.iterator(),
-        () -> new PagedChanges(group.queue.pagedOut).readersChanged());
+    writeWhile(group::exists, waiting.iterator(), () -> group.queue.pagedOut.readersChanged());
   }
 
   private static void write(GroupCursor placed) {

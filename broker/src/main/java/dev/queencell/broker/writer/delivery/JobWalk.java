@@ -1,10 +1,8 @@
 package dev.queencell.broker.writer.delivery;
 
-import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.IdlePartitions;
-import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -22,8 +20,8 @@ import java.util.stream.Stream;
  * until its turn has ended, whichever request has paged it in. So the walk misses none.
  */
 final class JobWalk implements IdlePartitions.Holder {
-  private static final int PAGE_MAX = 256;
-  private static final int SPARE_PARTITIONS = 4 * PAGE_MAX;
+
+  private static final int SPARE_PARTITIONS = 1_024;
 
   /** Small partitions have their turns together, and so share commits, up to this weight. */
   private static final int WEIGHT_MAX = 1_024;
@@ -167,18 +165,21 @@ final class JobWalk implements IdlePartitions.Holder {
     if (queue.idle.count() > idleMax) {
       // Raise the limit on each retry, or partitions too large to page out would stall the walk.
       idleMax++;
-      timeouts.alarmAt(queue.pagedOut.nowMicros() + RETRY_MICROS, then);
+      timeouts.alarmIn(RETRY_MICROS, then);
     } else {
-      queue.pagedOut.list(
-          new PagedReads.Listing(
-              Order.LAST_DUE, after, PAGE_MAX, true, page -> pageIn(page, then)));
+      queue.pagedOut.listWithJobs(
+          after,
+          (page, next) -> {
+            after = next;
+            pageIn(page, then);
+          });
     }
     return true;
   }
 
-  private void pageIn(PagedReads.Page page, Runnable then) {
-    after = page.next();
-    var ids = page.partitions().stream().filter(isWantedIfPagedOut).map(one -> one.id).toList();
+  private void pageIn(List<Partition> page, Runnable then) {
+
+    var ids = page.stream().filter(isWantedIfPagedOut).map(one -> one.id).toList();
     if (ids.isEmpty()) {
       then.run();
     } else {

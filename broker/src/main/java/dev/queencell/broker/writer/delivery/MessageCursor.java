@@ -226,7 +226,7 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  protected boolean isDeferralRefused() {
+  public boolean isDeferralRefused() {
     return lookAhead != null && lookAhead.isRefused();
   }
 
@@ -244,8 +244,8 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  protected long deferredBytes() {
-    long others = openCount() - offloaded().deferredCount();
+  public long deferredBytes() {
+    long others = (long) openCount() - offloaded().deferredCount();
     return others * DeferredMessages.ROW_OVERHEAD_BYTES + (deferred == null ? 0 : deferred.bytes());
   }
 

@@ -341,4 +341,8 @@ public final class MessageTimeouts {
       cursor.close(message);
     }
   }
+
+  void alarmIn(long micros, Runnable task) {
+    var _ = clock.atMicros(commit.nowMicros() + micros, task);
+  }
 }

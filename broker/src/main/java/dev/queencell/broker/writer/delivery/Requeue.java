@@ -83,7 +83,7 @@ public final class Requeue {
   private static boolean mayHavePagedCopies(Group group) {
     var paged = group.queue.pagedOut;
     return paged.hasDeferred(group)
-        && (paged.sums.outliving() > 0 || group.queue.groups.size() > 1);
+        && (paged.totals().outliving() > 0 || group.queue.groups.size() > 1);
   }
 
   /**

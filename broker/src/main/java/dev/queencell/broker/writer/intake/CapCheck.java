@@ -117,7 +117,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
             group ->
                 Map.entry(
                     group.name,
-                    queue.pagedOut.sums.backlogOf(group).partitions()
+                    queue.pagedOut.totals().backlogOf(group).partitions()
                         + sample.stream().filter(one -> one.pendingFor(group) > 0).count()))
         .filter(lag -> lag.getValue() > 0)
         .max(Map.Entry.comparingByValue())

@@ -8,8 +8,6 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedGroup;
-import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.util.Comparator;
@@ -31,7 +29,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
 
   /** When one of these walks is next due; the largest number for never. */
   long dueMicros(Queue queue) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     if (paged.undeferredAfter.isEnd() && !paged.hasOutdatedRows()) {
       return paged.dueMicros();
     }
@@ -41,7 +39,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
 
   /** Pages in the next partitions whose delayed backlog has fallen due. */
   boolean due(Queue queue, boolean isLoaded) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     boolean isDue = isLoaded && paged.dueMicros() <= commit.nowMicros() && queue.idle.admitsPage();
     if (!isDue && !paged.isDuePageAwaited) {
       return false;
@@ -51,7 +49,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   }
 
   private void takeDueBacklog(PartitionRead read, PagedReads.Page page) {
-    var paged = read.queue.pagedOut;
+    var paged = PagedQueue.of(read.queue);
     paged.isDuePageAwaited = false;
     read.queue.groups.values().forEach(group -> group.consumers.touch(null));
     for (int i = 0; i < read.rows.size(); i++) {
@@ -70,7 +68,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
 
   /** Pages in the next partitions in which a group may have got a delayed job back. */
   boolean pageInUndeferred(Queue queue) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     if (paged.groups.values().stream().allMatch(own -> own.backlogAfter().isEnd())) {
       paged.undeferredAfter = Position.END;
     }
@@ -104,7 +102,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
    * expire sooner than their partition's row says.
    */
   boolean pageInOutdated(Queue queue) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     if (!paged.hasOutdatedRows() || !queue.idle.admitsPage() || queue.idle.hasHeldBacklog()) {
       return false;
     }
@@ -129,7 +127,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         (_, page) -> {
           page.partitions().stream().filter(isWanted).forEach(one -> pageIn.take(one));
           reached.accept(Objects.requireNonNullElse(page.next(), Position.END));
-          queue.pagedOut.changed();
+          PagedQueue.of(queue).changed();
         });
   }
 
@@ -138,7 +136,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
    * any group, so the search goes on up to the due time of its best result.
    */
   boolean pageInNextDue(Queue queue) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     if (!paged.hasDeferred() || paged.dueMicros() <= commit.nowMicros()) {
       return false;
     }

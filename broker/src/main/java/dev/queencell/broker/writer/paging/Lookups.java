@@ -138,7 +138,7 @@ public final class Lookups {
   boolean start(Queue queue) {
     var named = new Named();
     int size = pageIn.pageSize(queue);
-    for (var lookups = queue.pagedOut.reads.lookups.iterator();
+    for (var lookups = PagedQueue.of(queue).reads.lookups.iterator();
         lookups.hasNext() && named.size() < size; ) {
       var lookup = lookups.next();
       lookup.names().stream().limit(size - named.size()).forEach(named.names::add);
@@ -151,7 +151,7 @@ public final class Lookups {
     int rows = named.size() * (1 + queue.groups.size() + asked.read.searchesMax());
     if (rows > SHARED_ROWS_OF_QUEUE_MAX
         || queue.pagedOut.hasDeferred()
-        || queue.pagedOut.hasOutdatedRows()) {
+        || PagedQueue.of(queue).hasOutdatedRows()) {
       ask(queue.key.tenant(), List.of(asked));
     } else {
       shared.add(asked);
@@ -205,7 +205,7 @@ public final class Lookups {
       asked.named.names.remove(row.identity().name());
       asked.named.ids.remove(row.identity().id());
     }
-    var lookups = asked.read.queue.pagedOut.reads.lookups;
+    var lookups = PagedQueue.of(asked.read.queue).reads.lookups;
     // A resumed work may add a lookup, which this read does not serve.
     for (int left = lookups.size(); left > 0; left--) {
       var first = lookups.element();

@@ -4,11 +4,9 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -37,7 +35,7 @@ public record PageIn(
   /** Ends a read; false when its rows must not be used. */
   boolean end(PartitionRead read) {
     commit.pagingDue.add(read.queue);
-    return read.queue.pagedOut.reads.end(read.rows)
+    return PagedQueue.of(read.queue).reads.end(read.rows)
         && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
   }
 
@@ -87,7 +85,7 @@ public record PageIn(
       BiConsumer<PagedRows.Sum, List<Partition>> then) {
     var read = PartitionRead.begin(queue, true);
     int pageSize = pageSize(queue);
-    var reads = queue.pagedOut.reads;
+    var reads = PagedQueue.of(queue).reads;
     int rows = Math.clamp(reads.scanRows, pageSize, SCAN_PAGES_MAX * pageSize);
     var scan = new PagedRows.Scan(queue.id, after, rows, summable, queue.storedSize());
     reader.ask(
@@ -129,7 +127,7 @@ public record PageIn(
     for (var group : partition.queue.groups.values()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);
-        new ReplayWindow(cursors, group).addCursorIfAhead(partition);
+        cursors.addCursorIfAhead(group, partition);
         group.consumers.touch(partition.name);
       }
     }

@@ -5,7 +5,6 @@ import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.EndedLeases;
 import dev.queencell.broker.writer.delivery.MessageCursor;
-import dev.queencell.broker.writer.delivery.ReplayWindow;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.DueTimes;
@@ -59,8 +58,8 @@ public record PageOut(
       commit.dropPagedOut();
       cache.pagedOut(removed);
       queue.groups.values().forEach(Group::dropPagedOut);
-      if (queue.pagedOut.sums.backlog().messages() > 0) {
-        commit.later(queue.pagedOut::touchLaggingGroups);
+      if (PagedQueue.of(queue).sums.backlog().messages() > 0) {
+        commit.later(PagedQueue.of(queue)::touchLaggingGroups);
       }
     }
 
@@ -125,6 +124,10 @@ public record PageOut(
     if (leaves) {
       retention.cancel(partition);
       windows.remove(partition);
+      var queue = partition.queue;
+      if (!queue.pagedOut.hasBegun()) {
+        directory.beginPaging(queue, open -> new PagedQueue(queue, open));
+      }
       directory.pageOut(partition);
     }
     return leaves;
@@ -231,7 +234,9 @@ public record PageOut(
     // A pop by namespace that waits for room is not among the group's consumers.
     boolean awaitsRoom = group.starvedCursors > 0 && hasPoppedLately(group);
     return !group.isAheadOfReplay(partition)
-        && (group.consumers.awaitsAny() || awaitsRoom || group.queue.pagedOut.pagesInFor(group));
+        && (group.consumers.awaitsAny()
+            || awaitsRoom
+            || PagedQueue.of(group.queue).pagesInFor(group));
   }
 
   private boolean hasPoppedLately(Group group) {

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.WriterClock;
@@ -55,7 +54,7 @@ public record Pager(
     int rowsLeft = COMMIT_ROWS + ROWS_PER_SEGMENT * commit.rows().segmentCount();
     while (isDue()) {
       var queue = commit.pagingDue.getFirst();
-      if (!queue.pagedOut.reads.isUnderWay()) {
+      if (!PagedQueue.of(queue).reads.isUnderWay()) {
         rowsLeft -= visit(queue, rowsLeft);
       }
       commit.pagingDue.remove(queue);
@@ -89,7 +88,8 @@ public record Pager(
       // One read may page in more than one commit pages out, so the next commit pages out first.
       commit.later(() -> commit.pagingDue.add(queue));
     } else if (!startRead(queue, isLoaded)) {
-      long read = Math.min(retention.pagedOutDueMicros(queue), walks.delays().dueMicros(queue));
+      long read =
+          Math.min(PagedQueue.of(queue).expiryMicros(retention), walks.delays().dueMicros(queue));
       long due =
           Math.min(
               Math.max(queue.idle.dueMicros(), now + STEP_PAUSE_MICROS),
@@ -115,7 +115,7 @@ public record Pager(
             one -> delays.due(one, isLoaded),
             one -> (isLoaded || one.idle.hasHolder()) && walks.recount(one),
             one -> isLoaded && walks.expire(one));
-    int turn = queue.pagedOut.reads.turn++;
+    int turn = PagedQueue.of(queue).reads.turn++;
     if (turn % 2 == 0 && lookups.start(queue)) {
       return true;
     }
@@ -130,7 +130,7 @@ public record Pager(
 
   /** Lets the requests of a deleted queue go on; they find no partition. */
   private void endWaits(Queue queue) {
-    var reads = queue.pagedOut.reads;
+    var reads = PagedQueue.of(queue).reads;
     if (queue.pagedOut.hasBegun()) {
       reads.lookups.forEach(lookup -> commit.later(lookup.then()));
       reads.lookups.clear();

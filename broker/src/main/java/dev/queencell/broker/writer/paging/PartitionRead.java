@@ -12,8 +12,8 @@ import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -64,12 +64,12 @@ final class PartitionRead {
     groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
-    queue.pagedOut.groups.values().forEach(own -> notePlacements(own.placements));
+    PagedQueue.of(queue).groups.values().forEach(own -> notePlacements(own.placements));
   }
 
   /** Begins the queue's one read. */
   static PartitionRead begin(Queue queue, boolean withCursors) {
-    queue.pagedOut.reads.begin();
+    PagedQueue.of(queue).reads.begin();
     return new PartitionRead(queue, withCursors);
   }
 
@@ -172,7 +172,7 @@ final class PartitionRead {
   }
 
   private boolean isPurged(PagedRows.Row row) {
-    return row.epoch() < queue.pagedOut.purgedEpoch
+    return row.epoch() < PagedQueue.of(queue).purgedEpoch
         && (row.contents().firstOffset() < row.contents().nextOffset()
             || row.deferred().rows() > 0);
   }
@@ -199,14 +199,16 @@ final class PartitionRead {
     partition.usedAtSeconds =
         (int)
             TimeUnit.MICROSECONDS.toSeconds(
-                Math.max(row.usedMicros(), isPurged ? queue.pagedOut.purgedAtMicros : 0));
+                Math.max(row.usedMicros(), isPurged ? PagedQueue.of(queue).purgedAtMicros : 0));
     partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
-    queue.pagedOut.groups.forEach(
-        (group, own) -> {
-          if (readsCursors) {
-            addCursor(cursors, partition, group, own.placements);
-          }
-        });
+    PagedQueue.of(queue)
+        .groups
+        .forEach(
+            (group, own) -> {
+              if (readsCursors) {
+                addCursor(cursors, partition, group, own.placements);
+              }
+            });
     return partition;
   }
 

@@ -4,15 +4,11 @@ import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.ReplayWindow;
+import dev.queencell.broker.writer.paging.PagedQueue.Expiry;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedChanges;
-import dev.queencell.broker.writer.state.PagedGroup;
-import dev.queencell.broker.writer.state.PagedOut.Expiry;
-import dev.queencell.broker.writer.state.PagedReads;
 import dev.queencell.broker.writer.state.Queue;
 import java.util.Collections;
 import java.util.Comparator;
@@ -40,7 +36,7 @@ public record Walks(
   private static final int UNSCANNED_MAX = 5_000;
 
   boolean list(Queue queue) {
-    var listings = queue.pagedOut.reads.listings;
+    var listings = PagedQueue.of(queue).reads.listings;
     if (listings.isEmpty()) {
       return false;
     }
@@ -71,7 +67,7 @@ public record Walks(
    * Pages in the next partitions with a backlog of a group whose pop asks, or that lacks a sample.
    */
   boolean replay(Queue queue, boolean withSamples) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
@@ -94,7 +90,7 @@ public record Walks(
   }
 
   private void takeBacklog(Group group, PagedGroup own, PagedReads.Page page) {
-    var paged = group.queue.pagedOut;
+    var paged = PagedQueue.of(group.queue);
     var reached = Objects.requireNonNullElse(page.next(), Position.END);
     own.foundNothing = true;
     // Unless a pop has asked, one partition is enough, as a sample of the lag.
@@ -131,7 +127,7 @@ public record Walks(
   }
 
   boolean recount(Queue queue) {
-    var recount = queue.pagedOut.recount();
+    var recount = PagedQueue.of(queue).recount();
     if (recount != null) {
       var step = recount.nextStep();
       pageIn.scan(
@@ -144,9 +140,9 @@ public record Walks(
    * Pages in the next partitions that are due for retention, which then treats them like any other.
    */
   boolean expire(Queue queue) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     long now = commit.nowMicros();
-    if (retention.pagedOutDueMicros(queue) > now) {
+    if (PagedQueue.of(queue).expiryMicros(retention) > now) {
       paged.expiring.clear();
       return false;
     }
@@ -159,19 +155,19 @@ public record Walks(
         Collections.min(
             List.of(Expiry.values()),
             Comparator.comparingLong(
-                one -> retention.reachesMicros(queue, one, paged.expiresAfter.get(one))));
+                one -> paged.reachesMicros(retention, one, paged.expiresAfter.get(one))));
     pageIn.read(
         queue, rule.order, paged.expiresAfter.get(rule), (read, page) -> takeDue(rule, read, page));
     return true;
   }
 
   private void takeDue(Expiry rule, PartitionRead read, PagedReads.Page page) {
-    var paged = read.queue.pagedOut;
+    var paged = PagedQueue.of(read.queue);
     var after = Objects.requireNonNullElse(page.next(), Position.END);
     for (int i = 0; i < read.rows.size(); i++) {
       var position = read.rows.get(i).positionIn(rule.order);
       var partition = page.partitions().get(i);
-      if (retention.reachesMicros(read.queue, rule, position)
+      if (paged.reachesMicros(retention, rule, position)
           > commit.nowMicros() + EXPIRY_LEAD_MICROS) {
         after = Position.before(position.micros());
         break;
@@ -197,8 +193,8 @@ public record Walks(
 
   /** Keeps loads quick, see {@link PagedRows#countLoaded}. This read excludes no other. */
   void scanLoaded(Queue queue) {
-    if (queue.pagedOut.unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
-      queue.pagedOut.unscanned = 0;
+    if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
+      PagedQueue.of(queue).unscanned = 0;
       reader.ask(queue.key.tenant(), stored -> stored.paged().countLoaded(queue.id), _ -> {});
     }
   }

@@ -6,7 +6,8 @@ import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.ReplayWindow;
+import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.paging.ReplayWindow;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
@@ -286,7 +287,7 @@ public final class PopMatch {
         && !parked.awaitsRoom(pop)
         && !pop.isOver()
         && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
-        && (group.queue.pagedOut.hasDelayedBacklog(group)
+        && (PagedQueue.of(group.queue).hasDelayedBacklog(group)
             || (group.queue.defersJobs() && group.isReplaying()));
   }
 
@@ -348,7 +349,7 @@ public final class PopMatch {
         register(group, pop);
         group.popped();
         pop.asks(group);
-        fetching |= group.queue.pagedOut.pagesInFor(group) || group.fetching > 0;
+        fetching |= PagedQueue.of(group.queue).pagesInFor(group) || group.fetching > 0;
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);

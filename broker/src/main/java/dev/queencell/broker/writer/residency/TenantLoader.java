@@ -6,6 +6,7 @@ import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.SpanCursor;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
@@ -66,7 +67,7 @@ public final class TenantLoader {
     boolean isBuilt =
         drain(rows.queues, row -> queues.put(row.id(), directory.load(row)))
             && drain(rows.groups, this::addGroup)
-            && drain(rows.paging, row -> directory.loadPaging(queues.get(row.queueId()), row))
+            && drain(rows.paging, row -> PagedQueue.load(directory, queues.get(row.queueId()), row))
             && drain(rows.partitions, this::addPartition)
             && drain(rows.cursors, this::addCursor)
             && restoreSavedEntries();

@@ -8,6 +8,7 @@ import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.inbox.Inbox;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -55,7 +56,7 @@ public record TenantUnloader(
     if (reader.isReadingFor(tenant)
         || isWaitedFor.test(tenant)
         || queues.stream()
-            .anyMatch(queue -> queue.pagedOut.reads.isBusy() || queue.idle.hasHolder())) {
+            .anyMatch(queue -> PagedQueue.of(queue).isReading() || queue.idle.hasHolder())) {
 
       return true;
     }
@@ -102,8 +103,8 @@ public record TenantUnloader(
       if (queue.options.sqs() != null && queue.options.sqs().runningMove() != null) {
         return 0;
       }
-      micros = Math.min(micros, queue.pagedOut.wakeMicros());
-      micros = Math.min(micros, retention.pagedOutDueMicros(queue));
+      micros = Math.min(micros, PagedQueue.of(queue).wakeMicros());
+      micros = Math.min(micros, PagedQueue.of(queue).expiryMicros(retention));
       for (var partition : queue.partitions.values()) {
         micros = Math.min(micros, retention.wakeMicros(partition));
         for (var cursor : partition.cursors()) {

@@ -4,12 +4,10 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.rule.RetentionPolicy;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.writer.dedup.DedupBudget;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.PagedOut.Expiry;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -159,7 +157,8 @@ public final class RetentionSchedule {
     return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros, seconds);
   }
 
-  private long cleanupMicros(Queue queue) {
+  /** How long an empty partition stays after its last use. */
+  public long cleanupMicros(Queue queue) {
     var options = queue.options;
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
@@ -231,36 +230,6 @@ public final class RetentionSchedule {
       return partition.due.at;
     }
     return partition.waitsForGroup ? Long.MAX_VALUE : dueMicros(partition);
-  }
-
-  /** When retention next needs one of a queue's paged-out partitions. */
-  public long pagedOutDueMicros(Queue queue) {
-    long micros = Long.MAX_VALUE;
-    if (queue.pagedOut.count() > 0) {
-      for (var rule : Expiry.values()) {
-        micros =
-            Math.min(micros, reachesMicros(queue, rule, queue.pagedOut.expiresAfter.get(rule)));
-      }
-    }
-    return micros;
-  }
-
-  /**
-   * When a rule reaches a position among the paged-out partitions; the largest number for never.
-   */
-  public long reachesMicros(Queue queue, Expiry rule, Position position) {
-    if (position.isEnd()) {
-      return Long.MAX_VALUE;
-    }
-    if (rule == Expiry.DISUSE) {
-      return commit.timeline().ageFrom(position.micros()) + cleanupMicros(queue);
-    }
-    if (rule == Expiry.AGE && position.micros() <= queue.pagedOut.purgedAtMicros) {
-      return 0;
-    }
-    int seconds =
-        rule == Expiry.AGE ? queue.retention.allSeconds() : queue.retention.completedSeconds();
-    return seconds == 0 ? Long.MAX_VALUE : expiryMicros(position.micros(), seconds);
   }
 
   /** Whether every group has completed a partition's oldest message. */

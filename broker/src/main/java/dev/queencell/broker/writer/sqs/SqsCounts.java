@@ -45,7 +45,7 @@ public final class SqsCounts {
       return;
     }
 
-    waiting = queue.pagedOut.sums.depthOf(queue.groups.get(PopRequest.QUEUE_MODE)).messages();
+    waiting = queue.pagedOut.totals().depthOf(queue.groups.get(PopRequest.QUEUE_MODE)).messages();
     for (var partition : queue.partitions.values()) {
       var cursor = partition.cursor(PopRequest.QUEUE_MODE);
       long from = partition.firstOffset;

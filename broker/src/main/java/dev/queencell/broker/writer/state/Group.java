@@ -62,7 +62,7 @@ public final class Group {
   public int seedings;
 
   /** The group was being seeded when its queue's paging state was last stored. */
-  boolean wasSeeding;
+  private boolean wasSeeding;
 
   /** The cursors with messages to deliver, longest ready first; an entry may be stale. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
@@ -323,7 +323,7 @@ public final class Group {
   }
 
   /** Notes that a deferred message with a due time is paged out. */
-  void pagedOutUntil(long dueMicros) {
+  public void pagedOutUntil(long dueMicros) {
     nextDue = dueMicros < nextDueMicros ? null : nextDue;
   }
 
@@ -374,11 +374,20 @@ public final class Group {
     out.number(replayedUpTo.micros()).text(replayedUpTo.name());
   }
 
-  void saveTerms(StateOutput out) {
+  public void saveTerms(StateOutput out) {
     out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
   }
 
-  void restoreTerms(StateInput in) {
+  /**
+   * Notes an unfinished seeding. Its backfill needs the storage quota, which otherwise comes with a
+   * pop.
+   */
+  public void restoreSeeding(StateInput in) {
+    wasSeeding = true;
+    restoreTerms(in);
+  }
+
+  private void restoreTerms(StateInput in) {
     terms = in.optional(() -> MessageLimits.ordinary(in.integer()).deferring(in.number()));
   }
 

@@ -179,12 +179,12 @@ public abstract class GroupCursor {
   }
 
   /** What the open messages count towards the storage quota while the partition is paged out. */
-  protected long deferredBytes() {
+  public long deferredBytes() {
     return 0;
   }
 
   /** Whether the next new message is a delayed job for whose deferral there was no room. */
-  protected boolean isDeferralRefused() {
+  public boolean isDeferralRefused() {
     return false;
   }
 

@@ -91,7 +91,7 @@ public final class IdlePartitions {
 
   /** The partitions that count against the plan's cap. */
   public int withWork() {
-    return withWork + queue.pagedOut.withWork;
+    return withWork + queue.pagedOut.withWork();
   }
 
   /** The idle partitions in memory. */
@@ -200,7 +200,7 @@ public final class IdlePartitions {
     }
     if ((reviewAtMicros == Long.MAX_VALUE && isWorthReview())
         || excess() > 0
-        || queue.pagedOut.sums.backlog.messages() > 0) {
+        || queue.pagedOut.totals().backlog().messages() > 0) {
       commit.pagingDue.add(queue);
     }
   }
@@ -259,7 +259,7 @@ public final class IdlePartitions {
     return isPageable() && queue.partitionCount() > commit.sizes.kept();
   }
 
-  void setWork(Partition partition, boolean hasWork) {
+  public void setWork(Partition partition, boolean hasWork) {
     withWork += Boolean.compare(hasWork, partition.hasWork);
     partition.hasWork = hasWork;
   }

@@ -51,7 +51,7 @@ public final class OpenCommit {
   public final SequencedSet<Queue> pagingDue = new LinkedHashSet<>();
 
   /** The queues whose {@link PagedOut} the commit stores. */
-  final Set<Queue> pagingChanged = new LinkedHashSet<>();
+  public final Set<Queue> pagingChanged = new LinkedHashSet<>();
 
   public final PagingSizes sizes;
   final PagingSizes shortSizes;
@@ -215,7 +215,7 @@ public final class OpenCommit {
         new PagedRow(
             partition.id,
             partition.contents(),
-            partition.queue.pagedOut.epoch,
+            partition.queue.pagedOut.epoch(),
             partition.usedMicros(),
             partition.backlogDueMicros(nowMicros()),
             partition.lastDueMicros,

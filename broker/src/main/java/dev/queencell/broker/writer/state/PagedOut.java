@@ -1,415 +1,82 @@
 package dev.queencell.broker.writer.state;
 
-import dev.queencell.broker.store.PagedRows;
-import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
+import dev.queencell.broker.store.Rows.PagingRow;
 import java.util.Collection;
-import java.util.EnumMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
+import java.util.function.BiConsumer;
 
 /**
- * All that memory knows of a queue's paged-out partitions. Its size does not depend on their
- * number, and the commit that changes it stores it.
- *
- * <p>A subscription, a seek or a purge of the whole queue changes no row of a paged-out partition.
- * It begins a new <em>epoch</em> and is recorded here; a partition of an earlier epoch gets the
- * change when it is read. See {@link PagedChanges}.
+ * What a queue and its cursors ask and tell the package {@code paging} about the queue's paged-out
+ * partitions.
  */
-public final class PagedOut {
-  /** Shared by the queues that have never paged out a partition, and never changed. */
-  static final PagedOut NONE = new PagedOut(null, null);
-
-  /** A rule of retention, with the order in which it reaches partitions. */
-  public enum Expiry {
-    /** Also reaches the partitions that a purge has emptied. */
-    AGE(Order.OLDEST_MESSAGE),
-    COMPLETION(Order.OLDEST_MESSAGE),
-    DISUSE(Order.LAST_USE);
-
-    public final Order order;
-
-    Expiry(Order order) {
-      this.order = order;
-    }
-  }
-
-  public PagedSums sums = new PagedSums();
-
-  public final PagedReads reads = new PagedReads();
-  public final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
-
-  /** For each rule, the position up to which no partition needs it. */
-  public final Map<Expiry, Position> expiresAfter = new EnumMap<>(Expiry.class);
-
-  /** The partitions that were paged in for retention, and may still wait for it. */
-  public final List<Partition> expiring = new ArrayList<>(0);
-
-  /** Up to here, in the order of due times, no partition has a delayed backlog. */
-  public Position dueAfter = Position.END;
-
-  /** A pop waits for the page after {@link #dueAfter}. */
-  public boolean isDuePageAwaited;
-
-  /**
-   * After this position, by last due times, a group's next message may be a job that has yet to be
-   * deferred.
-   */
-  public Position undeferredAfter = Position.END;
-
-  /**
-   * After this position, by last due times, the rows of deferred messages may have yet to follow a
-   * change of the whole queue.
-   */
-  public Position outdatedAfter = Position.END;
-
-  long epoch = 1;
-
-  /** The partitions of earlier epochs are empty, whatever their rows say. */
-  public long purgedEpoch;
-
-  /** The time of that purge; 0 once retention has seen all its partitions. */
-  public long purgedAtMicros;
-
-  /** The time of the newest message that was ever paged out. */
-  public long newestMicros;
-
-  /** The partitions that have left since the last {@link PagedRows#countLoaded}. */
-  public int unscanned;
-
-  /** No name is longer, or as long and greater. So ascending ids as names need no lookup. */
-  String lastName = "";
-
-  /** The longest {@link Partition#spanMicros} that was ever paged out. */
-  long spanMicrosMax;
-
-  /**
-   * How many of the partitions left with work. Which ones is not stored: the first that return with
-   * a backlog get it.
-   */
-  int withWork;
-
-  Recount recount;
-
-  final Queue queue;
-  private final OpenCommit commit;
-
-  PagedOut(Queue queue, OpenCommit commit) {
-    this.queue = queue;
-    this.commit = commit;
-    Stream.of(Expiry.values()).forEach(rule -> expiresAfter.put(rule, Position.END));
-  }
-
+public interface PagedOut {
   /** Whether the queue has ever paged out a partition. */
-  public boolean hasBegun() {
-    return queue != null;
-  }
+  boolean hasBegun();
 
-  public long count() {
-    return sums.stored.partitions();
-  }
+  long count();
 
-  public int withWork() {
-    return withWork;
-  }
+  /** See {@link IdlePartitions}. */
+  int withWork();
+
+  PagedTotals totals();
+
+  /** Whether the backlogs in the totals are only upper bounds. */
+  boolean isCounting();
+
+  /** The queue's backlog; during a recount, a lower bound. */
+  long backlogAtLeast();
 
   /** Whether some of the partitions have deferred messages, or may have. */
-  public boolean hasDeferred() {
-    return sums.deferredBytes() > 0;
-  }
+  boolean hasDeferred();
 
   /** Whether some of those messages belong to a group. */
-  public boolean hasDeferred(Group group) {
-    return sums.backlogOf(group).open().messages() > 0;
-  }
+  boolean hasDeferred(Group group);
 
-  /** See {@link #outdatedAfter}. */
-  public boolean hasOutdatedRows() {
-    return !outdatedAfter.isEnd();
-  }
+  /** The time of the newest message that was ever paged out. */
+  long newestMicros();
+
+  /** Up to here, by last writes, no partition has a backlog of a group, which may be null. */
+  Position backlogAfter(Group group);
+
+  /** After this position, a group's replay reads its next page. */
+  Position replayAfter(Group group);
 
   /** Whether only a lookup can tell if the queue has a partition. PostgreSQL stores no NUL. */
-  public boolean mayHold(String name) {
-    return count() > 0
-        && !isBeyondLast(name)
-        && !queue.partitions.containsKey(name)
-        && name.indexOf(0) < 0;
-  }
-
-  private boolean isBeyondLast(String name) {
-    return name.length() == lastName.length()
-        ? name.compareTo(lastName) > 0
-        : name.length() > lastName.length();
-  }
+  boolean mayHold(String name);
 
   /**
    * Pages in those of some partitions that exist, and then runs a task while they are in memory.
    */
-  public void lookUp(Collection<String> names, Collection<Long> ids, Runnable then) {
-    reads.lookups.add(new PagedReads.Lookup(new ArrayDeque<>(names), new ArrayDeque<>(ids), then));
-    commit.pagingDue.add(queue);
-  }
+  void lookUp(Collection<String> names, Collection<Long> ids, Runnable then);
 
-  public void list(PagedReads.Request listing) {
-    if (!hasBegun()) {
-      listing.then().accept(PagedReads.Page.EMPTY);
-    } else {
-      reads.listings.add(listing);
-      commit.pagingDue.add(queue);
-    }
-  }
+  /** Reads a page of the partitions with delayed jobs. The next position is null at the end. */
+  void listWithJobs(Position after, BiConsumer<List<Partition>, Position> then);
 
-  /** Has the open commit store this state, and the pager review the queue. */
-  public void changed() {
-    withWork = (int) Math.min(withWork, sums.backlog().partitions());
-    if (!queue.charge.isReleased()) {
-      commit.pagingChanged.add(queue);
-    }
-    commit.pagingDue.add(queue);
-  }
-
-  public long nowMicros() {
-    return commit.nowMicros();
-  }
-
-  /**
-   * The position, by last due times, in front of all partitions with a delay that runs at a time.
-   */
-  public Position beforeDelaysRunningAt(long micros) {
-    // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
-    return Position.before(micros - LongStream.of(commit.timeline().excesses()).max().orElse(0));
-  }
-
-  PagedGroup of(Group group) {
-    return groups.computeIfAbsent(group, _ -> new PagedGroup());
-  }
-
-  boolean isCaughtUp(Group group) {
-    return backlogAfter(group).isEnd();
-  }
-
-  /** See {@link PagedGroup#backlogAfter}; the end for null. */
-  public Position backlogAfter(Group group) {
-    return groups.containsKey(group) ? of(group).backlogAfter() : Position.END;
-  }
-
-  /** See {@link PagedGroup#replayAfter}. */
-  public Position replayAfter(Group group) {
-    var own = groups.get(group);
-    return own == null ? Position.END : own.replayAfter;
-  }
-
-  /** The epoch of a group's last subscription or seek; 0 for none. */
-  public long lastPlacedEpoch(Group group) {
-    var own = groups.get(group);
-    return own == null || own.placements.isEmpty() ? 0 : own.placements.getLast().epoch();
-  }
-
-  /** Whether a group may have passed a message that was written since a time. */
-  public boolean mayHavePassed(Group group, long sinceMicros) {
-    return groups.containsKey(group)
-        && sinceMicros < Math.min(of(group).passedBeforeMicros, newestMicros + 1);
-  }
-
-  /** Selects the partitions where the group's last seek left every message since a time unread. */
-  public PagedRows.Summable notPassed(Group group, long sinceMicros) {
-    var seek = of(group).lastSeek();
-    return seek == null
-        ? new PagedRows.Summable(purgedEpoch, 0, 0)
-        : new PagedRows.Summable(
-            purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
-  }
-
-  /** The recount that is under way, or null. */
-  public Recount recount() {
-    return recount;
-  }
-
-  /** Whether the backlogs in the sums are only upper bounds. */
-  public boolean isCounting() {
-    return recount != null;
-  }
-
-  /** The queue's backlog; during a recount, a lower bound. */
-  long backlogAtLeast() {
-    return isCounting() ? recount.backlogSoFar() : sums.backlog().messages();
-  }
-
-  void beginRecount(boolean countsBytes) {
-    recount = new Recount(this, countsBytes || (isCounting() && recount.countsBytes));
-    discardRead();
-  }
-
-  void endRecount() {
-    recount = null;
-    queue.size.readersChanged();
-    changed();
-  }
+  /** The epoch of the partitions that are paged out now; it numbers the changes of the queue. */
+  long epoch();
 
   /** Returns an epoch that is later than those of all partitions that are paged out now. */
-  public long beginEpoch() {
-    discardRead();
-    return ++epoch;
-  }
+  long beginEpoch();
 
-  /** Discards the read under way, whose result would undo a change. */
-  void discardRead() {
-    reads.discard();
-    changed();
-  }
+  /** The epoch of a group's last subscription or seek; 0 for none. */
+  long lastPlacedEpoch(Group group);
 
-  /**
-   * Whether a group has no room for a seek by time, until the rows of the jobs that its earlier
-   * seeks have ended are deleted.
-   */
-  public boolean awaitsCleanup(Group group) {
-    return hasOutdatedRows() && groups.containsKey(group) && of(group).isFull();
-  }
+  void add(Partition partition);
 
-  // Single partitions.
+  void remove(Partition partition);
 
-  void add(Partition partition) {
-    withWork += partition.hasWork ? 1 : 0;
-    addToSums(partition, 1);
-    noteConsumed(partition);
-    notePositions(partition);
-    if (partition.firstOffset == partition.nextOffset) {
-      rewind(Expiry.DISUSE, partition.usedMicros());
-    } else {
-      rewind(Expiry.AGE, partition.oldestAtMicros);
-      if (!partition.waitsForGroup) {
-        rewind(Expiry.COMPLETION, partition.oldestAtMicros);
-      }
-    }
-    lastName = isBeyondLast(partition.name) ? partition.name : lastName;
-    newestMicros = Math.max(newestMicros, partition.newestAtMicros);
-    spanMicrosMax = Math.max(spanMicrosMax, partition.spanMicros());
-    unscanned++;
-  }
+  void lostDeadLetter(long partitionId);
 
-  void remove(Partition partition) {
-    if (withWork > 0 && !partition.isFinished()) {
-      withWork--;
-      queue.idle.setWork(partition, true);
-    }
-    addToSums(partition, -1);
-  }
+  void subscribe(Group group);
 
-  private void addToSums(Partition partition, int sign) {
-    sums.count(partition, sign);
-    if (isCounting()) {
-      recount.follow(partition, sign);
-    }
-    changed();
-  }
+  void forget(Group group);
 
-  void noteConsumed(Partition partition) {
-    for (var cursor : partition.cursors()) {
-      of(cursor.group).hasConsumed |= cursor.wasDelivered() && cursor.passed() >= 0;
-    }
-  }
+  /** Has retention look again for completed messages, and discards a read that is under way. */
+  void readersChanged();
 
-  private void notePositions(Partition partition) {
-    long dueMicros = partition.backlogDueMicros(nowMicros());
-    dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
-    for (var group : queue.groups.values()) {
-      var paged = of(group);
-      var cursor = partition.cursor(group);
-      if (cursor != null && cursor.passed() >= partition.firstOffset) {
-        paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
-      }
-      if (cursor == null && partition.pendingFor(group) > 0) {
-        paged.addBacklog(partition.writtenMicros(), false);
-      } else if (cursor != null && cursor.hasPending()) {
-        noteBacklog(cursor, dueMicros);
-      }
-    }
-  }
+  /** Has the pager look for delayed jobs that a group has got back. */
+  void searchJobsToDefer();
 
-  private void noteBacklog(GroupCursor cursor, long partitionDueMicros) {
-    var own = of(cursor.group);
-    long writtenMicros = cursor.partition.writtenMicros();
-    if (cursor.undelivered() > 0) {
-      own.addBacklog(writtenMicros, cursor.delayedUntilMicros() > nowMicros());
-    }
-    if (cursor.isDeferralRefused()) {
-      undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros);
-    }
-    if (cursor.openCount() > cursor.waitingCount()) {
-      own.addBacklog(writtenMicros, cursor.blockedUntilMicros() > nowMicros());
-    }
-    if (cursor.waitingCount() > 0) {
-      own.addBacklog(writtenMicros, true);
-      own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
-      cursor.group.pagedOutUntil(cursor.nextDeferredMicros());
-    }
-  }
-
-  void rewind(Expiry rule, long micros) {
-    expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
-  }
-
-  // Pops.
-
-  /** Requests pages of a group's backlog until its replay's window has a size. */
-  public void requestPages(Group group, int windowSize) {
-    var own = of(group);
-    own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
-    own.wantedSize = Math.max(own.wantedSize, windowSize);
-    commit.pagingDue.add(queue);
-  }
-
-  /** Whether pages of a group's backlog are on their way. */
-  public boolean pagesInFor(Group group) {
-    var own = groups.get(group);
-    return own != null && own.wantedSize > 0;
-  }
-
-  /** Whether a group's replay has paged out partitions whose next message was not due. */
-  public boolean hasDelayedBacklog(Group group) {
-    return groups.containsKey(group) && of(group).hasDelayedBacklog();
-  }
-
-  /** Whether a group has a delayed backlog of which some may have fallen due. */
-  public boolean hasDueBacklog(Group group) {
-    return hasDelayedBacklog(group) && dueAfter.micros() <= nowMicros();
-  }
-
-  public void requestDuePage() {
-    isDuePageAwaited = true;
-    commit.pagingDue.add(queue);
-  }
-
-  /** When the next delayed backlog falls due; the largest number for never. */
-  public long dueMicros() {
-    return hasDeferred() || groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
-        ? dueAfter.micros()
-        : Long.MAX_VALUE;
-  }
-
-  /**
-   * When the partitions next need their tenant in memory, retention aside; the largest number for
-   * never.
-   */
-  public long wakeMicros() {
-    if (isCounting() || hasOutdatedRows()) {
-      return 0;
-    }
-    return hasDeferred() ? dueMicros() : Long.MAX_VALUE;
-  }
-
-  /** Marks the groups with a paged-out backlog for the next match. */
-  public void touchLaggingGroups() {
-    groups.forEach(
-        (group, paged) -> {
-          if (!paged.backlogAfter().isEnd()) {
-            group.consumers.touch(null);
-          }
-        });
-  }
+  PagingRow toRow();
 }

@@ -149,7 +149,7 @@ public final class Partition {
   }
 
   /** When a delayed message is next due, or a deferred one expires; 0 for never. */
-  long backlogDueMicros(long nowMicros) {
+  public long backlogDueMicros(long nowMicros) {
     long first = Long.MAX_VALUE;
     for (var cursor : cursors) {
       long due = cursor.delayedUntilMicros();
@@ -205,7 +205,7 @@ public final class Partition {
   }
 
   /** The time between the oldest and the newest stored message. */
-  long spanMicros() {
+  public long spanMicros() {
     return segmentCount == 0 ? 0 : newestAtMicros - oldestAtMicros;
   }
 
@@ -279,7 +279,7 @@ public final class Partition {
   }
 
   /** The completed part of the bytes of some stored messages, of which so many are pending. */
-  static long completedBytes(long bytes, long stored, long pending) {
+  public static long completedBytes(long bytes, long stored, long pending) {
     return pending >= stored ? 0 : Math.round(bytes * (1 - (double) pending / stored));
   }
 
@@ -478,7 +478,7 @@ public final class Partition {
     return retained() > 0
         || (pagedRow != null
             && pagedRow.deferred().outliving() > 0
-            && queue.pagedOut.sums.outliving() > 0);
+            && queue.pagedOut.totals().outliving() > 0);
   }
 
   /** The deferred messages of a partition that is about to be paged out. */

@@ -53,7 +53,7 @@ public final class Queue {
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final IdlePartitions idle;
-  public PagedOut pagedOut = PagedOut.NONE;
+  public PagedOut pagedOut;
 
   /** What {@link #isCrowded} answered when retention last scheduled the partitions. */
   public boolean wasCrowded;
@@ -97,7 +97,9 @@ public final class Queue {
       Key key,
       TenantMeters.Counters meters,
       MemoryAccounting accounting,
-      OpenCommit commit) {
+      OpenCommit commit,
+      PagedOut unpaged) {
+    this.pagedOut = unpaged;
     this.idle = new IdlePartitions(this, commit);
     this.id = id;
     this.key = key;
@@ -192,8 +194,8 @@ public final class Queue {
   /** The part of {@link #retainedBytes} that no partition in memory has. */
   public long bytesBesidePartitions() {
     return copyBytes
-        + pagedOut.sums.stored.bytes()
-        + pagedOut.sums.deferredBytes()
+        + pagedOut.totals().stored().bytes()
+        + pagedOut.totals().deferredBytes()
         + partitionRowBytes();
   }
 

@@ -13,7 +13,6 @@ import dev.queencell.broker.store.Rows.Contents;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Rows.GroupRow;
 import dev.queencell.broker.store.Rows.HighestIds;
-import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Timeline;
@@ -48,6 +47,7 @@ public final class QueueDirectory {
   private final QueueMinutes history;
   private final TenantMeters meters;
   private final Tenants tenants;
+  private final PagedOut unpaged;
   private final Function<Group, Group.Consumers> newConsumers;
   private final TenantQueues queues = new TenantQueues();
 
@@ -76,6 +76,7 @@ public final class QueueDirectory {
       OpenCommit commit,
       QueueMinutes history,
       TenantMeters meters,
+      PagedOut unpaged,
       Function<Group, Group.Consumers> newConsumers) {
     this.all = all;
     this.tenants = tenants;
@@ -84,6 +85,7 @@ public final class QueueDirectory {
     this.commit = commit;
     this.history = history;
     this.meters = meters;
+    this.unpaged = unpaged;
     this.newConsumers = newConsumers;
     this.queueId = ids.queueId();
     this.partitionId = ids.partitionId();
@@ -284,7 +286,8 @@ public final class QueueDirectory {
       tenants.become(tenant, Tenant.State.LOADED, null);
       tenants.use(tenant, commit.nowMicros());
     }
-    return new Queue(id, new Queue.Key(tenant, name), meters.of(tenant), accounting, commit);
+    return new Queue(
+        id, new Queue.Key(tenant, name), meters.of(tenant), accounting, commit, unpaged);
   }
 
   /** Puts a queue's row, as it is now, into the open commit. */
@@ -409,9 +412,7 @@ public final class QueueDirectory {
   /** Takes an idle partition out of memory; its queue's sums go on counting it. */
   public void pageOut(Partition partition) {
     var queue = partition.queue;
-    if (!queue.pagedOut.hasBegun()) {
-      queue.pagedOut = new PagedOut(queue, commit);
-    }
+
     new DueTimes(partition).forgetIfEnded(commit);
     commit.pageOut(partition);
     queue.pagedOut.add(partition);
@@ -440,15 +441,11 @@ public final class QueueDirectory {
     pagedOutCount--;
   }
 
-  /** Restores what a queue, which has its groups, knows of its paged-out partitions. */
-  public void loadPaging(Queue queue, PagingRow row) {
-    queue.pagedOut = new PagedOut(queue, commit);
-    try {
-      PagingState.restore(queue, row);
-      noteDeferred(queue);
-    } finally {
-      pagedOutCount += queue.pagedOut.count();
-    }
+  /** Gives a queue its own paging state, before its first page-out or at its load. */
+  public void beginPaging(Queue queue, Function<OpenCommit, PagedOut> state) {
+    queue.pagedOut = state.apply(commit);
+    noteDeferred(queue);
+    pagedOutCount += queue.pagedOut.count();
   }
 
   private void noteDeferred(Queue queue) {
@@ -461,7 +458,7 @@ public final class QueueDirectory {
   public long pagedDeferredBytes(UUID tenant) {
     long bytes = 0;
     for (var queue : withPagedDeferred.of(tenant)) {
-      bytes += queue.pagedOut.sums.deferredBytes();
+      bytes += queue.pagedOut.totals().deferredBytes();
     }
     return bytes;
   }
@@ -473,8 +470,7 @@ public final class QueueDirectory {
 
   /** Adds the changed {@link PagedOut} of each queue to a commit that closes. */
   public void closePaging() {
-    commit.pagingChanged.forEach(
-        queue -> commit.rows().paging.states.add(PagingState.toRow(queue)));
+    commit.pagingChanged.forEach(queue -> commit.rows().paging.states.add(queue.pagedOut.toRow()));
     commit.pagingChanged.clear();
   }
 
@@ -511,7 +507,7 @@ public final class QueueDirectory {
 
   /** Deletes a group that has no cursors. */
   public void remove(Group group) {
-    new PagedChanges(group.queue.pagedOut).remove(group);
+    group.queue.pagedOut.forget(group);
     group.queue.groups.remove(group.name);
     group.queue.charge.count(group, -1);
     if (group.subscribes()) {
@@ -540,7 +536,7 @@ public final class QueueDirectory {
       partition.addDeadLetters(-1);
     } else if (queue.pagedOut.count() > 0) {
       queue.deadLetters.decrementAndGet();
-      queue.pagedOut.reads.lostDeadLetter(row.partitionId());
+      queue.pagedOut.lostDeadLetter(row.partitionId());
     }
   }
 

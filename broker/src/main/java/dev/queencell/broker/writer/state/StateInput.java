@@ -28,7 +28,7 @@ public final class StateInput {
     }
   }
 
-  boolean hasMore() {
+  public boolean hasMore() {
     return in.hasRemaining();
   }
 
@@ -74,7 +74,7 @@ public final class StateInput {
     return new Caller(optional(this::text), optional(this::text));
   }
 
-  String text() {
+  public String text() {
     return new String(bytes(), StandardCharsets.UTF_8);
   }
 

@@ -66,7 +66,7 @@ public final class StateOutput {
     return optional(caller.origin(), this::text).optional(caller.userAgent(), this::text);
   }
 
-  void text(String text) {
+  public void text(String text) {
     bytes(text.getBytes(StandardCharsets.UTF_8));
   }
 

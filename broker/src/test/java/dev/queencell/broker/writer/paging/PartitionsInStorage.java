@@ -28,4 +28,9 @@ public final class PartitionsInStorage {
     read.rows.forEach(row -> all.add(read.build(row, cursors)));
     return all;
   }
+
+  /** When the next delayed backlog falls due. */
+  public static long dueMicros(Queue queue) {
+    return PagedQueue.of(queue).dueMicros();
+  }
 }

@@ -40,6 +40,7 @@ class TailCacheTest {
             new Queue.Key(UUID.randomUUID(), "q"),
             null,
             new MemoryAccounting(0, _ -> false),
+            null,
             null);
     return new Partition(queue, 1, "p", 0, Contents.NONE);
   }

@@ -1,98 +1,17 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.PagedTotals;
+import dev.queencell.broker.writer.state.PagedTotals.Tally;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The sums of some paged-out partitions: what they store, and what is still to be completed. */
-public final class PagedSums {
-  /**
-   * The open messages of a backlog, none of which is leased.
-   *
-   * @param waiting those that were not due when their partition was paged out
-   * @param waitingPartitions the partitions whose whole backlog waits
-   * @param bytes of a group's rows; like {@code messages}, not kept for the backlog of a queue
-   */
-  public record Open(long messages, long waiting, long waitingPartitions, long bytes) {
-    static final Open NONE = new Open(0, 0, 0, 0);
-
-    Open plus(Open more, int sign) {
-      if (more.messages == 0) {
-        return this;
-      }
-      return messages + sign * more.messages <= 0
-          ? NONE
-          : new Open(
-              messages + sign * more.messages,
-              Math.max(0, waiting + sign * more.waiting),
-              Math.max(0, waitingPartitions + sign * more.waitingPartitions),
-              Math.max(0, bytes + sign * more.bytes));
-    }
-
-    void save(StateOutput out) {
-      out.number(messages).number(waiting).number(waitingPartitions).number(bytes);
-    }
-
-    static Open restore(StateInput in) {
-      return new Open(in.number(), in.number(), in.number(), in.number());
-    }
-  }
-
-  /**
-   * Partitions with their messages.
-   *
-   * @param filled the partitions that have some of those messages
-   * @param bytes as they count towards the storage quota
-   */
-  public record Tally(
-      long partitions, long filled, long messages, long segments, long bytes, Open open) {
-    static final Tally NONE = new Tally(0, 0, 0, 0, 0);
-
-    Tally(long partitions, long filled, long messages, long segments, long bytes) {
-      this(partitions, filled, messages, segments, bytes, Open.NONE);
-    }
-
-    /** The messages of a backlog that don't wait. */
-    public long ready() {
-      return Math.max(0, messages - open.waiting);
-    }
-
-    public long readyPartitions() {
-      return Math.max(0, partitions - open.waitingPartitions);
-    }
-
-    /** A recount also subtracts from tallies that it does not use, which stop at 0. */
-    Tally plus(Tally more, int sign) {
-      return new Tally(
-          Math.max(0, partitions + sign * more.partitions),
-          Math.max(0, filled + sign * more.filled),
-          Math.max(0, messages + sign * more.messages),
-          Math.max(0, segments + sign * more.segments),
-          Math.max(0, bytes + sign * more.bytes),
-          open.plus(more.open, sign));
-    }
-
-    /** The backlog of a reader that has completed none of the messages. */
-    Tally unread() {
-      return new Tally(filled, filled, messages, 0, bytes);
-    }
-
-    Tally withBytes(long other) {
-      return new Tally(partitions, filled, messages, segments, other, open);
-    }
-
-    Tally with(Open other) {
-      return new Tally(partitions, filled, messages, segments, bytes, other);
-    }
-
-    void save(StateOutput out) {
-      out.number(partitions).number(filled).number(messages).number(segments).number(bytes);
-    }
-
-    static Tally restore(StateInput in) {
-      return new Tally(in.number(), in.number(), in.number(), in.number(), in.number());
-    }
-  }
+/** Adds up some paged-out partitions. */
+final class PagedSums implements PagedTotals {
 
   /**
    * Deferred messages whose segments are gone, so that only their copies are stored.
@@ -120,7 +39,6 @@ public final class PagedSums {
 
   Tally stored = Tally.NONE;
 
-  /** Of each partition's slowest group; all messages where no group reads. */
   Tally backlog = Tally.NONE;
 
   /** The bytes of these tallies are not kept up to date. */
@@ -133,25 +51,25 @@ public final class PagedSums {
   /** The part of {@link #outliving} in the partitions that a group reads. */
   final Map<Group, Outliving> outlivingByGroup = new HashMap<>();
 
-  /** What the deferred messages count towards the storage quota. */
-  long deferredBytes() {
+  @Override
+  public long deferredBytes() {
     long bytes = 0;
-    if (backlog.messages > 0) {
+    if (backlog.messages() > 0) {
       for (var tally : backlogByGroup.values()) {
-        bytes += tally.open.bytes;
+        bytes += tally.open().bytes();
       }
     }
     return bytes;
   }
 
-  /** The messages that are stored only as the copies of deferred messages. */
+  @Override
   public long outliving() {
     return outliving.messages;
   }
 
-  /** The stored messages, in segments or as copies. */
+  @Override
   public long retained() {
-    return stored.messages + outliving();
+    return stored.messages() + outliving();
   }
 
   Outliving outlivingReadBy(Group group) {
@@ -164,24 +82,27 @@ public final class PagedSums {
     outlivingByGroup.put(group, outliving);
   }
 
+  @Override
   public Tally stored() {
     return stored;
   }
 
+  @Override
   public Tally backlog() {
     return backlog;
   }
 
-  /** The partitions that a group reads; none for null. */
+  @Override
   public Tally readBy(Group group) {
     return readByGroup.getOrDefault(group, Tally.NONE);
   }
 
+  @Override
   public Tally backlogOf(Group group) {
     return backlogByGroup.getOrDefault(group, Tally.NONE);
   }
 
-  /** A group's backlog, with all messages of the partitions that the group does not read. */
+  @Override
   public Tally depthOf(Group group) {
     var unread = outliving.plus(outlivingReadBy(group), -1);
     var unreadCopies = new Tally(0, unread.emptyPartitions, unread.messages, 0, 0);
@@ -219,7 +140,7 @@ public final class PagedSums {
           outlivingByGroup.put(group, outlivingReadBy(group).plus(copies, sign));
         }
         isRead = true;
-        pending = Math.max(pending, ofGroup.messages);
+        pending = Math.max(pending, ofGroup.messages());
         ready = Math.max(ready, ofGroup.ready());
       }
     }
@@ -234,7 +155,8 @@ public final class PagedSums {
       return Tally.NONE;
     }
     long bytes =
-        partition.bytes - Partition.completedBytes(partition.bytes, partition.messages, pending);
+        partition.bytes()
+            - Partition.completedBytes(partition.bytes(), partition.messages(), pending);
     return new Tally(
         1, 1, pending, 0, bytes, new Open(open, waiting, waiting == pending ? 1 : 0, openBytes));
   }
@@ -251,9 +173,9 @@ public final class PagedSums {
 
   /** Sets the queue's backlog from those of its groups; false if they don't determine it. */
   boolean deriveBacklog() {
-    var lagging = backlogByGroup.values().stream().filter(tally -> tally.messages > 0).toList();
+    var lagging = backlogByGroup.values().stream().filter(tally -> tally.messages() > 0).toList();
     if (outliving() == 0
-        && (isUnread() || lagging.stream().anyMatch(tally -> tally.ready() == stored.messages))) {
+        && (isUnread() || lagging.stream().anyMatch(tally -> tally.ready() == stored.messages()))) {
       backlog = stored.unread();
       return true;
     }
@@ -266,7 +188,7 @@ public final class PagedSums {
 
   /** Follows the end of one group's deferred messages; false if others may hold the same ones. */
   boolean deriveOutliving() {
-    if (backlogByGroup.values().stream().allMatch(tally -> tally.open.messages == 0)) {
+    if (backlogByGroup.values().stream().allMatch(tally -> tally.open().messages() == 0)) {
       outliving = Outliving.NONE;
       outlivingByGroup.clear();
     }
@@ -275,14 +197,19 @@ public final class PagedSums {
 
   /** The largest backlog that a reader with these open messages can have. */
   Tally backlogAtMost(Open open) {
-    long filled = stored.filled + outliving.emptyPartitions;
+    long filled = stored.filled() + outliving.emptyPartitions;
     return new Tally(
-        filled, filled, retained(), 0, stored.bytes, new Open(open.messages, 0, 0, open.bytes));
+        filled,
+        filled,
+        retained(),
+        0,
+        stored.bytes(),
+        new Open(open.messages(), 0, 0, open.bytes()));
   }
 
   /** Takes the result of a recount, which may lack groups that have joined since. */
   void take(PagedSums counted, boolean withBytes) {
-    stored = withBytes ? stored.withBytes(counted.stored.bytes) : stored;
+    stored = withBytes ? stored.withBytes(counted.stored.bytes()) : stored;
     backlog = counted.backlog;
     outliving = counted.outliving;
     for (var group : readByGroup.keySet()) {
@@ -299,11 +226,11 @@ public final class PagedSums {
 
   /** Whether no group reads any stored message. */
   boolean isUnread() {
-    return readByGroup.values().stream().allMatch(read -> read.messages == 0);
+    return readByGroup.values().stream().allMatch(read -> read.messages() == 0);
   }
 
   private boolean readsAll(Group group) {
-    return readBy(group).partitions == stored.partitions;
+    return readBy(group).partitions() == stored.partitions();
   }
 
   boolean hasReaderOfAll() {
@@ -315,8 +242,8 @@ public final class PagedSums {
   }
 
   void purge() {
-    stored = new Tally(stored.partitions, 0, 0, 0, 0);
-    readByGroup.replaceAll((_, read) -> new Tally(read.partitions, 0, 0, 0, 0));
+    stored = new Tally(stored.partitions(), 0, 0, 0, 0);
+    readByGroup.replaceAll((_, read) -> new Tally(read.partitions(), 0, 0, 0, 0));
     backlog = Tally.NONE;
     backlogByGroup.clear();
     outliving = Outliving.NONE;

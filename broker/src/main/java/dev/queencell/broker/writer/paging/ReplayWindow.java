@@ -1,7 +1,8 @@
-package dev.queencell.broker.writer.delivery;
+package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
@@ -24,16 +25,6 @@ public record ReplayWindow(Cursors cursors, Group group) {
 
   /** All pops wait so long for the pages of a refill, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
-
-  /** Empties the window after a seek or subscription, if the queue is large enough to page. */
-  public void restart() {
-    if (group.queue.idle.mayPageOut()) {
-      group.replayedUpTo = Position.START;
-      group.removeReadyIf(GroupCursor::awaitsReplay);
-      group.queue.partitions.values().forEach(this::addCursorIfAhead);
-      group.consumers.touch(null);
-    }
-  }
 
   /**
    * Leaves the idle partitions written since a time to the replay, so that they can be paged out.
@@ -62,7 +53,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
     group.takenSinceRefill = 0;
     fillFromMemory(needed + step);
     if (before < neededFromPages && lacksPage(neededFromPages + step)) {
-      group.queue.pagedOut.requestPages(group, neededFromPages + step);
+      PagedQueue.of(group.queue).requestPages(group, neededFromPages + step);
     }
   }
 
@@ -76,7 +67,7 @@ public record ReplayWindow(Cursors cursors, Group group) {
       group.touchLater();
       return true;
     }
-    var paged = group.queue.pagedOut;
+    var paged = PagedQueue.of(group.queue);
     if (paged.hasDueBacklog(group) && admitsPage()) {
       paged.requestDuePage();
       return true;
@@ -92,12 +83,12 @@ public record ReplayWindow(Cursors cursors, Group group) {
 
   /** Until when all pops wait for the pages that are on their way. */
   public long refillWaitEndMicros() {
-    return group.queue.pagedOut.groups.get(group).askedMicros + REFILL_WAIT_MICROS;
+    return PagedQueue.of(group.queue).groups.get(group).askedMicros + REFILL_WAIT_MICROS;
   }
 
   /** Whether a pop for so many partitions is to take nothing before the next page has come. */
   public boolean holdsPop(int width) {
-    var paged = group.queue.pagedOut;
+    var paged = PagedQueue.of(group.queue);
     return paged.pagesInFor(group)
         && (paged.nowMicros() < refillWaitEndMicros()
             || (group.readyCount() < Math.min(width, PagingSizes.USUAL.windowStep())
@@ -148,19 +139,9 @@ public record ReplayWindow(Cursors cursors, Group group) {
   }
 
   private boolean awaitsAdmission(Partition partition) {
-    addCursorIfAhead(partition);
+    cursors.addCursorIfAhead(group, partition);
     var cursor = partition.cursor(group);
     return cursor != null && !cursor.inReady && cursor.awaitsReplay() && cursor.isReady();
-  }
-
-  /** Gives an unread partition a cursor if the replay has not reached it, so that pops skip it. */
-  public void addCursorIfAhead(Partition partition) {
-    if (group.unread > 0
-        && partition.isFilled()
-        && group.isAheadOfReplay(partition)
-        && group.queue.charge.admitsSpareCursors()) {
-      var _ = cursors.need(partition, group.name);
-    }
   }
 
   /** While memory allows no further page, the group may take all partitions in memory. */

@@ -1,16 +1,21 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.PagingRow;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
-import dev.queencell.broker.writer.state.PagedSums.Tally;
+import dev.queencell.broker.writer.paging.PagedGroup.Placement;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.PagedTotals;
+import dev.queencell.broker.writer.state.PagedTotals.Tally;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.StateInput;
+import dev.queencell.broker.writer.state.StateOutput;
 import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 /**
- * The stored form of {@link PagedOut}. It names groups by name and keeps times apart, so it stays
+ * The stored form of {@link PagedQueue}. It names groups by name and keeps times apart, so it stays
  * true when a move changes numbers and times. Nothing can rebuild it, so every released format must
  * stay readable.
  */
@@ -23,7 +28,7 @@ final class PagingState {
   private PagingState() {}
 
   static PagingRow toRow(Queue queue) {
-    var paged = queue.pagedOut;
+    var paged = PagedQueue.of(queue);
     var times = LongStream.builder().add(paged.purgedAtMicros).add(paged.newestMicros);
     paged.expiresAfter.values().forEach(position -> times.add(position.micros()));
     var out = new StateOutput().number(FORMAT).number(paged.epoch).number(paged.purgedEpoch);
@@ -52,7 +57,8 @@ final class PagingState {
             .toArray());
   }
 
-  private static void saveGroup(PagedOut paged, Group group, StateOutput out, LongConsumer times) {
+  private static void saveGroup(
+      PagedQueue paged, Group group, StateOutput out, LongConsumer times) {
     var own = paged.of(group);
     out.text(group.name);
     paged.sums.readBy(group).save(out);
@@ -68,7 +74,7 @@ final class PagingState {
             });
   }
 
-  private static void saveDeferred(PagedOut paged, StateOutput out) {
+  private static void saveDeferred(PagedQueue paged, StateOutput out) {
     var sums = paged.sums;
     sums.outliving.save(out);
     sums.backlog.open().save(out);
@@ -79,8 +85,8 @@ final class PagingState {
   }
 
   /** Fills the empty state of a queue that has its groups. */
-  static void restore(Queue queue, PagingRow row) {
-    var paged = queue.pagedOut;
+  static PagedQueue restore(PagedQueue paged, PagingRow row) {
+    var queue = paged.queue;
     var in = new StateInput(row.state());
     if (in.number() != FORMAT) {
       throw new IllegalStateException("paged_queues has an unknown format for queue " + queue.id);
@@ -106,13 +112,7 @@ final class PagingState {
     if (in.flag()) {
       restoreDeferred(paged, in);
     }
-    in.each(
-        () -> {
-          var group = queue.groups.get(in.text());
-          group.wasSeeding = true;
-          // The backfill needs the storage quota, which otherwise comes with a pop.
-          group.restoreTerms(in);
-        });
+    in.each(() -> queue.groups.get(in.text()).restoreSeeding(in));
     // The state of a release 0.5 ends here.
     paged.withWork = in.hasMore() ? in.integer() : 0;
     restoreDelays(paged, times);
@@ -120,13 +120,14 @@ final class PagingState {
     if (wasCounting) {
       paged.recount = new Recount(paged, true);
     }
+    return paged;
   }
 
   /**
    * A crash during a backfill leaves a group without its subscription. The sums still count it as
    * the reader of the partitions that were paged out meanwhile, also where it has no cursor.
    */
-  private static void keepReading(PagedOut paged, Group group) {
+  private static void keepReading(PagedQueue paged, Group group) {
     if (group.registered
         && !group.seeded
         && paged.sums.readBy(group).partitions() == paged.count()) {
@@ -140,25 +141,26 @@ final class PagingState {
     }
   }
 
-  private static void restoreDeferred(PagedOut paged, StateInput in) {
+  private static void restoreDeferred(PagedQueue paged, StateInput in) {
     var sums = paged.sums;
     sums.outliving = PagedSums.Outliving.restore(in);
 
-    sums.backlog = sums.backlog.with(PagedSums.Open.restore(in));
+    sums.backlog = sums.backlog.with(PagedTotals.Open.restore(in));
     for (var group : paged.groups.keySet()) {
       sums.outlivingByGroup.put(group, PagedSums.Outliving.restore(in));
-      sums.backlogByGroup.put(group, sums.backlogOf(group).with(PagedSums.Open.restore(in)));
+      sums.backlogByGroup.put(group, sums.backlogOf(group).with(PagedTotals.Open.restore(in)));
     }
   }
 
-  private static void restoreDelays(PagedOut paged, LongSupplier times) {
+  private static void restoreDelays(PagedQueue paged, LongSupplier times) {
     paged.outdatedAfter = Position.before(times.getAsLong());
     paged.undeferredAfter = Position.before(times.getAsLong());
     paged.groups.values().forEach(own -> own.delayedAfter = Position.before(times.getAsLong()));
     paged.dueAfter = Position.START;
   }
 
-  private static void restoreGroup(PagedOut paged, Group group, StateInput in, LongSupplier times) {
+  private static void restoreGroup(
+      PagedQueue paged, Group group, StateInput in, LongSupplier times) {
     var own = paged.of(group);
     paged.sums.readByGroup.put(group, Tally.restore(in));
     paged.sums.backlogByGroup.put(group, Tally.restore(in));

@@ -1,7 +1,10 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.PagedTotals;
+import dev.queencell.broker.writer.state.Partition;
 import java.util.Comparator;
 import java.util.List;
 
@@ -10,11 +13,11 @@ import java.util.List;
  * their backlogs are upper bounds. It scans in the order of last writes: PostgreSQL adds up the
  * partitions whose backlog follows from their own row, and the others are read with their cursors.
  */
-public final class Recount {
+final class Recount {
   /** The stored bytes are counted too, so the scan covers the finished partitions. */
   final boolean countsBytes;
 
-  private final PagedOut paged;
+  private final PagedQueue paged;
 
   /** The sums of the partitions up to {@link #after}. */
   private final PagedSums counted = new PagedSums();
@@ -28,10 +31,10 @@ public final class Recount {
    * @param isBacklog all their messages are in the queue's backlog; otherwise none is
    * @param lagging the groups that have completed none of those messages
    */
-  public record Step(
+  record Step(
       Position after, PagedRows.Summable summable, boolean isBacklog, List<Group> lagging) {}
 
-  Recount(PagedOut paged, boolean countsBytes) {
+  Recount(PagedQueue paged, boolean countsBytes) {
     this.paged = paged;
     this.countsBytes = countsBytes;
     after =
@@ -50,7 +53,7 @@ public final class Recount {
   /**
    * Adds up the partitions that the last seek of each lagging group has rewound to their beginning.
    */
-  public Step nextStep() {
+  Step nextStep() {
     var lagging = lagging();
     boolean isRead = paged.sums.hasReaderOfAll();
     long beforeEpoch = isRead || paged.sums.isUnread() ? Long.MAX_VALUE : 0;
@@ -65,9 +68,9 @@ public final class Recount {
   }
 
   /** Adds the result of a scan: a sum, and the partitions that the sum leaves out. */
-  public void add(Step step, PagedRows.Sum sum, List<Partition> others) {
+  void add(Step step, PagedRows.Sum sum, List<Partition> others) {
     var tally =
-        new PagedSums.Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
+        new PagedTotals.Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
     counted.addSummed(tally, step.isBacklog, step.lagging);
     for (var partition : others) {
       counted.count(partition, 1);

@@ -1,8 +1,9 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.paging;
 
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
-import dev.queencell.broker.writer.state.PagedOut.Expiry;
-import dev.queencell.broker.writer.state.PagedSums.Tally;
+import dev.queencell.broker.writer.paging.PagedGroup.Placement;
+import dev.queencell.broker.writer.paging.PagedQueue.Expiry;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.PagedTotals.Tally;
 import java.util.Optional;
 
 /** What a subscription or a seek would do to a group's paged-out cursors at this instant. */
@@ -13,14 +14,14 @@ final class PlacementPlan {
   /** The placement moves no cursor, and adds none. */
   final boolean changesNothing;
 
-  private final PagedOut paged;
+  private final PagedQueue paged;
   private final Group group;
   private final Placement.Kind kind;
   private final long startMicros;
   private final boolean subscribesFirst;
   private final boolean mayKeepDeferred;
 
-  PlacementPlan(PagedOut paged, Group group, Placement.Kind asked, long sinceMicros) {
+  PlacementPlan(PagedQueue paged, Group group, Placement.Kind asked, long sinceMicros) {
     this.paged = paged;
     this.group = group;
     long read = paged.sums.readBy(group).partitions();

@@ -1,11 +1,11 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows.Position;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where a consumer group stands in the {@link PagedOut} partitions of its queue. */
-public final class PagedGroup {
+/** Where a consumer group stands in the {@link PagedQueue} partitions of its queue. */
+final class PagedGroup {
   /** Beyond so many, seeks back are merged, which may repeat messages and loses none. */
   private static final int PLACEMENTS_MAX = 16;
 
@@ -14,9 +14,9 @@ public final class PagedGroup {
    *
    * @param sinceMicros the first message written since then is the next one
    */
-  public record Placement(Kind kind, long epoch, long sinceMicros) {
+  record Placement(Kind kind, long epoch, long sinceMicros) {
     /** Which cursors are placed. The constants are stored by name. */
-    public enum Kind {
+    enum Kind {
       /** Only the missing cursors. */
       SUBSCRIPTION,
       SEEK,
@@ -30,10 +30,10 @@ public final class PagedGroup {
   }
 
   /** Oldest first. */
-  public final List<Placement> placements = new ArrayList<>(0);
+  final List<Placement> placements = new ArrayList<>(0);
 
   /** The replay reads its next page after this position, in the order of last writes. */
-  public Position replayAfter = Position.END;
+  Position replayAfter = Position.END;
 
   /** Up to here, the replay has paged out no partition whose next message was not due. */
   Position delayedAfter = Position.END;
@@ -42,39 +42,39 @@ public final class PagedGroup {
    * Up to here, in the order of due times, no partition has a waiting deferred message of the
    * group.
    */
-  public Position waitingAfter = Position.START;
+  Position waitingAfter = Position.START;
 
   /** How far the search for the group's next due message has come, in the same order. */
-  public Position nextDueSearchedUpTo = Position.END;
+  Position nextDueSearchedUpTo = Position.END;
 
   /** The group has passed no message that was written at this time or later. */
   long passedBeforeMicros;
 
   /** The group has completed a message that was delivered from one of the partitions. */
-  public boolean hasConsumed;
+  boolean hasConsumed;
 
   /** Pages are read until the replay's window has this size; 0 while no pop has asked. */
-  public int wantedSize;
+  int wantedSize;
 
   /** When a pop asked for those pages. */
-  public long askedMicros;
+  long askedMicros;
 
   /** The last page had no backlog, so the search may take long, and pops take what is ready. */
-  public boolean foundNothing;
+  boolean foundNothing;
 
   /** Up to here, in the order of their last writes, no partition has a backlog of the group. */
-  public Position backlogAfter() {
+  Position backlogAfter() {
     return replayAfter.compareTo(delayedAfter) <= 0 ? replayAfter : delayedAfter;
   }
 
   /** Notes that no paged-out partition has a backlog. */
-  public void clearBacklog() {
+  void clearBacklog() {
     replayAfter = Position.END;
     delayedAfter = Position.END;
   }
 
   /** Notes a partition that is paged out with a backlog. The replay skips a delayed one. */
-  public void addBacklog(long writtenMicros, boolean isDelayed) {
+  void addBacklog(long writtenMicros, boolean isDelayed) {
     if (isDelayed) {
       delayedAfter = delayedAfter.rewoundTo(writtenMicros);
     } else {
@@ -93,7 +93,7 @@ public final class PagedGroup {
   }
 
   /** Notes that no paged-out partition has a delayed backlog. */
-  public void clearDelayedBacklog() {
+  void clearDelayedBacklog() {
     delayedAfter = Position.END;
   }
 

@@ -1,8 +1,9 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +16,7 @@ import java.util.function.Consumer;
  */
 public final class PagedReads {
   /** Has partitions paged in, as far as they exist. The pager takes the names and numbers out. */
-  public record Lookup(ArrayDeque<String> names, ArrayDeque<Long> ids, Runnable then) {}
+  record Lookup(ArrayDeque<String> names, ArrayDeque<Long> ids, Runnable then) {}
 
   /** Asks for a page of partitions that are only looked at. */
   public sealed interface Request {
@@ -44,30 +45,30 @@ public final class PagedReads {
     public static final Page EMPTY = new Page(List.of(), null);
   }
 
-  public final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
-  public final ArrayDeque<Request> listings = new ArrayDeque<>(0);
+  final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
+  final ArrayDeque<Request> listings = new ArrayDeque<>(0);
   private boolean isUnderWay;
   private boolean isDiscarded;
 
   /** The length of the next scan. Scans grow while they leave few partitions to be read. */
-  public int scanRows;
+  int scanRows;
 
   /** Counts reads, so that their kinds take turns. */
-  public int turn;
+  int turn;
 
   /** The partitions that have lost dead letters during the read. */
   private final Set<Long> outdated = new HashSet<>();
 
-  public boolean isBusy() {
+  boolean isBusy() {
     return isUnderWay || !lookups.isEmpty() || !listings.isEmpty();
   }
 
-  public boolean isUnderWay() {
+  boolean isUnderWay() {
     return isUnderWay;
   }
 
   /** Begins the queue's one read. */
-  public void begin() {
+  void begin() {
     isUnderWay = true;
     isDiscarded = false;
   }
@@ -85,7 +86,7 @@ public final class PagedReads {
   /**
    * Ends the read; false when the queue has changed meanwhile, so that the read must be repeated.
    */
-  public boolean end(List<PagedRows.Row> rows) {
+  boolean end(List<PagedRows.Row> rows) {
     boolean isCurrent =
         !isDiscarded && rows.stream().noneMatch(row -> outdated.contains(row.identity().id()));
     isUnderWay = false;

@@ -1,20 +1,31 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.rule.RetentionPolicy;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.StoredSize;
-import dev.queencell.broker.writer.state.PagedGroup.Placement;
-import dev.queencell.broker.writer.state.PagedOut.Expiry;
+import dev.queencell.broker.writer.paging.PagedGroup.Placement;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.PagedTotals;
+import dev.queencell.broker.writer.state.Queue;
 
 /**
- * Applies a change of a whole queue to its {@link PagedOut} partitions, without writing their rows.
- * If arithmetic can't tell the new sums, a {@link Recount} follows.
+ * Applies a change of a whole queue to its {@link PagedQueue} partitions, without writing their
+ * rows. If arithmetic can't tell the new sums, a {@link Recount} follows.
  */
-public record PagedChanges(PagedOut paged) {
+public record PagedChanges(PagedQueue paged) {
+  public static PagedChanges of(Queue queue) {
+    return new PagedChanges(PagedQueue.of(queue));
+  }
+
+  /** Applies a seek; one that {@code neverSkips} moves no cursor forward. */
+  public void seek(Group group, long sinceMicros, boolean neverSkips) {
+    place(group, neverSkips ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK, sinceMicros);
+  }
+
   /** Places a group's cursors in front of the first messages written since a time. */
-  public void place(Group group, Placement.Kind kind, long sinceMicros) {
+  void place(Group group, Placement.Kind kind, long sinceMicros) {
     var plan = new PlacementPlan(paged, group, kind, sinceMicros);
     if (plan.changesNothing) {
       return;
@@ -30,7 +41,7 @@ public record PagedChanges(PagedOut paged) {
       searchOutdatedRows();
     }
     if (!plan.skipsAll) {
-      searchJobsToDefer();
+      paged.searchJobsToDefer();
     }
     if (changesBacklog) {
       var backlog = plan.backlog();
@@ -38,7 +49,7 @@ public record PagedChanges(PagedOut paged) {
           group, backlog.orElse(sums.backlogAtMost(sums.backlogOf(group).open())));
       followBacklogOfGroup(backlog.isPresent(), hadDeferred);
     }
-    readersChanged();
+    paged.readersChanged();
   }
 
   /** Forgets a group that is being deleted. */
@@ -59,14 +70,14 @@ public record PagedChanges(PagedOut paged) {
     if (changesBacklog) {
       followBacklogOfGroup(true, hadDeferred);
     }
-    readersChanged();
+    paged.readersChanged();
   }
 
   private void followBacklogOfGroup(boolean isKnown, boolean hadDeferred) {
     var sums = paged.sums;
     boolean isDerived = isKnown && (!hadDeferred || sums.deriveOutliving()) && sums.deriveBacklog();
     if (!isDerived) {
-      sums.backlog = sums.backlogAtMost(PagedSums.Open.NONE);
+      sums.backlog = sums.backlogAtMost(PagedTotals.Open.NONE);
     }
     if (!isDerived || paged.isCounting()) {
       paged.beginRecount(false);
@@ -94,17 +105,9 @@ public record PagedChanges(PagedOut paged) {
   }
 
   /** Searches all partitions for a group's backlog, and counts it again. */
-  public void rescan(Group group) {
+  void rescan(Group group) {
     paged.of(group).replayAfter = Position.START;
     paged.beginRecount(false);
-  }
-
-  /** Has retention look again for completed messages, and discards a read that is under way. */
-  public void readersChanged() {
-    if (paged.hasBegun()) {
-      paged.rewind(Expiry.COMPLETION, paged.expiresAfter.get(Expiry.AGE).micros());
-      paged.discardRead();
-    }
   }
 
   /** Empties the partitions; returns the number of their messages. */
@@ -132,7 +135,7 @@ public record PagedChanges(PagedOut paged) {
           || options.partitionRateSeconds() < before.partitionRateSeconds()) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.
-        searchJobsToDefer();
+        paged.searchJobsToDefer();
         paged.discardRead();
       }
       if (paged.queue.retention.allSeconds() != RetentionPolicy.of(before).allSeconds()) {
@@ -140,14 +143,6 @@ public record PagedChanges(PagedOut paged) {
       }
       paged.touchLaggingGroups();
       paged.changed();
-    }
-  }
-
-  /** Has the pager look for delayed jobs that a group has got back. */
-  public void searchJobsToDefer() {
-    if (paged.count() > 0 && paged.queue.defersJobs()) {
-      paged.undeferredAfter = paged.beforeDelaysRunningAt(paged.nowMicros());
-      paged.discardRead();
     }
   }
 

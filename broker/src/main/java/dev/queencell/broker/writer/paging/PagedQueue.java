@@ -1,0 +1,544 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.store.PagedRows;
+import dev.queencell.broker.store.PagedRows.Order;
+import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.PagedOut;
+import dev.queencell.broker.writer.state.PagedTotals;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * All that memory knows of a queue's paged-out partitions. Its size does not depend on their
+ * number, and the commit that changes it stores it.
+ *
+ * <p>A subscription, a seek or a purge of the whole queue changes no row of a paged-out partition.
+ * It begins a new <em>epoch</em> and is recorded here; a partition of an earlier epoch gets the
+ * change when it is read. See {@link PagedChanges}.
+ */
+public final class PagedQueue implements PagedOut {
+  /** Shared by the queues that have never paged out a partition, and never changed. */
+  public static final PagedQueue NONE = new PagedQueue(null, null);
+
+  /** A rule of retention, with the order in which it reaches partitions. */
+  enum Expiry {
+    /** Also reaches the partitions that a purge has emptied. */
+    AGE(Order.OLDEST_MESSAGE),
+    COMPLETION(Order.OLDEST_MESSAGE),
+    DISUSE(Order.LAST_USE);
+
+    final Order order;
+
+    Expiry(Order order) {
+      this.order = order;
+    }
+  }
+
+  final PagedSums sums = new PagedSums();
+
+  final PagedReads reads = new PagedReads();
+  final Map<Group, PagedGroup> groups = new LinkedHashMap<>();
+
+  /** For each rule, the position up to which no partition needs it. */
+  final Map<Expiry, Position> expiresAfter = new EnumMap<>(Expiry.class);
+
+  /** The partitions that were paged in for retention, and may still wait for it. */
+  final List<Partition> expiring = new ArrayList<>(0);
+
+  /** Up to here, in the order of due times, no partition has a delayed backlog. */
+  Position dueAfter = Position.END;
+
+  /** A pop waits for the page after {@link #dueAfter}. */
+  boolean isDuePageAwaited;
+
+  /**
+   * After this position, by last due times, a group's next message may be a job that has yet to be
+   * deferred.
+   */
+  Position undeferredAfter = Position.END;
+
+  /**
+   * After this position, by last due times, the rows of deferred messages may have yet to follow a
+   * change of the whole queue.
+   */
+  Position outdatedAfter = Position.END;
+
+  long epoch = 1;
+
+  /** The partitions of earlier epochs are empty, whatever their rows say. */
+  long purgedEpoch;
+
+  /** The time of that purge; 0 once retention has seen all its partitions. */
+  long purgedAtMicros;
+
+  long newestMicros;
+
+  /** The partitions that have left since the last {@link PagedRows#countLoaded}. */
+  int unscanned;
+
+  /** No name is longer, or as long and greater. So ascending ids as names need no lookup. */
+  String lastName = "";
+
+  /** The longest {@link Partition#spanMicros} that was ever paged out. */
+  long spanMicrosMax;
+
+  /**
+   * How many of the partitions left with work. Which ones is not stored: the first that return with
+   * a backlog get it.
+   */
+  int withWork;
+
+  Recount recount;
+
+  final Queue queue;
+  private final OpenCommit commit;
+
+  PagedQueue(Queue queue, OpenCommit commit) {
+    this.queue = queue;
+    this.commit = commit;
+    Stream.of(Expiry.values()).forEach(rule -> expiresAfter.put(rule, Position.END));
+  }
+
+  public static PagedQueue of(Queue queue) {
+    return (PagedQueue) queue.pagedOut;
+  }
+
+  /** Restores the state of a queue that has its groups. */
+  public static void load(QueueDirectory directory, Queue queue, PagingRow row) {
+    directory.beginPaging(queue, commit -> PagingState.restore(new PagedQueue(queue, commit), row));
+  }
+
+  @Override
+  public boolean hasBegun() {
+    return queue != null;
+  }
+
+  @Override
+  public PagedTotals totals() {
+    return sums;
+  }
+
+  @Override
+  public long epoch() {
+    return epoch;
+  }
+
+  public long purgedEpoch() {
+    return purgedEpoch;
+  }
+
+  @Override
+  public long newestMicros() {
+    return newestMicros;
+  }
+
+  /** See {@link PagedGroup#hasConsumed}. */
+  public boolean hasConsumed(Group group) {
+    return of(group).hasConsumed;
+  }
+
+  /** Whether a read is under way, or waits for its turn. */
+  public boolean isReading() {
+    return reads.isBusy();
+  }
+
+  @Override
+  public long count() {
+    return sums.stored.partitions();
+  }
+
+  @Override
+  public int withWork() {
+    return withWork;
+  }
+
+  @Override
+  public boolean hasDeferred() {
+    return sums.deferredBytes() > 0;
+  }
+
+  @Override
+  public boolean hasDeferred(Group group) {
+    return sums.backlogOf(group).open().messages() > 0;
+  }
+
+  /** See {@link #outdatedAfter}. */
+  public boolean hasOutdatedRows() {
+    return !outdatedAfter.isEnd();
+  }
+
+  @Override
+  public boolean mayHold(String name) {
+    return count() > 0
+        && !isBeyondLast(name)
+        && !queue.partitions.containsKey(name)
+        && name.indexOf(0) < 0;
+  }
+
+  private boolean isBeyondLast(String name) {
+    return name.length() == lastName.length()
+        ? name.compareTo(lastName) > 0
+        : name.length() > lastName.length();
+  }
+
+  @Override
+  public void lookUp(Collection<String> names, Collection<Long> ids, Runnable then) {
+    reads.lookups.add(new PagedReads.Lookup(new ArrayDeque<>(names), new ArrayDeque<>(ids), then));
+    commit.pagingDue.add(queue);
+  }
+
+  public void list(PagedReads.Request listing) {
+    if (!hasBegun()) {
+      listing.then().accept(PagedReads.Page.EMPTY);
+    } else {
+      reads.listings.add(listing);
+      commit.pagingDue.add(queue);
+    }
+  }
+
+  /** Has the open commit store this state, and the pager review the queue. */
+  void changed() {
+    withWork = (int) Math.min(withWork, sums.backlog().partitions());
+    if (!queue.charge.isReleased()) {
+      commit.pagingChanged.add(queue);
+    }
+    commit.pagingDue.add(queue);
+  }
+
+  long nowMicros() {
+    return commit.nowMicros();
+  }
+
+  /**
+   * The position, by last due times, in front of all partitions with a delay that runs at a time.
+   */
+  Position beforeDelaysRunningAt(long micros) {
+    // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
+    return Position.before(micros - LongStream.of(commit.timeline().excesses()).max().orElse(0));
+  }
+
+  PagedGroup of(Group group) {
+    return groups.computeIfAbsent(group, _ -> new PagedGroup());
+  }
+
+  boolean isCaughtUp(Group group) {
+    return backlogAfter(group).isEnd();
+  }
+
+  @Override
+  public Position backlogAfter(Group group) {
+    return groups.containsKey(group) ? of(group).backlogAfter() : Position.END;
+  }
+
+  @Override
+  public Position replayAfter(Group group) {
+    var own = groups.get(group);
+    return own == null ? Position.END : own.replayAfter;
+  }
+
+  @Override
+  public long lastPlacedEpoch(Group group) {
+    var own = groups.get(group);
+    return own == null || own.placements.isEmpty() ? 0 : own.placements.getLast().epoch();
+  }
+
+  /** Whether a group may have passed a message that was written since a time. */
+  public boolean mayHavePassed(Group group, long sinceMicros) {
+    return groups.containsKey(group)
+        && sinceMicros < Math.min(of(group).passedBeforeMicros, newestMicros + 1);
+  }
+
+  /** Selects the partitions where the group's last seek left every message since a time unread. */
+  public PagedRows.Summable notPassed(Group group, long sinceMicros) {
+    var seek = of(group).lastSeek();
+    return seek == null
+        ? new PagedRows.Summable(purgedEpoch, 0, 0)
+        : new PagedRows.Summable(
+            purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
+  }
+
+  /** The recount that is under way, or null. */
+  Recount recount() {
+    return recount;
+  }
+
+  @Override
+  public boolean isCounting() {
+    return recount != null;
+  }
+
+  @Override
+  public long backlogAtLeast() {
+    return isCounting() ? recount.backlogSoFar() : sums.backlog().messages();
+  }
+
+  void beginRecount(boolean countsBytes) {
+    recount = new Recount(this, countsBytes || (isCounting() && recount.countsBytes));
+    discardRead();
+  }
+
+  void endRecount() {
+    recount = null;
+    queue.size.readersChanged();
+    changed();
+  }
+
+  @Override
+  public long beginEpoch() {
+    discardRead();
+    return ++epoch;
+  }
+
+  /** Discards the read under way, whose result would undo a change. */
+  void discardRead() {
+    reads.discard();
+    changed();
+  }
+
+  /**
+   * Whether a group has no room for a seek by time, until the rows of the jobs that its earlier
+   * seeks have ended are deleted.
+   */
+  public boolean awaitsCleanup(Group group) {
+    return hasOutdatedRows() && groups.containsKey(group) && of(group).isFull();
+  }
+
+  @Override
+  public void readersChanged() {
+    if (hasBegun()) {
+      rewind(Expiry.COMPLETION, expiresAfter.get(Expiry.AGE).micros());
+      discardRead();
+    }
+  }
+
+  @Override
+  public void searchJobsToDefer() {
+    if (count() > 0 && queue.defersJobs()) {
+      undeferredAfter = beforeDelaysRunningAt(nowMicros());
+      discardRead();
+    }
+  }
+
+  @Override
+  public void subscribe(Group group) {
+    new PagedChanges(this)
+        .place(group, PagedGroup.Placement.Kind.SUBSCRIPTION, group.startMicros());
+  }
+
+  @Override
+  public void forget(Group group) {
+    new PagedChanges(this).remove(group);
+  }
+
+  @Override
+  public void lostDeadLetter(long partitionId) {
+    reads.lostDeadLetter(partitionId);
+  }
+
+  @Override
+  public PagingRow toRow() {
+    return PagingState.toRow(queue);
+  }
+
+  @Override
+  public void listWithJobs(Position after, BiConsumer<List<Partition>, Position> then) {
+    list(
+        new PagedReads.Listing(
+            Order.LAST_DUE,
+            after,
+            Integer.MAX_VALUE,
+            true,
+            page -> then.accept(page.partitions(), page.next())));
+  }
+
+  /** When retention next needs one of the partitions. */
+  public long expiryMicros(RetentionSchedule retention) {
+    long micros = Long.MAX_VALUE;
+    if (count() > 0) {
+      for (var rule : Expiry.values()) {
+        micros = Math.min(micros, reachesMicros(retention, rule, expiresAfter.get(rule)));
+      }
+    }
+    return micros;
+  }
+
+  /**
+   * When a rule reaches a position among the paged-out partitions; the largest number for never.
+   */
+  long reachesMicros(RetentionSchedule retention, Expiry rule, Position position) {
+    if (position.isEnd()) {
+      return Long.MAX_VALUE;
+    }
+    if (rule == Expiry.DISUSE) {
+      return commit.timeline().ageFrom(position.micros()) + retention.cleanupMicros(queue);
+    }
+    if (rule == Expiry.AGE && position.micros() <= purgedAtMicros) {
+      return 0;
+    }
+    int seconds =
+        rule == Expiry.AGE ? queue.retention.allSeconds() : queue.retention.completedSeconds();
+    return seconds == 0
+        ? Long.MAX_VALUE
+        : commit.timeline().ageFrom(position.micros()) + seconds * 1_000_000L;
+  }
+
+  // Single partitions.
+
+  @Override
+  public void add(Partition partition) {
+    withWork += partition.hasWork() ? 1 : 0;
+    addToSums(partition, 1);
+    noteConsumed(partition);
+    notePositions(partition);
+    if (partition.firstOffset == partition.nextOffset) {
+      rewind(Expiry.DISUSE, partition.usedMicros());
+    } else {
+      rewind(Expiry.AGE, partition.oldestAtMicros);
+      if (!partition.waitsForGroup) {
+        rewind(Expiry.COMPLETION, partition.oldestAtMicros);
+      }
+    }
+    lastName = isBeyondLast(partition.name) ? partition.name : lastName;
+    newestMicros = Math.max(newestMicros, partition.newestAtMicros);
+    spanMicrosMax = Math.max(spanMicrosMax, partition.spanMicros());
+    unscanned++;
+  }
+
+  @Override
+  public void remove(Partition partition) {
+    if (withWork > 0 && !partition.isFinished()) {
+      withWork--;
+      queue.idle.setWork(partition, true);
+    }
+    addToSums(partition, -1);
+  }
+
+  private void addToSums(Partition partition, int sign) {
+    sums.count(partition, sign);
+    if (isCounting()) {
+      recount.follow(partition, sign);
+    }
+    changed();
+  }
+
+  void noteConsumed(Partition partition) {
+    for (var cursor : partition.cursors()) {
+      of(cursor.group).hasConsumed |= cursor.wasDelivered() && cursor.passed() >= 0;
+    }
+  }
+
+  private void notePositions(Partition partition) {
+    long dueMicros = partition.backlogDueMicros(nowMicros());
+    dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
+    for (var group : queue.groups.values()) {
+      var paged = of(group);
+      var cursor = partition.cursor(group);
+      if (cursor != null && cursor.passed() >= partition.firstOffset) {
+        paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
+      }
+      if (cursor == null && partition.pendingFor(group) > 0) {
+        paged.addBacklog(partition.writtenMicros(), false);
+      } else if (cursor != null && cursor.hasPending()) {
+        noteBacklog(cursor, dueMicros);
+      }
+    }
+  }
+
+  private void noteBacklog(GroupCursor cursor, long partitionDueMicros) {
+    var own = of(cursor.group);
+    long writtenMicros = cursor.partition.writtenMicros();
+    if (cursor.undelivered() > 0) {
+      own.addBacklog(writtenMicros, cursor.delayedUntilMicros() > nowMicros());
+    }
+    if (cursor.isDeferralRefused()) {
+      undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros);
+    }
+    if (cursor.openCount() > cursor.waitingCount()) {
+      own.addBacklog(writtenMicros, cursor.blockedUntilMicros() > nowMicros());
+    }
+    if (cursor.waitingCount() > 0) {
+      own.addBacklog(writtenMicros, true);
+      own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
+      cursor.group.pagedOutUntil(cursor.nextDeferredMicros());
+    }
+  }
+
+  void rewind(Expiry rule, long micros) {
+    expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
+  }
+
+  // Pops.
+
+  /** Requests pages of a group's backlog until its replay's window has a size. */
+  void requestPages(Group group, int windowSize) {
+    var own = of(group);
+    own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
+    own.wantedSize = Math.max(own.wantedSize, windowSize);
+    commit.pagingDue.add(queue);
+  }
+
+  /** Whether pages of a group's backlog are on their way. */
+  public boolean pagesInFor(Group group) {
+    var own = groups.get(group);
+    return own != null && own.wantedSize > 0;
+  }
+
+  /** Whether a group's replay has paged out partitions whose next message was not due. */
+  public boolean hasDelayedBacklog(Group group) {
+    return groups.containsKey(group) && of(group).hasDelayedBacklog();
+  }
+
+  /** Whether a group has a delayed backlog of which some may have fallen due. */
+  boolean hasDueBacklog(Group group) {
+    return hasDelayedBacklog(group) && dueAfter.micros() <= nowMicros();
+  }
+
+  void requestDuePage() {
+    isDuePageAwaited = true;
+    commit.pagingDue.add(queue);
+  }
+
+  /** When the next delayed backlog falls due; the largest number for never. */
+  long dueMicros() {
+    return hasDeferred() || groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
+        ? dueAfter.micros()
+        : Long.MAX_VALUE;
+  }
+
+  /**
+   * When the partitions next need their tenant in memory, retention aside; the largest number for
+   * never.
+   */
+  public long wakeMicros() {
+    if (isCounting() || hasOutdatedRows()) {
+      return 0;
+    }
+    return hasDeferred() ? dueMicros() : Long.MAX_VALUE;
+  }
+
+  /** Marks the groups with a paged-out backlog for the next match. */
+  void touchLaggingGroups() {
+    groups.forEach(
+        (group, paged) -> {
+          if (!paged.backlogAfter().isEnd()) {
+            group.consumers.touch(null);
+          }
+        });
+  }
+}
