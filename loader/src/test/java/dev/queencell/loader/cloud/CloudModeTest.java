@@ -243,7 +243,6 @@ class CloudModeTest {
   /** Pushes that overlap have no order, and beside other loads all pushes of a run can overlap. */
   @Test
   @RunsAlone
-  @Breadth
   void swapsHitTheTenantThatIsNamed() throws Exception {
     faultsHitTheTenantThatIsNamed("swap", "orderViolations");
   }
@@ -277,7 +276,6 @@ class CloudModeTest {
   /** An acknowledgement that misses its lease would add duplicates to the injected ones. */
   @Test
   @RunsAlone
-  @Breadth
   void allFaultsTogetherAreStillCountedApart() throws Exception {
     server.leaseMs(6_000);
     var record = run("-duration 4 -rate 75 -fault dup-push=2,lose-msg=3,drop-ack=4,swap=1,cross=2");
@@ -300,7 +298,6 @@ class CloudModeTest {
 
   @Test
   @RunsAlone
-  @Breadth
   void aMessageThatTheServerLetsOvertakeIsFound() throws Exception {
     server.faults().order(FixtureFaults.Kind.OVERTAKE, 1);
     // Pushes that overlap have no order.
