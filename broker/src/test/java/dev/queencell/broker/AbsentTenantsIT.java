@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.WriterMemory;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;

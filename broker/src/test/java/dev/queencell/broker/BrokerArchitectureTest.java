@@ -252,11 +252,11 @@ class BrokerArchitectureTest {
   }
 
   @Test
-  void theWriterHasNoPublicMutableField() {
+  void noOtherPackageUsesAMutableFieldOfTheWriter() {
     var mutable =
         entrances()
             .flatMap(type -> type.getFields().stream())
-            .filter(BrokerArchitectureTest::isPublic)
+            .filter(BrokerArchitectureTest::isUsedOutside)
             .filter(
                 field ->
                     !field.getModifiers().contains(JavaModifier.FINAL)
@@ -276,11 +276,11 @@ class BrokerArchitectureTest {
 
   /** A hidden type in a signature would let a lambda or a {@code var} outside hold the memory. */
   @Test
-  void noPublicMemberOfTheWriterTakesOrGivesItsMemory() {
+  void noOtherPackageUsesAMemberThatTakesOrGivesTheWritersMemory() {
     var leaks =
         entrances()
             .flatMap(type -> type.getMembers().stream())
-            .filter(BrokerArchitectureTest::isPublic)
+            .filter(BrokerArchitectureTest::isUsedOutside)
             .filter(
                 member ->
                     member.getAllInvolvedRawTypes().stream()
@@ -296,7 +296,7 @@ class BrokerArchitectureTest {
             .filter(type -> !isInWriter(type))
             .flatMap(type -> used(type).stream())
             .filter(BrokerArchitectureTest::isInWriter)
-            .filter(type -> isHidden(type) || !type.getSimpleName().matches(WRITER_ENTRANCES))
+            .filter(BrokerArchitectureTest::isHidden)
             .map(JavaClass::getName);
     assertEquals(Set.of(), others.collect(Collectors.toSet()));
   }
@@ -305,15 +305,13 @@ class BrokerArchitectureTest {
     return CLASSES.stream().filter(BrokerArchitectureTest::isInWriter);
   }
 
-  /**
-   * The public types of the writer's own package; what is public in a room is so for other rooms.
-   */
+  /** The types that other packages may use; what is public in a room is so for other rooms. */
   private static Stream<JavaClass> entrances() {
     return writerTypes().filter(type -> !isHidden(type));
   }
 
   private static boolean isInRoom(JavaClass type) {
-    return type.getPackageName().startsWith(ROOT + ".writer.");
+    return type.getPackageName().startsWith(ROOT + ".writer.") && !roomOf(type).equals("calls");
   }
 
   /** Empty for the writer's own package. */
@@ -326,7 +324,13 @@ class BrokerArchitectureTest {
   }
 
   private static boolean isHidden(JavaClass type) {
-    return isInWriter(type) && (isInRoom(type) || !isPublic(type));
+    return isInWriter(type)
+        && (isInRoom(type) || !isPublic(type) || !type.getSimpleName().matches(WRITER_ENTRANCES));
+  }
+
+  private static boolean isUsedOutside(JavaMember member) {
+    return member.getAccessesToSelf().stream()
+        .anyMatch(access -> !isInWriter(access.getOriginOwner()));
   }
 
   private static boolean isPublic(HasModifiers element) {

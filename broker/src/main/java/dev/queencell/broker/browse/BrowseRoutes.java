@@ -10,8 +10,8 @@ import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.calls.LogCalls;
 import java.util.Optional;
 
 /** {@code GET /api/v1/messages}: looks at messages without taking them. */

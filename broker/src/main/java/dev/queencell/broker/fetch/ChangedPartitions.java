@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PartitionWrite.SortKey;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Times;
-import dev.queencell.broker.writer.LogCalls;
+import dev.queencell.broker.writer.calls.LogCalls;
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -11,8 +11,8 @@ import dev.queencell.broker.store.ReadAhead.Address;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.LogCalls;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.calls.LogCalls;
 import java.util.List;
 import java.util.UUID;
 

@@ -2,9 +2,9 @@ package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.broker.writer.GroupCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.SeriesText;
 import java.time.Duration;

@@ -10,7 +10,7 @@ import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.broker.writer.GroupCalls;
+import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.Locale;

@@ -6,7 +6,7 @@ import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Uuids;
-import dev.queencell.broker.writer.GroupCalls;
+import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.platform.HttpProblem;
 
 /** Gets a group past one message: sends the message to the dead letters, or ends its lease. */

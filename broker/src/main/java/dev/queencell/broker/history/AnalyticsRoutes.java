@@ -9,7 +9,7 @@ import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Window;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.QueueCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
 import java.time.Instant;
 import java.util.Comparator;

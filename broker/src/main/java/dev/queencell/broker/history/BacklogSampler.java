@@ -1,8 +1,8 @@
 package dev.queencell.broker.history;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.writer.HistoryCalls;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.calls.HistoryCalls;
 import dev.queencell.platform.Housekeeping;
 import java.time.Instant;
 import org.slf4j.Logger;

@@ -23,7 +23,7 @@ import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
-import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.platform.HttpProblem;

@@ -4,8 +4,8 @@ import static dev.queencell.broker.move.MovedTable.SQL;
 
 import dev.queencell.broker.store.TenantTable;
 import dev.queencell.broker.store.TenantTable.Owner;
-import dev.queencell.broker.writer.RetentionCalls;
 import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.calls.RetentionCalls;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -6,7 +6,7 @@ import static dev.queencell.broker.move.MovedTable.refusal;
 import dev.queencell.broker.move.CopyHead.Mark;
 import dev.queencell.broker.move.CopyHead.Part;
 import dev.queencell.broker.move.MovedTable.Stage;
-import dev.queencell.broker.writer.MoveCalls;
+import dev.queencell.broker.writer.calls.MoveCalls;
 import dev.queencell.platform.sql.Tx;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;

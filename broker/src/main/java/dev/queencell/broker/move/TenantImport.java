@@ -8,7 +8,7 @@ import dev.queencell.broker.move.CopyHead.Part;
 import dev.queencell.broker.move.MovedTable.Stage;
 import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.store.TenantTable;
-import dev.queencell.broker.writer.MoveCalls;
+import dev.queencell.broker.writer.calls.MoveCalls;
 import dev.queencell.platform.sql.Tx;
 import java.io.DataInputStream;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import dev.queencell.broker.store.Disk.Level;
 import dev.queencell.broker.store.DiskUsage;
 import dev.queencell.broker.store.Reserve;
 import dev.queencell.broker.store.WaterMarks;
-import dev.queencell.broker.writer.QueueCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.Map;

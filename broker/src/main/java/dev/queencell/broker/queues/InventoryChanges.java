@@ -1,8 +1,8 @@
 package dev.queencell.broker.queues;
 
-import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.Numbers;
 import java.util.HashMap;
 import java.util.List;

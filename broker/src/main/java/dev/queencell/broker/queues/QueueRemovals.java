@@ -8,7 +8,7 @@ import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.timers.Schedules;
-import dev.queencell.broker.writer.QueueCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
 import java.util.UUID;
 

@@ -11,7 +11,7 @@ import dev.queencell.broker.http.Page;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.StoredPage;
 import dev.queencell.broker.http.Window;
-import dev.queencell.broker.writer.QueueCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;

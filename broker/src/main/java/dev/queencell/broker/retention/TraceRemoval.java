@@ -1,7 +1,7 @@
 package dev.queencell.broker.retention;
 
-import dev.queencell.broker.writer.RetentionCalls;
 import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.calls.RetentionCalls;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;

@@ -11,7 +11,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.timers.Schedules;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import java.util.function.Consumer;
 
 /**

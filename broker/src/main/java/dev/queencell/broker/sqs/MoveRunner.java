@@ -15,7 +15,7 @@ import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.share.Throttle;
 import java.util.HashMap;

@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.UUID;

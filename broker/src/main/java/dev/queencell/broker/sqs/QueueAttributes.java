@@ -13,7 +13,7 @@ import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.store.SqsOptions;
 import dev.queencell.broker.store.SqsOptions.Redrive;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.platform.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;

@@ -13,7 +13,7 @@ import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.timers.Schedules;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.HashMap;

@@ -8,7 +8,7 @@ import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.VisibilityChange;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

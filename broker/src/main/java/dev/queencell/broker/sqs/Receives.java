@@ -14,7 +14,7 @@ import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.message.Pops;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;

@@ -19,7 +19,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.SqsCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -15,7 +15,7 @@ import java.util.SequencedMap;
  * Closes the open commit, adds the checkpoint when that is due, sends the commit to the journal,
  * and responds to its requests once it is durable. Used by the writer's thread.
  */
-final class Committer {
+public final class Committer {
   /** The partitions, and the cursors, of a checkpoint in a commit that requests wait for. */
   private static final int CHECKPOINT_STEP_ROWS = 128;
 
@@ -70,7 +70,7 @@ final class Committer {
   }
 
   /** Returns once all that was decided is durable, and its works are answered. */
-  void flush() throws SQLException {
+  public void flush() throws SQLException {
     flush(parts.clock.nanoTime(), false);
   }
 

@@ -12,7 +12,7 @@ import java.util.UUID;
  * Takes a queue or a tenant out of the writer, for a deletion or a move. Each method first commits
  * what was decided before it. Used by the writer's thread.
  */
-final class Removals {
+public final class Removals {
   private static final Statements SQL = Statements.beside(Removals.class);
 
   private final WriterParts parts;
@@ -25,7 +25,7 @@ final class Removals {
    * Deletes a queue, and removes it from every cache, schedule and index; false without such a
    * queue.
    */
-  boolean deleteQueue(UUID tenant, String name) throws SQLException {
+  public boolean deleteQueue(UUID tenant, String name) throws SQLException {
     var queue = parts.directory.find(tenant, name);
     if (queue == null) {
       return false;
@@ -44,7 +44,7 @@ final class Removals {
   /**
    * Refuses a moving tenant's work from here on, and commits all that memory knows of the tenant.
    */
-  void shut(UUID tenant, boolean gone) throws SQLException {
+  public void shut(UUID tenant, boolean gone) throws SQLException {
     parts.tenants.shut(tenant, gone);
     parts.appendWatch.wakeAll(tenant);
     parts.history.flush();
@@ -64,7 +64,7 @@ final class Removals {
    * Takes a tenant whose works are refused out of memory, with its summary, so that it is next
    * loaded from whatever its rows are then. False while something of the tenant is under way.
    */
-  boolean unload(UUID tenant) throws SQLException {
+  public boolean unload(UUID tenant) throws SQLException {
     parts.leases.writeAll();
     parts.committer.flush();
     if (parts.residency.isInTransit(tenant) || parts.unloader.isAtWork(tenant)) {
@@ -80,18 +80,18 @@ final class Removals {
   /**
    * The same for a tenant whose rows are about to be deleted; cancels its backfills and requeues.
    */
-  boolean discard(UUID tenant) throws SQLException {
+  public boolean discard(UUID tenant) throws SQLException {
     parts.directory.queuesOf(tenant).forEach(queue -> queue.idle.cancelHolders());
     parts.directory.groupsOf(tenant, null).forEach(group -> group.deletion = null);
     return unload(tenant);
   }
 
   /** Deletes the queues of an absent tenant by their rows; false while it is in transit. */
-  boolean deleteStoredQueues(UUID tenant) throws SQLException {
+  public boolean deleteStoredQueues(UUID tenant) throws SQLException {
     if (parts.residency.isInTransit(tenant)) {
       return false;
     }
-    parts.commit.change(SQL, "absent/delete_queues", tenant);
+    parts.commit.change(SQL, "delete_unloaded_queues", tenant);
     parts.commit.rows().summariesGone.add(tenant);
     parts.committer.flush();
     parts.residency.leave(tenant, null);

@@ -32,7 +32,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * earlier try may still be on its way or in a spool, so from then on only the latest try may
  * append. Outlives terms. Thread-safe.
  */
-final class RepeatedPushes implements PushCommand.Tries {
+public final class RepeatedPushes implements PushCommand.Tries {
 
   /** Twice the time within which a proxy repeats a push. */
   private static final int SEARCH_SECONDS = 60;
@@ -103,7 +103,7 @@ final class RepeatedPushes implements PushCommand.Tries {
   }
 
   /** As {@link Engine#findStored}. The map may also hold messages of the tenant's other pushes. */
-  Map<Long, UUID> findStored(WriterCalls calls, UUID tenant, List<PushItem> items) {
+  public Map<Long, UUID> findStored(WriterCalls calls, UUID tenant, List<PushItem> items) {
     supersede(tenant, items);
     var own = new Search(items);
     var line =

@@ -47,15 +47,15 @@ public final class Term {
 
   public final long epoch;
   public final Clock clock;
-  final Disk disk;
-  final EngineCounters counters;
-  final QueueIndex queues;
-  final Tenants tenants = new Tenants();
-  final WriterParts parts;
+  public final Disk disk;
+  public final EngineCounters counters;
+  public final QueueIndex queues;
+  public final Tenants tenants = new Tenants();
+  public final WriterParts parts;
   final Writer writer;
 
   /** Lets one caller at a time remove a tenant's dead letters. */
-  final Permits deadLetterTurns = Permits.oneForEachTenant();
+  public final Permits deadLetterTurns = Permits.oneForEachTenant();
 
   /** Samples what the process uses. */
   final ProcessSampler sampler;
@@ -107,7 +107,7 @@ public final class Term {
   }
 
   /** Gives the writer work; refused at once when the term is over. */
-  void post(Command work) {
+  public void post(Command work) {
     if (parts.inbox.put(work)) {
       host.workArrived();
     } else {
@@ -115,7 +115,7 @@ public final class Term {
     }
   }
 
-  <T> CompletableFuture<T> start(WriterCommand<T> work) {
+  public <T> CompletableFuture<T> start(WriterCommand<T> work) {
     post(work);
     return work.future;
   }
@@ -125,12 +125,12 @@ public final class Term {
    *
    * @param tenant whose turn it takes; null: the broker's own
    */
-  <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
+  public <T> CompletableFuture<T> ask(UUID tenant, WriterTask.Body<T> body) {
     return start(WriterTask.of(tenant, body));
   }
 
   /** The same without a value. */
-  CompletableFuture<Void> tell(UUID tenant, Consumer<WriterParts> action) {
+  public CompletableFuture<Void> tell(UUID tenant, Consumer<WriterParts> action) {
     return ask(
         tenant,
         writer -> {
@@ -140,7 +140,7 @@ public final class Term {
   }
 
   /** Like {@link #ask}, and waits for the value. */
-  <T> T call(UUID tenant, WriterTask.Body<T> body) {
+  public <T> T call(UUID tenant, WriterTask.Body<T> body) {
     return WriterCalls.joined(ask(tenant, body));
   }
 
@@ -158,7 +158,7 @@ public final class Term {
   }
 
   /** The same for any of a tenant's ids, without blocking. */
-  CompletableFuture<UnaryOperator<PartitionId>> presentIds(UUID tenant) {
+  public CompletableFuture<UnaryOperator<PartitionId>> presentIds(UUID tenant) {
     var former = parts.directory.formerIds;
     var table = tenants.isUnloaded(tenant) ? null : former.of(tenant);
     return table != null
@@ -290,7 +290,7 @@ public final class Term {
   }
 
   /** The sum of a figure over the absent tenants. */
-  long ofAbsent(ToLongFunction<TenantSummary> figure) {
+  public long ofAbsent(ToLongFunction<TenantSummary> figure) {
     return tenants.summaries().mapToLong(figure).sum();
   }
 }

@@ -43,9 +43,9 @@ public final class Terms {
 
   private final Clock clock;
 
-  final EngineCounters counters = new EngineCounters();
+  public final EngineCounters counters = new EngineCounters();
 
-  final RepeatedPushes repeatedPushes = new RepeatedPushes();
+  public final RepeatedPushes repeatedPushes = new RepeatedPushes();
 
   /** Guarded by this; oldest first. */
   private final Set<Request> waiting = new LinkedHashSet<>();
@@ -84,7 +84,7 @@ public final class Terms {
     this.clock = clock;
   }
 
-  Clock clock() {
+  public Clock clock() {
     return clock;
   }
 
@@ -116,7 +116,7 @@ public final class Terms {
   }
 
   /** As {@link Engine#knownQueues}. During a term, this passes over all queues in memory. */
-  synchronized KnownQueues knownQueues(UUID tenant) {
+  public synchronized KnownQueues knownQueues(UUID tenant) {
     var counts =
         state.term == null
             ? lastPartitionCounts
@@ -163,12 +163,12 @@ public final class Terms {
   }
 
   /** The term that serves now; null between terms. */
-  Term now() {
+  public Term now() {
     return state.term();
   }
 
   /** The term that serves now; throws the refusal between terms. */
-  Term required() {
+  public Term required() {
     var now = state;
     if (now.term() == null) {
       throw refusal(now);
@@ -181,7 +181,7 @@ public final class Terms {
    *
    * @param deadlineNanos when the request has waited for long enough
    */
-  CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
+  public CompletableFuture<Term> serving(UUID tenant, long deadlineNanos) {
     var next = enter(new Request(tenant, false, new CompletableFuture<>()));
     WriterCalls.whenLate(
         clock, next, deadlineNanos, () -> next.completeExceptionally(refusal(WAITED)));
@@ -189,7 +189,7 @@ public final class Terms {
   }
 
   /** The same for a pop that ends its wait itself, by completing this. */
-  CompletableFuture<Term> servingParked(UUID tenant) {
+  public CompletableFuture<Term> servingParked(UUID tenant) {
     return enter(new Request(tenant, true, new CompletableFuture<>()));
   }
 
@@ -235,7 +235,7 @@ public final class Terms {
   }
 
   /** The refusal of a request while no term serves. */
-  EngineUnavailableException refusal() {
+  public EngineUnavailableException refusal() {
     return refusal(state);
   }
 

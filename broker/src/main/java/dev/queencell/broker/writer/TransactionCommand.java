@@ -53,7 +53,7 @@ import java.util.stream.Stream;
  * again after each read that it asks for. It then does all of it, riders first, then pushes, so
  * that one commit carries the whole.
  */
-final class TransactionCommand extends WriterCommand<Outcome> {
+public final class TransactionCommand extends WriterCommand<Outcome> {
   /** Of an id in a refusal's text; the index of the operation says the rest. */
   private static final int ID_CHARS_MAX = 100;
 
@@ -61,7 +61,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
   private static final long LETTER_BYTES_MIN = 1024 * 1024;
 
   /** The acknowledgements of each partition and batch, with the indices of their operations. */
-  final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
+  public final Map<AckBatch, List<Integer>> batches = new LinkedHashMap<>();
 
   /** Null for the broker's own transactions, which have no tags. */
   private final RepeatedPushes repeats;
@@ -97,7 +97,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
   /** A key in a partition, by names: the partition may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
 
-  TransactionCommand(
+  public TransactionCommand(
       Request request, List<TransactionParticipant> participants, RepeatedPushes repeats) {
     super(request.tenant());
     this.repeats = repeats;
@@ -204,7 +204,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
    *
    * @throws HttpProblem without messages, or when a part of the answer can't be restored
    */
-  Outcome earlierOutcome(WriterCalls calls) {
+  public Outcome earlierOutcome(WriterCalls calls) {
     var pushes = pushes().toList();
     if (pushes.isEmpty()) {
       throw PushTag.inDoubt();
@@ -364,7 +364,7 @@ final class TransactionCommand extends WriterCommand<Outcome> {
    *
    * @param index of the operation
    */
-  static Outcome rejected(int index, String error) {
+  public static Outcome rejected(int index, String error) {
     return rejected(index, error, null);
   }
 

@@ -41,11 +41,11 @@ import java.util.function.Supplier;
  */
 public final class WriterCalls {
   /** A request then ends as not done or in doubt, before published clients give up at 30 s. */
-  static final long ANSWER_NANOS_MAX = 28_000_000_000L;
+  public static final long ANSWER_NANOS_MAX = 28_000_000_000L;
 
-  final Clock clock;
+  public final Clock clock;
   private final Metering metering;
-  final Terms terms;
+  public final Terms terms;
   private final ReadSessions reads;
 
   public WriterCalls(Terms terms, ReadSessions reads) {
@@ -180,7 +180,7 @@ public final class WriterCalls {
   }
 
   /** The deadline for the answer to a request that arrives now. */
-  static long deadlineNanos(Clock clock) {
+  public static long deadlineNanos(Clock clock) {
     return clock.nanoTime() + ANSWER_NANOS_MAX;
   }
 
@@ -201,7 +201,7 @@ public final class WriterCalls {
    *
    * @return ends in doubt when it takes too long
    */
-  <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
+  public <T> CompletableFuture<T> start(UUID tenant, Function<Term, CompletableFuture<T>> body) {
     return start(tenant, body, deadlineNanos(clock));
   }
 
@@ -221,27 +221,27 @@ public final class WriterCalls {
   }
 
   /** Runs a function on the writer's thread, in a tenant's turn. */
-  <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
+  public <T> T onWriter(UUID tenant, WriterTask.Body<T> body) {
     return joined(start(tenant, term -> term.ask(tenant, body)));
   }
 
   /** The same with some partitions in memory, as far as they exist. */
-  <T> T onPartitions(UUID tenant, Consumer<PartitionNames> used, WriterTask.Body<T> body) {
+  public <T> T onPartitions(UUID tenant, Consumer<PartitionNames> used, WriterTask.Body<T> body) {
     return joined(submit(tenant, () -> WriterTask.of(tenant, body).using(used)));
   }
 
   /** The same without a value. */
-  void tell(UUID tenant, Consumer<WriterParts> action) {
+  public void tell(UUID tenant, Consumer<WriterParts> action) {
     joined(start(tenant, term -> term.tell(tenant, action)));
   }
 
   /** The same for a function that may wait for reads. */
-  <T> T inSteps(UUID tenant, WriterTask.Steps<T> steps) {
+  public <T> T inSteps(UUID tenant, WriterTask.Steps<T> steps) {
     return joined(submit(tenant, () -> new WriterTask<>(tenant, steps)));
   }
 
   /** Starts a work like {@link #start}; each term gets a new one. */
-  <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterCommand<T>> work) {
+  public <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterCommand<T>> work) {
     return start(tenant, term -> term.start(work.get()));
   }
 
@@ -277,7 +277,8 @@ public final class WriterCalls {
   }
 
   /** Runs {@code end} if the answer is still missing at the deadline. */
-  static void whenLate(Clock clock, CompletableFuture<?> answer, long deadlineNanos, Runnable end) {
+  public static void whenLate(
+      Clock clock, CompletableFuture<?> answer, long deadlineNanos, Runnable end) {
     if (!answer.isDone()) {
       clock.poll(
           now -> {
@@ -290,14 +291,14 @@ public final class WriterCalls {
   }
 
   /** A future's failure without its wrapper; null for null. */
-  static Throwable cause(Throwable failure) {
+  public static Throwable cause(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()
         : failure;
   }
 
   /** Reads a queue on the writer's thread; empty without such a queue, or for a null value. */
-  <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> view) {
+  public <T> Optional<T> onQueue(UUID tenant, String name, Function<Queue, T> view) {
     return onWriter(
         tenant, writer -> Optional.ofNullable(writer.directory.find(tenant, name)).map(view));
   }

@@ -89,51 +89,51 @@ import java.util.function.Supplier;
 
 /**
  * Creates the parts of all rooms for one term, and gives each the parts that it uses. Commands
- * enter at these fields on the writer's thread. Only this package sees them, and no room knows this
- * class.
+ * enter at these fields on the writer's thread. Only this package and {@code calls} use them, and
+ * no room knows this class.
  */
-final class WriterParts {
+public final class WriterParts {
 
   final Journal journal;
   final JournalStage stage;
-  final Inbox inbox;
-  final WriterClock clock;
-  final OpenCommit commit;
+  public final Inbox inbox;
+  public final WriterClock clock;
+  public final OpenCommit commit;
   final CursorWrites cursorWrites;
-  final Encryption encryption;
-  final Tenants tenants;
+  public final Encryption encryption;
+  public final Tenants tenants;
   final MemoryAccounting accounting;
-  final QueueIndex queues = new QueueIndex();
+  public final QueueIndex queues = new QueueIndex();
 
-  final QueueMinutes history;
-  final QueueDirectory directory;
-  final GrowthLimits growth;
-  final ColdReader reader;
-  final Entries entries;
-  final AppendWatch appendWatch = new AppendWatch();
-  final TableSlots slots = new TableSlots();
+  public final QueueMinutes history;
+  public final QueueDirectory directory;
+  public final GrowthLimits growth;
+  public final ColdReader reader;
+  public final Entries entries;
+  public final AppendWatch appendWatch = new AppendWatch();
+  public final TableSlots slots = new TableSlots();
   final EndedLeases ended;
-  final Leases leases;
+  public final Leases leases;
   final OpenBudget budget;
-  final Cursors cursors;
-  final ParkedPops parked;
-  final RetentionSchedule retention;
-  final QueueAdmin queueAdmin;
-  final GroupAdmin groupAdmin;
-  final SqsQueues sqsQueues;
-  final GroupStates groupStates;
-  final BacklogRanking backlogs;
-  final BacklogSamples backlogSamples;
-  final Inventories inventories;
-  final Residency residency;
+  public final Cursors cursors;
+  public final ParkedPops parked;
+  public final RetentionSchedule retention;
+  public final QueueAdmin queueAdmin;
+  public final GroupAdmin groupAdmin;
+  public final SqsQueues sqsQueues;
+  public final GroupStates groupStates;
+  public final BacklogRanking backlogs;
+  public final BacklogSamples backlogSamples;
+  public final Inventories inventories;
+  public final Residency residency;
   final Eviction eviction;
   final Lookups lookups;
   final Pager pager;
   final TenantUnloader unloader;
   final SegmentSealer sealer;
-  final Committer committer = new Committer(this);
+  public final Committer committer = new Committer(this);
   final Dispatcher dispatcher = new Dispatcher(this);
-  final Removals removals = new Removals(this);
+  public final Removals removals = new Removals(this);
 
   final Shares shares;
   final Disk disk;
@@ -222,11 +222,11 @@ final class WriterParts {
     eviction = new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
   }
 
-  CapCheck capCheck() {
+  public CapCheck capCheck() {
     return new CapCheck(directory, growth, entries);
   }
 
-  Requeue newRequeue(Runnable then) {
+  public Requeue newRequeue(Runnable then) {
     return new Requeue(commit, reader, cursors.timeouts(), appends, groupAdmin.deadLetters(), then);
   }
 

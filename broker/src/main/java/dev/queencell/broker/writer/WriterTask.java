@@ -9,14 +9,14 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /** Runs a function on the writer's thread and gives its value once what it changed is durable. */
-final class WriterTask<T> extends WriterCommand<T> {
+public final class WriterTask<T> extends WriterCommand<T> {
   /** What runs on the writer. */
-  interface Body<T> {
+  public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
   }
 
   /** A function that may wait for reads, and then runs again; it finishes the work itself. */
-  interface Steps<T> {
+  public interface Steps<T> {
     void run(WriterParts writer, WriterCommand<T> work) throws SQLException;
   }
 
@@ -26,22 +26,22 @@ final class WriterTask<T> extends WriterCommand<T> {
   /** The task commits what was decided before it, so it can't run at the end of a read. */
   boolean flushes;
 
-  static <T> WriterTask<T> of(UUID tenant, Body<T> body) {
+  public static <T> WriterTask<T> of(UUID tenant, Body<T> body) {
     return new WriterTask<T>(tenant, (writer, work) -> work.finish(body.run(writer)));
   }
 
-  WriterTask(UUID tenant, Steps<T> steps) {
+  public WriterTask(UUID tenant, Steps<T> steps) {
     super(tenant == null ? HOUSE : tenant);
     this.steps = steps;
   }
 
   /** Sets the partitions that the task uses. */
-  WriterTask<T> using(Consumer<PartitionNames> used) {
+  public WriterTask<T> using(Consumer<PartitionNames> used) {
     partitions = used;
     return this;
   }
 
-  WriterTask<T> flushing() {
+  public WriterTask<T> flushing() {
     flushes = true;
     return this;
   }

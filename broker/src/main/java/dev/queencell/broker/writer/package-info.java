@@ -4,9 +4,7 @@
  * WriterParts} wires them together; no room knows this package. Only the writer's thread uses the
  * classes of a room, unless their comments say otherwise.
  *
- * <p>No other package sees a room. Each subject has one public class of named commands here, such
- * as {@link dev.queencell.broker.writer.EngineCalls}, which takes and returns the immutable values
- * of the package {@code engine}. All of them reach the writer through {@link
- * dev.queencell.broker.writer.WriterCalls}.
+ * <p>No other package sees a room. Other threads use the package {@code calls}, which reaches the
+ * loop ({@code Writer}) through {@link dev.queencell.broker.writer.WriterCalls}.
  */
 package dev.queencell.broker.writer;

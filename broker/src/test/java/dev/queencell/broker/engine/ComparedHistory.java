@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.QueueCount;
-import dev.queencell.broker.writer.GroupCalls;
-import dev.queencell.broker.writer.HistoryCalls;
-import dev.queencell.broker.writer.QueueCalls;
 import dev.queencell.broker.writer.Simulation;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.calls.HistoryCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -16,7 +16,7 @@ import dev.queencell.broker.journal.PostgresStorage;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.HistoryCalls;
+import dev.queencell.broker.writer.calls.HistoryCalls;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;

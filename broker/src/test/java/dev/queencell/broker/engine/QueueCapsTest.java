@@ -11,7 +11,7 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.timers.TimerBatch;
-import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.util.List;

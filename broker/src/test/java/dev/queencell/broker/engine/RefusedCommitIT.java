@@ -12,7 +12,7 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;

@@ -17,7 +17,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.timers.Firing;
 import dev.queencell.broker.timers.SkippingSchedules;
 import dev.queencell.broker.timers.TimerBatch;
-import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;

@@ -15,7 +15,7 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.TraceRow;
-import dev.queencell.broker.writer.LogCalls;
+import dev.queencell.broker.writer.calls.LogCalls;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;

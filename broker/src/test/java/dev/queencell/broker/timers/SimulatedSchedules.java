@@ -12,7 +12,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.Simulation;
-import dev.queencell.broker.writer.TransactionCalls;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.Json;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;

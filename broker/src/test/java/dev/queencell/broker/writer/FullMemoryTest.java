@@ -23,6 +23,8 @@ import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.writer.calls.SqsCalls;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;

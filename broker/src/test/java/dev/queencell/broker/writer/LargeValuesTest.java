@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.admin.QueueViews;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -20,6 +20,7 @@ import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -13,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.delivery.OpenBudget;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.share.Budget;

@@ -13,6 +13,8 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
 import java.util.HashSet;

@@ -6,6 +6,8 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -9,6 +9,8 @@ import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.Seeds;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import dev.queencell.broker.engine.Seeds;
+import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.broker.writer.calls.SeekCalls;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

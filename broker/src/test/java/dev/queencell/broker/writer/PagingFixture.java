@@ -14,6 +14,7 @@ import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.List;

@@ -14,6 +14,8 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

@@ -18,6 +18,7 @@ import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.UUID;

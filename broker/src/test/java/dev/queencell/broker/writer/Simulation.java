@@ -20,6 +20,7 @@ import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.calls.SeekCalls;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestSize;
 import java.sql.SQLException;

@@ -16,6 +16,8 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Transactions;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.testsupport.TestSeed;
 import java.time.Duration;
 import java.util.ArrayList;

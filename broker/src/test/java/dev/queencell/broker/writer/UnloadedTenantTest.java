@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.groups.TenantBacklogs;
 import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.writer.calls.GroupCalls;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

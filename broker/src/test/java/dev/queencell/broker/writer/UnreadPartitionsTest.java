@@ -11,6 +11,8 @@ import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.state.QueueCharge;
 import java.time.Duration;
 import java.time.Instant;

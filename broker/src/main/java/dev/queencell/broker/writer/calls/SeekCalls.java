@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.GroupCommands;
@@ -6,6 +6,9 @@ import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterParts;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.state.Partition;
@@ -25,12 +28,13 @@ import java.util.stream.Stream;
  * The steps of {@link GroupCalls#seek}: finds the direction of the seek, and then moves the cursors
  * in bounded commits. Thread-safe; throws like {@link Engine}.
  */
-record SeekCalls(WriterCalls calls) {
+public record SeekCalls(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
   private static final int PARTITIONS_PER_MOVE = 1_000;
 
   /** Seeks to a time; {@code offsets} reads the first offsets of partitions since then. */
-  int seek(CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
+  public int seek(
+      CursorKey key, long since, int groupsMax, Function<long[], Map<Long, Long>> offsets) {
     var tenant = key.tenant();
     var wait = new PagerWait(calls, tenant);
     var found =
@@ -114,7 +118,7 @@ record SeekCalls(WriterCalls calls) {
   }
 
   /** The steps of a seek, given the next offset to deliver for each partition's number. */
-  int move(CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
+  public int move(CursorKey key, long queueId, Map<Long, Long> starts, Seek seek, int groupsMax) {
     var tenant = key.tenant();
     Function<Partition, Long> committed =
         found -> starts.containsKey(found.id) ? starts.get(found.id) - 1 : null;
@@ -191,7 +195,7 @@ record SeekCalls(WriterCalls calls) {
    * @param end sweeps the deferred messages below this offset
    * @return the messages that are gone by this, since only their copies were stored
    */
-  long sweepDeferred(
+  public long sweepDeferred(
       UUID tenant,
       String queue,
       Function<Queue, List<DeferredSweep.Target>> targets,

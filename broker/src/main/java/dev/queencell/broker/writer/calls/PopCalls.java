@@ -1,6 +1,9 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.host.Clock;
+import dev.queencell.broker.writer.Terms;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.pop.PopCommand;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;

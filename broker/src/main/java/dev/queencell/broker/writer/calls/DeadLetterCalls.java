@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.DeadLetterCommands.Row;
@@ -9,6 +9,10 @@ import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.ParticipantContext;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TransactionParticipant;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.intake.ReplayCommand;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.List;

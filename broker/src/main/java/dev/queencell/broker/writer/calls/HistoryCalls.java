@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.BacklogChart;
 import dev.queencell.broker.engine.EngineUnavailableException;
@@ -13,6 +13,9 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.share.Payer;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;

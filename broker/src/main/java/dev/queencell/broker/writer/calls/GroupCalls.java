@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.ListedBacklogs;
@@ -9,6 +9,9 @@ import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;

@@ -1,6 +1,7 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
+import dev.queencell.broker.writer.WriterCalls;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 

@@ -1,7 +1,9 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.store.EntryKey;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;

@@ -1,10 +1,13 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import static java.util.stream.Collectors.toMap;
 
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.QueueView.PartitionView;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.admin.QueueAdmin;
 import dev.queencell.broker.writer.admin.QueueViews;
@@ -177,7 +180,7 @@ public record QueueCalls(WriterCalls calls) {
   private Map<UUID, Inventory> stored(Term term, List<UUID> tenants) {
     Tx.Row<Inventory> inventory =
         row -> term.parts.inventories.ofAbsent(row.getObject(1, UUID.class), row.getString(2));
-    return calls.read(SQL, tx -> tx.list("absent/inventories", inventory, tenants)).stream()
+    return calls.read(SQL, tx -> tx.list("unloaded_inventories", inventory, tenants)).stream()
         .collect(toMap(Inventory::tenant, one -> one));
   }
 

@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
@@ -10,6 +10,11 @@ import dev.queencell.broker.engine.Transactions.Outcome;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.share.Payer;
+import dev.queencell.broker.writer.RepeatedPushes;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TransactionCommand;
+import dev.queencell.broker.writer.TransactionParticipant;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.FailedBatches;

@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.DelayPartitions;
@@ -18,6 +18,7 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.sqs.HandleCommand;
 import dev.queencell.broker.writer.sqs.PopRepeat;
 import dev.queencell.broker.writer.sqs.SqsCounts;

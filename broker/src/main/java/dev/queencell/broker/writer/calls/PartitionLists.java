@@ -1,9 +1,11 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PagedReads;
 import dev.queencell.broker.writer.state.Group;
@@ -25,11 +27,11 @@ import java.util.stream.Stream;
  * Lists the partitions of a queue, in memory or paged out, without paging any in. Each page is one
  * command, which runs when the stream gets to it. Thread-safe.
  */
-record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
+public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   private static final int PAGE_MAX = 1_000;
 
   /** Copies what it needs of a page, on the writer's thread. */
-  interface Copier<T> {
+  public interface Copier<T> {
     T copy(WriterParts writer, Queue queue, List<Partition> page);
   }
 
@@ -78,7 +80,7 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
    *
    * @param group whose backlog comes first; null for the slowest group's
    */
-  <T> Stream<T> of(PartitionFilter filter, String group, Copier<T> copier) {
+  public <T> Stream<T> of(PartitionFilter filter, String group, Copier<T> copier) {
     if (filter.name() != null) {
       return Stream.ofNullable(
           calls.onPartitions(
@@ -148,7 +150,7 @@ record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   }
 
   /** All pages after a position, with their cursors. */
-  <T> Stream<T> pages(Order order, Position after, Copier<T> copier) {
+  public <T> Stream<T> pages(Order order, Position after, Copier<T> copier) {
     return pagesFrom(after, from -> page(order, from, PAGE_MAX, true, copier));
   }
 

@@ -1,8 +1,9 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.platform.sql.Statements;

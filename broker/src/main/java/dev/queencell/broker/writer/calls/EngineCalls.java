@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
@@ -22,6 +22,9 @@ import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.Terms;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.admin.ExpiryForecast;

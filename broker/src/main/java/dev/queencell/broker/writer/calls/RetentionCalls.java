@@ -1,9 +1,12 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.RetentionCommands.Head;
 import dev.queencell.broker.engine.RetentionCommands.Start;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.Ring;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.TransactionParticipant;
+import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.LogView;
 import dev.queencell.broker.engine.MessageOrder;
@@ -14,6 +14,8 @@ import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.intake.AppendWatch;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.state.FormerIds;

@@ -1,10 +1,13 @@
-package dev.queencell.broker.writer;
+package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.journal.Snapshot;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.HighestIds;
+import dev.queencell.broker.writer.Term;
+import dev.queencell.broker.writer.WriterCalls;
+import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
