@@ -62,7 +62,7 @@ setup() {
 @test "--only repeats the named jobs, and refuses a name that no job has" {
   run .ci/run --no-build --only 'tidy|one.bats'
   exits 0
-  [[ $(ran) == TidyTest && ${lines[-1]} == '2 passed, 0 failed' && ! -e $FAKES/mvn.calls ]]
+  [[ $(ran) == TidyTest && ${lines[-1]} == '2 passed, 0 failed' && ! -e target/test-logs/build.log ]]
   run .ci/run --only nothing
   exits 1
   has 'no job has that name'
