@@ -9,7 +9,7 @@ CLASS_PATH_FILE=target/test-class-path
 # The integration tests of check.sh. They need no program but Java.
 CHECK_ITS='BrokerConformance|DeliveryModes|Transaction|PostgresStorage|Migrations|ControlPlane|TenantLife|Isolation|ClientAgainstBroker|TableBounds'
 # Left to the gate: the tidiness tests need git's index, which a ZIP download lacks, and these simulations are long.
-NOT_IN_CHECK='/tidy/|/(Paged[A-Za-z]*|Unloading|BacklogRanking|ReplayOrder)Test'
+NOT_IN_CHECK='/tidy/|/(Paged[A-Za-z]*|Paging|Unloading|BacklogRanking|ReplayOrder)Test'
 
 # use_jdk: makes Maven itself run on the JDK that builds, so that it compiles without starting another JVM.
 use_jdk() {
