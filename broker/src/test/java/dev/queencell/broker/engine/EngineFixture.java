@@ -145,6 +145,12 @@ final class EngineFixture implements AutoCloseable {
     return deadLetters().read(TENANT, found.keys().stream().map(RowsById.Key::id).toList());
   }
 
+  /** Restarts an engine on PostgreSQL so that no backlog is paged out. */
+  void keepBacklogsInMemory() {
+    host.pagingSizes = Simulation.LARGE_SIZES;
+    restart();
+  }
+
   void restart() {
     if (simulation == null) {
       engine.close();

@@ -72,6 +72,7 @@ class PartitionMemoryIT {
   void anIdleResidentPartitionKeepsItsBudget() throws Exception {
     // A cache of one byte: what recent messages cost is the cache's, not the partition's.
     try (var cell = new EngineFixture(DATABASE, 1)) {
+      cell.keepBacklogsInMemory();
       cell.neighbour.push("idle", "partition-1");
       cell.neighbour.pop("idle", "g");
       pushToEveryPartition(cell, PARTITIONS);
@@ -103,6 +104,7 @@ class PartitionMemoryIT {
   @Test
   void aDeletedPartitionGivesItsMemoryBack() throws Exception {
     try (var cell = new EngineFixture(DATABASE, 1)) {
+      cell.keepBacklogsInMemory();
       cell.neighbour.push("idle", "partition-1");
       cell.neighbour.pop("idle", "g");
       pushToEveryPartition(cell, DELETED_PARTITIONS);
@@ -126,6 +128,7 @@ class PartitionMemoryIT {
   void theLedgerCountsALoneMessageWhileItIsLeasedAndAfterwards(String delivery) throws Exception {
     // All messages are cached before the first weighing, so that no pop reads.
     try (var cell = new EngineFixture(DATABASE, 64 << 20)) {
+      cell.keepBacklogsInMemory();
       var options = Json.object().put("delivery", delivery).put("leaseTime", 3_000);
       cell.engine.configure(TENANT, "open", null, null, options, false);
       var items =

@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.host.Host;
+import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.platform.Waits;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,6 +26,9 @@ public final class SkippingHost implements Host, Clock {
   private final String bootId = UUID.randomUUID().toString();
   private final List<ExecutorService> readers = new CopyOnWriteArrayList<>();
 
+  /** For the next term. */
+  volatile PagingSizes pagingSizes = system.pagingSizes();
+
   /** Skips time, and returns once the engine's writer, if it runs, has rung the due alarms. */
   public void skip(Engine engine, Duration time) {
     skippedNanos.addAndGet(time.toNanos());
@@ -36,6 +40,11 @@ public final class SkippingHost implements Host, Clock {
   @Override
   public Clock clock() {
     return this;
+  }
+
+  @Override
+  public PagingSizes pagingSizes() {
+    return pagingSizes;
   }
 
   @Override
