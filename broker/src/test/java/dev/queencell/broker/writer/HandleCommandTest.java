@@ -23,6 +23,7 @@ import dev.queencell.broker.writer.calls.SqsCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -69,6 +70,19 @@ class HandleCommandTest {
 
   private void pass(long seconds) {
     simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
+  }
+
+  @Test
+  void aHandleReachesAPagedOutMessage() {
+    simulation.restartWith(Simulation.SMALL_SIZES);
+    IntStream.range(0, 6).forEach(n -> ordered.pushTo("p" + n, 0, "m"));
+    var received = ordered.pop(6, null, lease(0));
+    pass(60);
+    assertTrue(simulation.pagedOutPartitions() > 0);
+
+    received.forEach(message -> assertEquals(HandleOutcome.DONE, complete(ordered, message)));
+
+    assertEquals(0, ordered.view().pending());
   }
 
   @Test

@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.Seeds;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.host.PagingSizes;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
@@ -20,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -187,6 +191,48 @@ class PagedBacklogTest {
     assertThrows(HttpProblem.class, () -> pushUnderQuota.accept("beyond"));
     complete(queue.startOn("e31", 0).resultNow());
     pushUnderQuota.accept("beyond");
+  }
+
+  @Test
+  void returningEntitiesInBackoffLeaveMemoryUntilAnOptionChanges() {
+    start(1, "span", "'retryDelay':3600000");
+    simulation.restartWith(new PagingSizes(0, 2, true, 2, 4, 2, 4, 2, 300));
+    pushToAll(0);
+    drain();
+    for (int entity = 0; entity < ENTITIES; entity++) {
+      push(entity, 0);
+      queue.ack(pop(1), AckStatus.FAILED);
+    }
+    simulation.pass(Duration.ofMinutes(3));
+    checkPagedOut();
+
+    queue.configure("'retryDelay':0");
+    simulation.kill();
+
+    drain();
+  }
+
+  @Test
+  void abandonedLeasesAreBoundedByThePlan() {
+    start(1, "span", "'retryDelay':0");
+    simulation.skipInvariants();
+    simulation.restartWithLedger(4 << 20);
+    simulation
+        .engine()
+        .calls()
+        .admit(TENANT, TenantLimits.parse("{\"max_partitions_per_queue\":10}"));
+
+    var refusal =
+        IntStream.range(0, 1_000)
+            .mapToObj(
+                entity -> {
+                  push(entity, 0);
+                  return queue.startOn("e" + entity, 0);
+                })
+            .filter(CompletableFuture::isCompletedExceptionally)
+            .findFirst();
+
+    assertTrue(((EngineUnavailableException) refusal.orElseThrow().exceptionNow()).isForMemory());
   }
 
   @Test

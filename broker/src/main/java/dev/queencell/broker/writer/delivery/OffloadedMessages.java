@@ -63,7 +63,8 @@ public record OffloadedMessages(MessageCursor cursor) {
         && !cursor.awaitsRead
         && !cursor.overdue
         && cursor.open.waiting().size() <= WAITING_PAGED_MAX
-        && cursor.open.all().stream().allMatch(message -> message.copyBytes == 0)
+        && cursor.open.all().stream()
+            .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
         && (cursor.shelved == null || !(cursor.shelved.isReading() || cursor.shelved.hasCopies()))
         && (cursor.deferred == null || cursor.deferred.isSettled());
   }

@@ -161,26 +161,28 @@ public record PageOut(
   }
 
   /**
-   * A backoff or a rate limit stays unless the queue is overfull, so that its group's status shows
+   * A backoff or a rate limit stays unless the queue is crowded, so that its group's status shows
    * it.
    */
   private boolean needsSuspension(GroupCursor cursor) {
     return cursor.suspension != null
         && (!isDelayed(cursor)
             || !(cursor.suspension.why() == GroupCursor.Suspension.Why.DELAY
-                || cursor.partition.queue.idle.isOverfull()));
+                || cursor.partition.queue.idle.isCrowded()));
   }
 
   /**
    * Open messages without a lease need no memory until the next one falls due or expires. Those
-   * that have failed stay like a backoff.
+   * that have failed stay like a backoff. Once paged out, only the storage quota bounds their rows.
    */
   private boolean needsOpenMessages(MessageCursor cursor) {
     var offloaded = cursor.offloaded();
     return cursor.openCount() > 0
         && (!offloaded.isAllInRows()
             || cursor.deferredUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS
-            || !(offloaded.startsWithJob() || cursor.partition.queue.idle.isOverfull()));
+            || !(offloaded.startsWithJob() || cursor.partition.queue.idle.isCrowded())
+            || (offloaded.deferredCount() < cursor.openCount()
+                && cursors.lacksStorageToDefer(cursor.partition.queue)));
   }
 
   private boolean isAboutToDefer(GroupCursor cursor) {
@@ -195,7 +197,7 @@ public record PageOut(
     var queue = partition.queue;
     return queue.isFifo()
         && partition.newestAtMicros + Visibility.delayMicros(queue.options) > commit.nowMicros()
-        && !queue.idle.isOverfull();
+        && !queue.idle.isCrowded();
   }
 
   /**

@@ -130,13 +130,13 @@ public record PagedChanges(PagedQueue paged) {
       resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());
       var options = paged.queue.options;
       if (Visibility.delayMicros(options) < Visibility.delayMicros(before)
-          || options.windowBuffer() < before.windowBuffer()
+          || (options.leasesSpans() && !options.equals(before))
           || options.partitionRate() != before.partitionRate()
           || options.partitionRateSeconds() < before.partitionRateSeconds()) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.
         paged.searchJobsToDefer();
-        paged.discardRead();
+        paged.resumedEpoch = paged.beginEpoch();
       }
       if (paged.queue.retention.allSeconds() != RetentionPolicy.of(before).allSeconds()) {
         searchOutdatedRows();

@@ -44,7 +44,7 @@ final class PagingState {
           out.text(group.name);
           group.saveTerms(out);
         });
-    out.number(paged.withWork);
+    out.number(paged.withWork).number(paged.resumedEpoch);
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -114,7 +114,10 @@ final class PagingState {
     }
     in.each(() -> queue.groups.get(in.text()).restoreSeeding(in));
     // The state of a release 0.5 ends here.
-    paged.withWork = in.hasMore() ? in.integer() : 0;
+    if (in.hasMore()) {
+      paged.withWork = in.integer();
+      paged.resumedEpoch = in.number();
+    }
     restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
     if (wasCounting) {

@@ -245,6 +245,11 @@ final class PartitionRead {
     if (cursor instanceof SpanCursor span && retries.containsKey(id)) {
       span.load(retries.get(id));
       span.singlyUpTo = isMoved ? -1 : span.singlyUpTo;
+      if (span.awaitsRetry()
+          && (isMoved || partition.pagedRow.epoch() < PagedQueue.of(queue).resumedEpoch)) {
+        span.endSuspension();
+        span.dirty = true;
+      }
     }
     if (cursor instanceof MessageCursor messages && rates.containsKey(id)) {
       messages.load(rates.get(id), messages.nowMicros());
@@ -257,7 +262,7 @@ final class PartitionRead {
           partition.pagedRow.wakeMicros());
     }
     if (isMoved) {
-      cursor.endSuspension();
+
       cursor.pass(next - 1);
       cursor.dirty = true;
     }

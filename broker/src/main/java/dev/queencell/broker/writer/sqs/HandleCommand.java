@@ -9,6 +9,7 @@ import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
+import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -43,6 +44,11 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   @Override
   public final int messages() {
     return handles.size();
+  }
+
+  @Override
+  public final void namePartitions(PartitionNames names) {
+    handles.forEach(handle -> names.add(PartitionId.of(handle.partitionId())));
   }
 
   public final void process(QueueDirectory directory, QueueMinutes history) {

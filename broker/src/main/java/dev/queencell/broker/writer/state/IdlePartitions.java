@@ -326,6 +326,20 @@ public final class IdlePartitions {
     return excess() > sizes().slack();
   }
 
+  /** The same with the recurring partitions, which may wait longer. */
+  public boolean isCrowded() {
+    return count() > sizes().waiting() + sizes().slack();
+  }
+
+  /** Whether leases keep more partitions in memory than the plan includes and a replay may hold. */
+  boolean hasTooManyLeases() {
+    long max = queue.options.partitionsMax() + (long) OVERFLOW_FACTOR * commit.sizes.slack();
+    return queue.options.partitionsMax() > 0
+        && queue.partitions.size() > max
+        && !queue.charge.admitsReplay()
+        && queue.partitions.values().stream().filter(Partition::isLeased).count() > max;
+  }
+
   /** Whether more partitions may be paged in that no request names. */
   public boolean admitsPage() {
     return Math.min(count(), recent.size()) < OVERFLOW_FACTOR * sizes().slack()

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
@@ -171,6 +172,10 @@ public final class Partition {
   /** Whether the partition holds sealed messages. */
   public boolean isFilled() {
     return filledAs != 0;
+  }
+
+  boolean isLeased() {
+    return Stream.of(cursors).anyMatch(cursor -> cursor.processing() > 0);
   }
 
   /** See {@link IdlePartitions}. */

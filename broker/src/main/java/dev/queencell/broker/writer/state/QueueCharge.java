@@ -173,7 +173,7 @@ public final class QueueCharge {
   public boolean admitsLeases() {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
         || !queue.options.leasesSpans()
-        || accounting.admitsOverdraft(1);
+        || (accounting.admitsOverdraft(1) && !queue.idle.hasTooManyLeases());
   }
 
   /** Whether cursors may be created that no pop needs yet. */
