@@ -112,7 +112,7 @@ final class LibraryPackages {
             project("description"),
             project("requires-python"),
             project("license"),
-            project("dependencies"));
+            project("dependencies").replace("\", \"", "\nRequires-Dist: "));
   }
 
   private static byte[] tarball() throws IOException {
@@ -131,11 +131,11 @@ final class LibraryPackages {
     return packed.toByteArray();
   }
 
-  /** A value of {@code pyproject.toml} that is a string, or a list of one string. */
+  /** The text between the outer quotes of a string or a one-line list in {@code pyproject.toml}. */
   private static String project(String key) {
-    var line = Pattern.compile("(?m)^" + key + " = \\[?\"([^\"]*)\"]?$").matcher(PYPROJECT);
+    var line = Pattern.compile("(?m)^" + key + " = \\[?\"(.*)\"]?$").matcher(PYPROJECT);
     if (!line.find()) {
-      throw new IllegalStateException("pyproject.toml has no single string for " + key);
+      throw new IllegalStateException("pyproject.toml has no string for " + key);
     }
     return line.group(1);
   }
