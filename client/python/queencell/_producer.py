@@ -2,6 +2,7 @@
 
 import asyncio
 import math
+import sys
 import time
 import uuid
 from collections.abc import Iterable
@@ -24,7 +25,16 @@ MODE_LOOKUP_SECONDS = 5
 def prepare(messages: Iterable[Message], encoder: Encoder | None) -> list[Entry]:
     """Runs on the caller's thread, so that the data is sent as it was at the call."""
     with_ids = (replace(each, transaction_id=each.transaction_id or uuid7()) for each in messages)
-    return [Entry(each, encode(push_item(each), encoder)) for each in with_ids]
+    trace = _trace_context()
+    return [Entry(each, encode(push_item(each) | trace, encoder)) for each in with_ids]
+
+
+def _trace_context() -> dict[str, str]:
+    """The caller's OpenTelemetry context. Without it, a message inherits that of a request that other sends share."""
+    fields: dict[str, str] = {}
+    if inject := getattr(sys.modules.get("opentelemetry.propagate"), "inject", None):
+        inject(fields)
+    return {name: fields[name] for name in ("traceparent", "tracestate") if name in fields}
 
 
 class Producer:

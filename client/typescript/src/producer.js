@@ -12,16 +12,31 @@ const SMALL_SEND_CHARS_MAX = 1 << 20;
 // All small sends wait behind a push on a dead connection, so it is given up early.
 const SMALL_FIRST_ATTEMPT_MS = 10_000;
 const MODE_LOOKUP_MS = 5000;
+// All copies of @opentelemetry/api 1.x share their state under this name.
+const OPENTELEMETRY = Symbol.for("opentelemetry.js.api.1");
 
 /**
  * @param {Iterable<Message>} messages
  * @returns {Entry[]}
  */
 function prepare(messages) {
+  const trace = traceContext();
   return Array.from(messages, (each) => {
     const message = { ...each, transactionId: each.transactionId || uuid7() };
-    return { message, json: JSON.stringify(pushItem(message)) };
+    return { message, json: JSON.stringify({ ...pushItem(message), ...trace }) };
   });
+}
+
+/**
+ * The caller's OpenTelemetry context. Without it, a message inherits that of a request that other
+ * sends share.
+ */
+function traceContext() {
+  const { context, propagation } = Reflect.get(globalThis, OPENTELEMETRY) ?? {};
+  /** @type {Record<string, string>} */
+  const fields = {};
+  if (context) propagation?.inject(context.active(), fields, { set: Reflect.set });
+  return { traceparent: fields.traceparent, tracestate: fields.tracestate };
 }
 
 /** Large sends have a queue of their own, so that an import delays no web request. */

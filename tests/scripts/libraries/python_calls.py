@@ -10,6 +10,7 @@ from decimal import Decimal
 
 import certifi
 import queencell
+from opentelemetry import context, propagate
 from queencell import AsyncQueen, Job, Message, Queen
 from queencell.testing import RecordingQueen
 
@@ -164,6 +165,20 @@ class Calls(unittest.TestCase):
         self.tenant.push("first")
         asyncio.run(main())
         self.assertEqual(self.tenant.stored("jobs"), ["first", "last"])
+
+    def test_sends_that_share_a_push_keep_their_own_traces(self):
+        async def send(queen, parent):
+            context.attach(propagate.extract({"traceparent": parent}))
+            await queen.send("jobs", 1)
+
+        async def main():
+            async with AsyncQueen(key=self.tenant.key) as queen:
+                await asyncio.gather(*(send(queen, parent) for parent in parents))
+
+        parents, jobs = [f"00-{digit * 32}-{digit * 16}-01" for digit in "123"], []
+        asyncio.run(main())
+        self.queen.work("jobs", jobs.append, max_jobs=len(parents))
+        self.assertEqual([job.headers.get("traceparent") for job in jobs], parents)
 
     def test_a_doubled_signal_stops_once_and_reaches_the_application(self):
         async def handle(_):

@@ -2,6 +2,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
+import { context, propagation } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import * as queencell from "queencell";
 
 const warnings: string[] = [];
@@ -141,6 +144,19 @@ test("a doubled signal lets the job finish", async () => {
     return queen.send("o", 2);
   });
   assert.deepEqual(await stored("o"), [1, 2]);
+});
+
+test("sends that share a push keep their own traces", async () => {
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+  propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+  const parents = ["1", "2", "3"].map((digit) => `00-${digit.repeat(32)}-${digit.repeat(16)}-01`);
+  const traces = parents.map((traceparent) =>
+    propagation.extract(context.active(), { traceparent }),
+  );
+  await Promise.all(traces.map((trace) => context.with(trace, () => queen.send("k", 1))));
+  const received: string[] = [];
+  await queen.work("k", (job) => received.push(job.headers.traceparent), { maxJobs: 3 });
+  assert.deepEqual(received, parents);
 });
 
 test("settings work as they are pasted", async () => {
