@@ -31,7 +31,8 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
    *
    * @param backlog of each queue's slowest group
    * @param backlogOfAllGroups also changes when a faster group catches up or falls behind
-   * @param unattended some group has a backlog and no consumer, whether or not a message is due
+   * @param unattended some group has a backlog and no consumer, whether or not a message is due; or
+   *     its next message has waited until it left the cache
    * @param lastSkipMicros 0 for none
    */
   public record Sum(
@@ -93,6 +94,12 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
         0);
   }
 
+  /** This list reads no message, so an uncached one has no age that could raise an alarm. */
+  private static boolean isUnattended(GroupView group) {
+    return (group.lag() > 0 && !group.hasConsumer())
+        || group.lagging().anyMatch(cursor -> cursor.dueAt == null);
+  }
+
   private static Sum sum(GroupCommands.QueueBacklog queue) {
     return sum(
         queue,
@@ -104,7 +111,7 @@ public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> la
       GroupCommands.QueueBacklog queue, ToLongFunction<List<GroupView>> backlogOf) {
     var groups = queue.groups().stream().map(GroupView::new).toList();
     long troubled = groups.stream().filter(GroupView::isInTrouble).count();
-    boolean unattended = groups.stream().anyMatch(group -> group.lag() > 0 && !group.hasConsumer());
+    boolean unattended = groups.stream().anyMatch(TenantBacklogs::isUnattended);
     long ofAllGroups = backlogOf.applyAsLong(groups);
     return new Sum(
         queue.tenant(),
