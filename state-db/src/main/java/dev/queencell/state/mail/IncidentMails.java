@@ -13,11 +13,10 @@ final class IncidentMails {
 
   private IncidentMails() {}
 
-  static Mail of(String slug, JsonNode payload) {
+  static Mail of(String tenant, JsonNode payload) {
     var incidents = payload.get("incidents");
     int count = payload.get("count").intValue();
-    var tenant = Notices.quoted(payload.path("tenant_name").asString(slug));
-    var text = new StringBuilder("In the cluster %s of %s:\n\n".formatted(slug, tenant));
+    var text = new StringBuilder("Incidents of %s:\n\n".formatted(tenant));
     incidents.forEach(incident -> text.append(describe(incident)).append("\n\n"));
     if (count > incidents.size()) {
       text.append("The console lists %d more.\n\n".formatted(count - incidents.size()));
@@ -27,7 +26,7 @@ final class IncidentMails {
             + " in the console, under Incidents.");
     var more = count > 1 ? ", and %d more".formatted(count - 1) : "";
     var prefix = incidents.get(0).path("notified").asBoolean(false) ? ": reminder: " : ": ";
-    return new Mail(slug + prefix + headline(incidents.get(0)) + more, text.toString());
+    return new Mail(tenant + prefix + headline(incidents.get(0)) + more, text.toString());
   }
 
   private static String headline(JsonNode incident) {

@@ -73,7 +73,7 @@ final class Notices {
                   stored(payload)
                       + "Pushes are refused until the cluster stores less or the quota is raised.");
           case "status_set" -> ofStatus(name, payload);
-          case IncidentMails.KIND -> IncidentMails.of(payload.path("slug").asString(""), payload);
+          case IncidentMails.KIND -> IncidentMails.of(name, payload);
           case DORMANT -> ofDormancy(name, payload);
           case Closings.CLOSED -> ofClosing(name, payload);
           case Closings.REOPENED ->

@@ -159,7 +159,8 @@ class ConsoleNoticesIT extends ConsoleFixture {
     open(ANN, "incidents");
     assertThat(row("billing")).containsText("2 messages waiting");
     look("incidents");
-    var text = ConsoleSelfServiceIT.mail(smtp, ANN, "shop: a consumer group has stalled");
+    var text =
+        ConsoleSelfServiceIT.mail(smtp, ANN, "\"Müller & Söhne\": a consumer group has stalled");
     assertTrue(text.contains("\"billing\" of the queue \"orders\" has stalled: no consumer"), text);
     pressIn("billing", "Mute queue");
     sees("Muted queues");
