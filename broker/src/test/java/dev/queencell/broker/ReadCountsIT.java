@@ -11,6 +11,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -30,6 +31,8 @@ class ReadCountsIT {
 
   private static OwnerEngine engine;
   private static WireClient client;
+
+  private final WireNeighbour neighbour = WireNeighbour.beside(client.api(), "q", "order-1", "g");
 
   @BeforeAll
   static void storeRemindersAndRestart() {
@@ -60,6 +63,11 @@ class ReadCountsIT {
   static void close() {
     engine.close();
     client.api().close();
+  }
+
+  @AfterEach
+  void theNeighbourIsUntouched() {
+    neighbour.check(client.api());
   }
 
   private static ApiFixture.Answer withFewReads(Supplier<ApiFixture.Answer> request) {

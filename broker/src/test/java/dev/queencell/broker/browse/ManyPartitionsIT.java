@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
+import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
@@ -16,6 +17,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,6 +33,8 @@ class ManyPartitionsIT {
 
   private static OwnerEngine engine;
   private static WireClient client;
+
+  private final WireNeighbour neighbour = WireNeighbour.beside(client.api(), "q", "order-1", "g");
 
   @BeforeAll
   static void handleOrders() {
@@ -57,6 +61,11 @@ class ManyPartitionsIT {
   static void close() {
     engine.close();
     client.api().close();
+  }
+
+  @AfterEach
+  void theNeighbourIsUntouched() {
+    neighbour.check(client.api());
   }
 
   private static List<String> all(String query, Runnable betweenPages) {
