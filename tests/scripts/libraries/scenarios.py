@@ -107,7 +107,7 @@ def poison_job(trial, mode):
     [letter] = trial.call("dlq?queue=jobs")["messages"]
     equal(letter["data"], "poison")
     assert "card declined" in letter["errorMessage"]
-    assert trial.library == "java" or "driver." in letter["errorMessage"], "no frame of the handler"
+    assert "driver." in letter["errorMessage"].lower(), "no frame of the handler"
 
 
 def long_job(trial):
@@ -342,7 +342,6 @@ def chosen_retry_time(trial, mode):
 # A handler of the Java library has no notice of a lost lease, and no transaction on its own job. A stopping Java
 # worker half-closes its long poll instead, and waits 2 s for the response.
 WITHOUT_JAVA = (lost_transaction_response, lost_lease, stop_during_pop)
-WITHOUT_JAVA += (silent_connection, waiting_sends, spare_requests, time_limit, stop_limit, suspects, chosen_retry_time)
 
 
 def passes(scenario, library, arguments):

@@ -1,6 +1,8 @@
 package dev.queencell.client;
 
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The body of one batch of acks, written straight into bytes. Reusable after {@link #clear()}; not
@@ -85,10 +87,16 @@ public final class AckBatch extends Batch {
   /**
    * Adds a verdict that is this message's alone: the failures of the messages that the same batch
    * completes before it do not count against it.
+   *
+   * @param retryDelay replaces the queue's backoff; null keeps it
    */
-  void addAlone(PoppedMessage message, AckStatus status, String error) {
+  void addAlone(PoppedMessage message, AckStatus status, String error, Duration retryDelay) {
     var json = next();
     writeItem(json, message, status, error);
+    if (retryDelay != null) {
+      long delayMs = Math.min(Integer.MAX_VALUE, TimeUnit.MILLISECONDS.convert(retryDelay));
+      json.asciiText(",\"retryDelay\":" + delayMs);
+    }
     json.raw(PER_MESSAGE).raw('}');
   }
 

@@ -3,13 +3,17 @@ package dev.queencell.client;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Sends the acks of a work queue's messages, one request at a time and in the order of their
  * verdicts. A lone ack leaves at once, and those that arrive during a request share the next one.
- * The sender's thread starts with the first ack. Thread-safe.
+ * Near the rate limit, acks are gathered first. The sender's thread starts with the first ack.
+ * Thread-safe.
  */
 final class AckSender {
   /** Handlers wait at this bound, and so stop taking messages that they can't ack. */
@@ -20,6 +24,7 @@ final class AckSender {
   private final String group;
   private final AckRetries retries;
   private final ThreadFactory threads;
+  private final LongSupplier gatherMs;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private List<Waiting> waiting = new ArrayList<>();
@@ -27,7 +32,8 @@ final class AckSender {
   private boolean sending;
   private boolean finishing;
 
-  AckSender(String group, AckRetries retries, ThreadFactory threads) {
+  AckSender(String group, AckRetries retries, ThreadFactory threads, LongSupplier gatherMs) {
+    this.gatherMs = gatherMs;
     this.group = group;
     this.retries = retries;
     this.threads = threads;
@@ -58,6 +64,26 @@ final class AckSender {
       return !sending && waiting.isEmpty();
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** Waits until no ack waits or is under way, or for so long. */
+  void awaitIdle(long nanos) {
+    lock.lock();
+    try {
+      awaitWhile(() -> !isIdle(), nanos);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void awaitWhile(BooleanSupplier condition, long nanos) {
+    try {
+      for (long left = nanos; left > 0 && condition.getAsBoolean(); ) {
+        left = changed.awaitNanos(left);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 
@@ -93,9 +119,13 @@ final class AckSender {
     lock.lock();
     try {
       sending = false;
+      changed.signalAll();
       while (waiting.isEmpty() && !finishing) {
         changed.awaitUninterruptibly();
       }
+      awaitWhile(
+          () -> !finishing && waiting.size() < WAITING_MAX,
+          TimeUnit.MILLISECONDS.toNanos(gatherMs.getAsLong()));
       var taken = waiting;
       waiting = new ArrayList<>();
       running = !taken.isEmpty();

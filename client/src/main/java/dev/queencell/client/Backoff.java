@@ -20,12 +20,16 @@ final class Backoff {
 
   /** Waits, unless the loop is stopped meanwhile. */
   void await() {
+    pause(stopped, waitMs);
+    waitMs = Math.min(MAX_MS, waitMs * 2);
+  }
+
+  static void pause(CountDownLatch stopped, long waitMs) {
     try {
       var ignored = stopped.await(waitMs, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       LOG.debug("closed while backing off");
     }
-    waitMs = Math.min(MAX_MS, waitMs * 2);
   }
 
   void reset() {

@@ -7,10 +7,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 
 /**
  * Pushes a producer's batches, and decides what each answer means. Thread-safe.
@@ -27,17 +25,28 @@ final class BatchSender {
   private static final Set<String> TEMPORARY =
       Set.of(Codes.IN_DOUBT, Codes.NOT_COMMITTED, Codes.QUEUE_FULL, Codes.SPOOL_FULL);
 
-  private final Function<PushBatch, PushResult> push;
-  private final long timeoutMs;
+  /**
+   * A request gets half of its messages' time, so that a silent connection leaves time for another.
+   */
+  private static final long REQUEST_MS_MIN = 2_000;
+
+  /** The bound of a first request for which a caller waits. */
+  private static final long FIRST_AWAITED_MS_MAX = 10_000;
+
+  /** One request, which ends after so long a silence at the latest. */
+  interface Push {
+    PushResult send(PushBatch batch, long timeoutMs);
+  }
+
+  private final Push push;
 
   private final AtomicLong requests = new AtomicLong();
 
   /** Most messages in a request, as far as refusals have told the plan's bound. */
   private final AtomicInteger burst = new AtomicInteger(Integer.MAX_VALUE);
 
-  BatchSender(Function<PushBatch, PushResult> push, long timeoutMs) {
+  BatchSender(Push push) {
     this.push = push;
-    this.timeoutMs = timeoutMs;
   }
 
   long requests() {
@@ -80,8 +89,9 @@ final class BatchSender {
       }
       if (message.lane.halt != null) {
         message.failAsHalted();
-      } else if (leftMs(message, now) <= 0) {
-        message.fail(Reason.TIMED_OUT, "not delivered in " + timeoutMs + " ms", message.setback);
+      } else if (message.leftMs(now) <= 0) {
+        message.fail(
+            Reason.TIMED_OUT, "not delivered in " + message.timeoutMs + " ms", message.setback);
       } else {
         due.add(message);
       }
@@ -89,20 +99,39 @@ final class BatchSender {
     return due;
   }
 
-  private long leftMs(Message message, long nowNanos) {
-    return timeoutMs - TimeUnit.NANOSECONDS.toMillis(nowNanos - message.sentNanos);
+  /** The time of the message that has most left. */
+  private static long leftMs(List<Message> batch) {
+    long now = System.nanoTime();
+    return batch.stream().mapToLong(message -> message.leftMs(now)).max().orElseThrow();
   }
 
   /** One request, and the wait that its answer asks for; false when the batch must be halved. */
-  private boolean attempt(List<Message> batch, Set<Lane> backingOff, int attempt)
+  private boolean attempt(List<Message> due, Set<Lane> backingOff, int attempt)
       throws InterruptedException {
+    var batch = new ArrayList<Message>(due.size());
+    for (var message : due) {
+      if (message.enterRequest()) {
+        batch.add(message);
+      } else {
+        message.fail(Reason.ABORTED, "withdrawn", null);
+      }
+    }
+    if (batch.isEmpty()) {
+      return true;
+    }
     try {
       requests.incrementAndGet();
-      return settle(batch, push.apply(body(batch)), backingOff);
+      long msMax =
+          attempt == 1 && batch.getFirst().isAwaited ? FIRST_AWAITED_MS_MAX : Long.MAX_VALUE;
+      var result = push.send(body(batch), Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, msMax));
+      boolean isWhole = settle(batch, result, backingOff);
+      batch.forEach(Message::leaveRequest);
+      return isWhole;
     } catch (QueenException e) {
       for (var message : batch) {
         message.setback = e;
         message.outcomeUnknown |= e.outcomeUnknown();
+        message.leaveRequest();
       }
       if (e instanceof QueenStatusException refusal) {
         return refused(batch, refusal, backingOff, attempt);
@@ -196,8 +225,6 @@ final class BatchSender {
     long waitMs =
         Math.max(0, retryAfterSeconds * 1000L)
             + ThreadLocalRandom.current().nextLong(backoffMs / 2, backoffMs);
-    long now = System.nanoTime();
-    long leftMs = batch.stream().mapToLong(message -> leftMs(message, now)).max().orElseThrow();
-    Thread.sleep(Math.clamp(leftMs, 0, waitMs));
+    Thread.sleep(Math.clamp(leftMs(batch), 0, waitMs));
   }
 }

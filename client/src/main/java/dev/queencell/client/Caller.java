@@ -16,9 +16,14 @@ public record Caller(String apiKey, String tenant, String host) {
   public static final Caller ANONYMOUS = new Caller("", "", "");
 
   public Caller {
-    Objects.requireNonNull(apiKey, "apiKey");
+    apiKey = unquoted(Objects.requireNonNull(apiKey, "apiKey")).replaceFirst("^(?i)Bearer +", "");
     Objects.requireNonNull(tenant, "tenant");
     Objects.requireNonNull(host, "host");
+  }
+
+  /** A pasted value without the whitespace and quotes around it. */
+  static String unquoted(String pasted) {
+    return pasted.strip().replaceFirst("^([\"'])(.*)\\1$", "$2").strip();
   }
 
   /** A tenant's API key, for the proxy. */

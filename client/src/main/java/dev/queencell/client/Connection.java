@@ -79,7 +79,8 @@ final class Connection {
    * A server's answer. The body is handed over, not shared: copying it would cost every message.
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record Answer(int status, byte[] body, int retryAfterSeconds, Header ignored) {}
+  record Answer(
+      int status, byte[] body, int retryAfterSeconds, Header ignored, RatePace.Reading rate) {}
 
   Connection(boolean throughSocks) throws IOException {
     channel = throughSocks ? null : SocketChannel.open();
@@ -165,7 +166,8 @@ final class Connection {
           head.getCode(),
           body,
           head.getCode() < 300 ? -1 : retryAfter(head),
-          head.getFirstHeader(Warnings.IGNORED_HEADER));
+          head.getFirstHeader(Warnings.IGNORED_HEADER),
+          rate(head));
     } catch (HttpException e) {
       throw new ProtocolException(e.getMessage());
     } catch (IOException e) {
@@ -214,6 +216,14 @@ final class Connection {
         && (header == null || !header.getValue().toLowerCase(Locale.ROOT).contains("close"));
   }
 
+  private RatePace.Reading rate(HttpResponse head) {
+    var left = head.getFirstHeader("RateLimit");
+    var policy = left == null ? null : head.getFirstHeader("RateLimit-Policy");
+    return policy == null || head.containsHeader("RateLimit-Enforced")
+        ? null
+        : new RatePace.Reading(policy.getValue(), left.getValue(), heardNanos);
+  }
+
   private static int retryAfter(HttpResponse head) {
     var header = head.getFirstHeader("Retry-After");
     try {
@@ -227,6 +237,11 @@ final class Connection {
   private void allowSilence(long nanos) {
     heardNanos = System.nanoTime();
     silenceMaxNanos = nanos;
+  }
+
+  /** Whether a request got no response in its time; one that was half-closed need get none. */
+  boolean timedOut() {
+    return expired && !halfClosed;
   }
 
   /** Whether the last exchange left the connection fit for another. */

@@ -51,6 +51,9 @@ final class ConnectionPool {
   private Thread watchdog;
   private boolean closed;
 
+  /** The shortest timeout of any request so far. */
+  private volatile long timeoutMinMs = Long.MAX_VALUE;
+
   /** The pool was closed before the request got a connection. */
   static final class ClosedException extends IllegalStateException {
     @Serial private static final long serialVersionUID = 1;
@@ -89,6 +92,9 @@ final class ConnectionPool {
 
   /** A connection for one request, after which the caller calls {@link #release}. */
   Connection lease(long timeoutMs) throws IOException {
+    if (timeoutMs < owner.timeoutMinMs) {
+      owner.watchMoreOften(timeoutMs);
+    }
     awaitPlace(timeoutMs);
     try {
       for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
@@ -97,7 +103,7 @@ final class ConnectionPool {
         }
         discard(kept);
       }
-      return connect();
+      return connect(Math.min(timeoutMs, options.responseTimeoutMs()));
     } catch (IOException | RuntimeException | Error e) {
       places.release();
       throw e;
@@ -108,7 +114,18 @@ final class ConnectionPool {
     if (!connection.reusable() || !keep(connection)) {
       discard(connection);
     }
+    if (connection.timedOut()) {
+      // A gateway that has forgotten one connection has most likely forgotten the older ones too.
+      for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
+        discard(kept);
+      }
+    }
     places.release();
+  }
+
+  private synchronized void watchMoreOften(long timeoutMs) {
+    timeoutMinMs = Math.min(timeoutMinMs, Math.min(timeoutMs, options.responseTimeoutMs()));
+    LockSupport.unpark(watchdog);
   }
 
   /** Half-closes a connection, and wakes the watchdog for its shorter deadline. */
@@ -139,7 +156,7 @@ final class ConnectionPool {
   }
 
   /** Tries the host's addresses in turn. */
-  private Connection connect() throws IOException {
+  private Connection connect(long timeoutMs) throws IOException {
     var addresses = InetAddress.getAllByName(host);
     for (int i = 0; ; i++) {
       var connection = owner.watched(new Connection(hasSocksProxy()));
@@ -147,7 +164,11 @@ final class ConnectionPool {
         if (owner.isCrowded()) {
           connection.bind();
         }
-        connection.open(new InetSocketAddress(addresses[i], port), host, tls, options);
+        connection.open(
+            new InetSocketAddress(addresses[i], port),
+            host,
+            tls,
+            options.withResponseTimeoutMs(timeoutMs));
         return connection;
       } catch (IOException | RuntimeException e) {
         discard(connection);
@@ -197,12 +218,11 @@ final class ConnectionPool {
     }
   }
 
-  /** No request has a shorter timeout than the options', so a new one need not wake this loop. */
+  /** No pause is longer than the shortest timeout, so a new request need not wake this loop. */
   private void watch() {
-    long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(options.responseTimeoutMs());
     for (var all = toWatch(); !all.isEmpty(); all = toWatch()) {
       long now = System.nanoTime();
-      long pause = Math.min(timeoutNanos, Connection.IDLE_MAX_NANOS);
+      long pause = Math.min(TimeUnit.MILLISECONDS.toNanos(timeoutMinMs), Connection.IDLE_MAX_NANOS);
       for (var connection : all) {
         long patience = connection.patienceNanos(now);
         if (patience > 0) {

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * spreads them over the threads, and the {@link AckSender} acks each as soon as it is done.
  *
  * <p>A thread whose next step is a pop sends its acks in that pop's request, where they share the
- * pop's commit. Acks never wait for a pop to leave, and are sent again alone if the request fails.
+ * pop's commit. They are sent again alone if the request fails. Only near the rate limit do acks
+ * and pops wait, by the {@link RatePace}.
  *
  * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so handlers
  * that compute would starve the renewals, and each other.
@@ -40,6 +42,12 @@ public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
   private static final long WAIT_MS = 20_000;
   private static final int LEASE_SECONDS = 60;
+  private static final long POP_PAUSE_MS_MAX = 4_000;
+  private static final long ACK_PAUSE_MS = 1_000;
+  private static final long LONG_JOB_LEASES = 5;
+
+  /** How long interrupted handlers get to end, and their messages to go back. */
+  private static final Duration CANCEL_TIME = Duration.ofSeconds(5);
 
   /**
    * How to consume.
@@ -74,6 +82,10 @@ public final class Consumption implements AutoCloseable {
 
     /** What a handler threw comes with its stack trace; a failed request needs none. */
     private static void log(RuntimeException e) {
+      if (QueenException.isRateLimit(e)) {
+        // The loop logs it once.
+        return;
+      }
       LOG.warn(
           "consuming failed: {}",
           e.getMessage(),
@@ -101,7 +113,7 @@ public final class Consumption implements AutoCloseable {
   private final QueenClient client;
   private final Settings settings;
   private final String group;
-  private final Handler handler;
+  private final TimedHandler handler;
   private final boolean oneByOne;
   private final boolean splitsPops;
   private final Dispatcher dispatcher;
@@ -115,23 +127,37 @@ public final class Consumption implements AutoCloseable {
   private final CountDownLatch stopped = new CountDownLatch(1);
   private volatile RuntimeException pollFailure;
 
+  /** When the last pop ended. */
+  private volatile long poppedNanos = System.nanoTime();
+
+  private volatile boolean hasPopped;
+
   /** Starts the loop. */
-  Consumption(QueenClient client, Settings settings, Handler handler, boolean oneByOne) {
+  Consumption(
+      QueenClient client,
+      Settings settings,
+      Duration timeLimit,
+      Handler handler,
+      boolean oneByOne) {
     this.client = client;
     this.settings = settings;
     this.group = settings.request().groupName();
-    this.handler = handler;
+    this.handler = new TimedHandler(handler, timeLimit, task -> new LoopThread(task, "queen-job"));
     this.oneByOne = oneByOne;
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
     dispatcher = new Dispatcher(request, splitsPops);
     acks = new AckRetries(client::ack, settings.leaseSeconds(), stopped, this::report);
-    ackSender = new AckSender(group, acks, task -> new LoopThread(task, "queen-acks"));
+    ackSender =
+        new AckSender(group, acks, task -> new LoopThread(task, "queen-acks"), this::ackPauseMs);
     looping = new AtomicInteger(settings.threads());
     renewals =
         new ScheduledThreadPoolExecutor(
             settings.threads(), task -> new LoopThread(task, "queen-lease-renewal"));
     renewals.setRemoveOnCancelPolicy(true);
+    long lease = settings.leaseSeconds();
+    Runnable logLongJobs = () -> this.handler.logLongCalls(LONG_JOB_LEASES * lease);
+    var ignored = renewals.scheduleWithFixedDelay(logLongJobs, lease, lease, TimeUnit.SECONDS);
     working = new CountDownLatch(settings.threads());
     workers = IntStream.range(0, settings.threads()).mapToObj(Worker::new).toList();
     workers.forEach(worker -> worker.thread.start());
@@ -162,18 +188,22 @@ public final class Consumption implements AutoCloseable {
    * handlers get one lease's time to finish.
    */
   public Consumption keepAlive() {
+    return keepAlive(Duration.ofSeconds(settings.leaseSeconds()));
+  }
+
+  /** The same with another time for the handlers, as in {@link #close(Duration)}. */
+  public Consumption keepAlive(Duration stopTimeout) {
     if (!keptAlive.getAndSet(true)) {
-      var hook = new Thread(this::finishBeforeExit, "queen-consumer-exit");
+      var hook = new Thread(() -> finishBeforeExit(stopTimeout), "queen-consumer-exit");
       Runtime.getRuntime().addShutdownHook(hook);
       Thread.ofPlatform().daemon(false).name("queen-keep-alive").start(() -> holdProgram(hook));
     }
     return this;
   }
 
-  private void finishBeforeExit() {
-    stop();
+  private void finishBeforeExit(Duration timeout) {
     try {
-      if (!await(Duration.ofSeconds(settings.leaseSeconds()))) {
+      if (!close(timeout)) {
         LOG.warn("the JVM is shutting down while a handler runs; its messages will be redelivered");
       }
     } catch (InterruptedException e) {
@@ -226,6 +256,23 @@ public final class Consumption implements AutoCloseable {
     }
   }
 
+  /**
+   * Stops, and gives the running handlers so long. Then it interrupts them and waits up to 5 s
+   * more. A handler that throws by then gives its message back, which costs no retry.
+   *
+   * @return false when the loop still runs; its leases are then left to expire
+   */
+  public boolean close(Duration timeout) throws InterruptedException {
+    stop();
+    if (await(timeout)) {
+      return true;
+    }
+    handler.cancel();
+    boolean hasEnded = await(CANCEL_TIME);
+    renewals.shutdown();
+    return hasEnded;
+  }
+
   /** A thread that runs handlers or listeners of any consume loop. */
   private static final class LoopThread extends Thread {
     LoopThread(Runnable task, String name) {
@@ -260,9 +307,9 @@ public final class Consumption implements AutoCloseable {
 
     private void take(Dispatcher.Turn turn) {
       try {
-        var pop = turn instanceof Dispatcher.Job job ? job.work().get() : (Dispatcher.Pop) turn;
+        var pop = turn instanceof Dispatcher.Job job ? dispatcher.run(job) : (Dispatcher.Pop) turn;
         if (pop != null) {
-          popJobs(pop);
+          popJobs(paced(pop));
         }
       } catch (RuntimeException | Error e) {
         report(e);
@@ -275,13 +322,19 @@ public final class Consumption implements AutoCloseable {
       try {
         long sentNanos = System.nanoTime();
         var popped = pop.acks() == null ? poll(pop.request()) : ackAndPoll(pop);
+        poppedNanos = System.nanoTime();
         backoff.reset();
         if (!popped.isEmpty()) {
           mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
-          jobs =
-              mode == DeliveryMode.SPAN
-                  ? wholePop(popped, sentNanos)
-                  : sideBySide(popped, sentNanos);
+          warnOfIdleThreads(popped.message(0));
+          if (dispatcher.isIsolating()
+              || popped.messages().stream().anyMatch(PoppedMessage::isSuspect)) {
+            workAlone(popped, sentNanos);
+          } else if (mode == DeliveryMode.SPAN) {
+            jobs = wholePop(popped, sentNanos);
+          } else {
+            jobs = sideBySide(popped, sentNanos);
+          }
         }
       } catch (RuntimeException | Error e) {
         if (!isStopped()) {
@@ -289,7 +342,7 @@ public final class Consumption implements AutoCloseable {
           backoff.await();
         }
       } finally {
-        dispatcher.popped(pop, mode, jobs);
+        dispatcher.popped(pop, jobs.isEmpty() ? null : mode, jobs);
       }
     }
 
@@ -331,6 +384,77 @@ public final class Consumption implements AutoCloseable {
       }
       acks.send(pop.acks(), failure instanceof QueenException e && e.outcomeUnknown());
       return PopResult.EMPTY;
+    }
+  }
+
+  /**
+   * Near the rate limit a pop waits, so that it takes more messages and leaves requests to
+   * producers.
+   */
+  private Dispatcher.Pop paced(Dispatcher.Pop pop) {
+    long pauseMs = withinLease(Math.min(POP_PAUSE_MS_MAX, client.pace.shortfallMs()));
+    if (pauseMs == 0) {
+      return pop;
+    }
+    long sinceMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - poppedNanos);
+    Backoff.pause(stopped, pauseMs - sinceMs);
+    return dispatcher.resized(pop);
+  }
+
+  private long ackPauseMs() {
+    return client.pace.shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS);
+  }
+
+  private long withinLease(long pauseMs) {
+    return Math.min(pauseMs, settings.leaseSeconds() * 1000L / 4);
+  }
+
+  private void warnOfIdleThreads(PoppedMessage first) {
+    if (!hasPopped
+        && settings.threads() > 1
+        && first.delivery() == DeliveryMode.SPAN
+        && first.partition().equals(Lane.Key.DEFAULT_PARTITION)) {
+      client.warnings.once(
+          "queue %s runs the jobs of a partition on one thread; configure it as shared, or name partitions"
+              .formatted(first.queue()));
+    }
+    hasPopped = true;
+  }
+
+  /**
+   * Runs a pop's first suspect while the loop holds no other message, so that a crash counts
+   * against that one alone. The rest goes back, and so does all that arrives meanwhile.
+   */
+  private void workAlone(PopResult popped, long sentNanos) {
+    var suspect = popped.messages().stream().filter(PoppedMessage::isSuspect).findFirst();
+    var parts =
+        popped.messages().stream()
+            .collect(
+                Collectors.partitioningBy(each -> suspect.filter(each::samePartition).isPresent()));
+    long leaseNanos = TimeUnit.SECONDS.toNanos(settings.leaseSeconds());
+    try (var lease = renew(popped, sentNanos)) {
+      parts.get(false).forEach(other -> lease.messageJudged());
+      handleAndAck(parts.get(false), () -> true);
+      if (suspect.isEmpty() || !dispatcher.isolate(leaseNanos)) {
+        handleAndAck(parts.get(true), () -> true);
+        return;
+      }
+      try {
+        ackSender.awaitIdle(leaseNanos);
+        handleAndAck(parts.get(true), endOfWork(lease));
+      } finally {
+        dispatcher.endIsolation();
+      }
+    }
+  }
+
+  private void handleAndAck(List<PoppedMessage> messages, BooleanSupplier givesBack) {
+    var batch = new AckBatch(group);
+    if (!messages.isEmpty()) {
+      new Delivery(messages, handler, this::report, each -> each.addTo(batch)).oneByOne(givesBack);
+    }
+    if (batch.size() > 0) {
+      acks.send(batch, false);
     }
   }
 
@@ -425,6 +549,9 @@ public final class Consumption implements AutoCloseable {
 
   /** A listener that fails ends nothing. */
   private void report(Throwable failure) {
+    if (QueenException.isRateLimit(failure)) {
+      client.warnings.rateLimited();
+    }
     try {
       settings
           .onFailure()

@@ -1,9 +1,12 @@
 package dev.queencell.client;
 
+import java.io.Serial;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Gives messages of one pop to a handler, and tells their verdicts, so that only a message on which
@@ -11,15 +14,23 @@ import java.util.function.Consumer;
  * partition, whose later messages come again; other partitions go on. Used by one thread.
  */
 final class Delivery {
+  private static final int FRAMES_MAX = 5;
+
+  /** The loop has ended a handler's call, which is not the message's fault. */
+  static final class CancelledException extends Exception {
+    @Serial private static final long serialVersionUID = 1;
+  }
+
   /** The ack that a message is due; {@code error} is null unless it failed. */
-  record Verdict(PoppedMessage message, AckStatus status, String error) {
+  record Verdict(PoppedMessage message, AckStatus status, Throwable error) {
     void addTo(AckBatch acks) {
       if (status == AckStatus.COMPLETED) {
         acks.add(message, status);
       } else if (status == AckStatus.RETRY) {
         acks.giveBack(message);
       } else {
-        acks.addAlone(message, status, error);
+        var delay = error instanceof RetryLaterException later ? later.delay() : null;
+        acks.addAlone(message, status, describe(error), delay);
       }
     }
   }
@@ -78,22 +89,37 @@ final class Delivery {
       return false;
     }
     var failure = failureOf(List.of(message));
-    tell(message, failure == null ? AckStatus.COMPLETED : AckStatus.FAILED, failure);
+    if (failure instanceof CancelledException) {
+      tell(message, AckStatus.RETRY, null);
+    } else {
+      tell(message, failure == null ? AckStatus.COMPLETED : AckStatus.FAILED, failure);
+    }
     return failure == null;
   }
 
-  private void tell(PoppedMessage message, AckStatus status, String error) {
+  private void tell(PoppedMessage message, AckStatus status, Throwable error) {
     verdicts.accept(new Verdict(message, status, error));
   }
 
-  /** Calls the handler; returns the text of what it threw, or null. */
-  private String failureOf(List<PoppedMessage> some) {
+  /** The error and its innermost frames outside the JDK, for the dead letter. */
+  private static String describe(Throwable error) {
+    return Arrays.stream(error.getStackTrace())
+        .filter(frame -> !"java.base".equals(frame.getModuleName()))
+        .limit(FRAMES_MAX)
+        .map(frame -> "\n  at " + frame)
+        .collect(Collectors.joining("", error.toString(), ""));
+  }
+
+  /** Calls the handler; returns what it threw, or null. */
+  private Throwable failureOf(List<PoppedMessage> some) {
     try {
       handler.handle(some);
       return null;
+    } catch (CancelledException e) {
+      return e;
     } catch (Throwable e) {
       onFailure.accept(new IllegalStateException("handler failed: " + e, e));
-      return e.toString();
+      return e;
     } finally {
       // An interrupt that the handler left behind would fail the next handler, and the ack.
       var ignored = Thread.interrupted();

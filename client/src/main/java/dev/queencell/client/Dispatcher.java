@@ -14,8 +14,8 @@ import java.util.function.Supplier;
  *
  * <p>On a {@code span} queue every thread pops for itself. On a work queue one thread pops for all
  * that are idle, and takes no more jobs than these can begin at once, so that no message waits here
- * while another process is free. Only a pop's answer tells the queue's mode; until then, pops take
- * one message. Thread-safe.
+ * while another process is free. Only a pop's answer tells the queue's mode; until then, one pop
+ * takes one message. While a suspect is {@linkplain #isolate isolated}, no pop begins. Thread-safe.
  */
 final class Dispatcher {
   /** What a thread does next. */
@@ -39,14 +39,19 @@ final class Dispatcher {
   private final PopRequest request;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition turnReady = lock.newCondition();
+  private final Condition jobEnded = lock.newCondition();
   private final ArrayDeque<Job> jobs = new ArrayDeque<>();
 
-  /** Of the last messages; null before the first ones. */
+  /** Of the last messages; null before the first ones, and after a suspect. */
   private DeliveryMode mode;
 
   private int idleThreads;
   private boolean poppingForAllIdle;
   private boolean closed;
+  private volatile boolean isolating;
+
+  /** Jobs that wait or run. */
+  private int openJobs;
 
   /**
    * Makes a dispatcher.
@@ -76,12 +81,12 @@ final class Dispatcher {
     lock.lock();
     try {
       idleThreads++;
-      while (jobs.isEmpty() && poppingForAllIdle && !closed) {
+      while (jobs.isEmpty() && !mayPop() && !closed) {
         turnReady.awaitUninterruptibly();
       }
       Turn turn = !jobs.isEmpty() ? jobs.remove() : closed ? null : pop(idleThreads, null);
       idleThreads--;
-      if (!jobs.isEmpty() || !poppingForAllIdle) {
+      if (!jobs.isEmpty() || mayPop()) {
         turnReady.signal();
       }
       return turn;
@@ -97,9 +102,78 @@ final class Dispatcher {
   Pop popWith(AckBatch acks) {
     lock.lock();
     try {
-      return jobs.isEmpty() && !poppingForAllIdle && !closed ? pop(idleThreads + 1, acks) : null;
+      return jobs.isEmpty() && mayPop() && !closed ? pop(idleThreads + 1, acks) : null;
     } finally {
       lock.unlock();
+    }
+  }
+
+  private boolean mayPop() {
+    return !poppingForAllIdle && !isolating;
+  }
+
+  /** A pop that has paused, for the threads that are idle by now. */
+  Pop resized(Pop pop) {
+    lock.lock();
+    try {
+      boolean isSized = pop.forAllIdle() && mode != DeliveryMode.SPAN;
+      return isSized ? pop(Math.max(1, idleThreads + 1 - jobs.size()), pop.acks()) : pop;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Stops the pops, and waits at most so long for the open jobs. False at once when another thread
+   * has done so; after true, call {@link #endIsolation}.
+   */
+  boolean isolate(long nanos) {
+    lock.lock();
+    try {
+      if (isolating) {
+        return false;
+      }
+      isolating = true;
+      for (long left = nanos; left > 0 && openJobs > 0 && !closed; ) {
+        left = jobEnded.awaitNanos(left);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } finally {
+      lock.unlock();
+    }
+    return true;
+  }
+
+  boolean isIsolating() {
+    return isolating;
+  }
+
+  /**
+   * Suspects come in a row, so one pop of one message follows, in the caller's {@link #next} turn.
+   */
+  void endIsolation() {
+    lock.lock();
+    try {
+      isolating = false;
+      mode = null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Runs a job that {@link #next} has handed out. */
+  Pop run(Job job) {
+    try {
+      return job.work().get();
+    } finally {
+      lock.lock();
+      try {
+        openJobs--;
+        jobEnded.signal();
+      } finally {
+        lock.unlock();
+      }
     }
   }
 
@@ -107,10 +181,10 @@ final class Dispatcher {
     if (mode == DeliveryMode.SPAN) {
       return new Pop(request, false, acks);
     }
-    if (mode == null) {
-      return new Pop(request.atMost("batch", 1), false, acks);
-    }
     poppingForAllIdle = true;
+    if (mode == null) {
+      return new Pop(request.atMost("batch", 1), true, acks);
+    }
     var narrowed = request.atMost("partitions", threads);
     return new Pop(
         mode == DeliveryMode.SHARED ? narrowed.atMost("batch", threads) : narrowed, true, acks);
@@ -119,7 +193,7 @@ final class Dispatcher {
   /**
    * Ends a pop. Its thread asks for the {@link #next} turn right away, which wakes the others.
    *
-   * @param seen the mode to pop for from now on; null when the pop brought nothing
+   * @param seen the mode to pop for from now on; null when the pop brought no job
    */
   void popped(Pop pop, DeliveryMode seen, List<Job> brought) {
     lock.lock();
@@ -127,6 +201,7 @@ final class Dispatcher {
       poppingForAllIdle &= !pop.forAllIdle();
       mode = seen == null ? mode : seen;
       jobs.addAll(brought);
+      openJobs += brought.size();
     } finally {
       lock.unlock();
     }
@@ -138,6 +213,7 @@ final class Dispatcher {
     try {
       closed = true;
       turnReady.signalAll();
+      jobEnded.signal();
     } finally {
       lock.unlock();
     }

@@ -1,12 +1,22 @@
 package dev.queencell.client;
 
 import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** A producer's messages for one partition. The {@link Outbox}'s lock guards the lane. */
 final class Lane {
   /** Every send looks one up; with the quick compiler, a record's own methods are slow. */
   record Key(String queue, String partition) {
+    static final String DEFAULT_PARTITION = "Default";
+
+    static Key of(String queue, String partition) {
+      return new Key(
+          Objects.requireNonNull(queue, "queue"),
+          partition == null || partition.isEmpty() ? DEFAULT_PARTITION : partition);
+    }
+
     @Override
     public boolean equals(Object other) {
       return other instanceof Key key && queue.equals(key.queue) && partition.equals(key.partition);
@@ -46,18 +56,30 @@ final class Lane {
     final byte[] optionalFields;
 
     final long sizeBytes;
+    final long sentNanos = System.nanoTime();
+    final long timeoutMs;
+
+    /**
+     * The sender waits for this message, and so needs no halt to keep its order after a failure.
+     */
+    boolean isAwaited;
+
     Lane lane;
-    long sentNanos;
     String transactionId;
     boolean outcomeUnknown;
 
     /** Why the last attempt failed. */
-    RuntimeException setback;
+    volatile RuntimeException setback;
+
+    // Guarded by the monitor, so that a withdrawal knows whether the message may be stored.
+    private boolean inRequest;
+    private boolean withdrawn;
 
     private Receipt receipt;
     private SendException failure;
 
-    Message(Key key, String transactionId, byte[] payload, byte[] optionalFields) {
+    Message(Key key, String transactionId, byte[] payload, byte[] optionalFields, long timeoutMs) {
+      this.timeoutMs = timeoutMs;
       this.optionalFields = optionalFields;
       this.transactionId = transactionId;
       this.payload = payload;
@@ -70,15 +92,36 @@ final class Lane {
               + (transactionId == null ? 0 : transactionId.length());
     }
 
+    long leftMs(long nowNanos) {
+      return timeoutMs - TimeUnit.NANOSECONDS.toMillis(nowNanos - sentNanos);
+    }
+
+    /** False when the message has been withdrawn, and must not leave. */
+    synchronized boolean enterRequest() {
+      inRequest = !withdrawn;
+      return inRequest;
+    }
+
+    /** Call it once the request's outcome is noted in the message. */
+    synchronized void leaveRequest() {
+      inRequest = receipt != null;
+    }
+
+    /** Prevents further attempts, from any thread; returns the exception for the sender. */
+    synchronized SendException withdraw(SendException.Reason reason, String text) {
+      withdrawn = true;
+      return new SendException(reason, text, setback, transactionId, outcomeUnknown || inRequest);
+    }
+
     void succeed(PushStatus status) {
       receipt = new Receipt(transactionId, status);
     }
 
-    /** Gives the message up, and halts its lane. */
+    /** Gives the message up, which may halt its lane. */
     void fail(SendException.Reason reason, String text, Throwable cause) {
       var where = lane.key.queue() + "/" + lane.key.partition() + ": ";
       failure = new SendException(reason, where + text, cause, transactionId, outcomeUnknown);
-      if (lane.halt == null) {
+      if (!isAwaited && lane.halt == null) {
         lane.halt = failure;
       }
     }

@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Map;
 
 /**
@@ -18,6 +20,26 @@ public record Message<T>(T payload, PoppedMessage popped) {
   @FunctionalInterface
   public interface Handler<T> {
     void handle(Message<T> message) throws Exception;
+  }
+
+  /**
+   * Makes a message by hand, to test a handler without a broker. It has no lease, and the offset 0.
+   *
+   * @param attempt 1 for a first delivery
+   * @throws UncheckedIOException when the codec can't read the payload
+   */
+  public static <T> Message<T> of(NewMessage sent, Codec<T> codec, int attempt) {
+    var json = new JsonBytes(sent.payload.length).asciiText("{\"messages\":[{\"partition\":");
+    json.string(Lane.Key.of(sent.queue, sent.partition).partition());
+    json.asciiText(",\"transactionId\":").string(sent.identified().transactionId);
+    json.asciiText(",\"deliveryAttempt\":" + attempt).raw(sent.optionalFields());
+    json.asciiText(",\"data\":").raw(sent.payload).asciiText("}]}");
+    var popped = PopResult.parse(json.toArray(), sent.queue).message(0);
+    try {
+      return new Message<>(popped.decode(codec), popped);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public String queue() {

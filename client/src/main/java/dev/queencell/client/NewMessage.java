@@ -68,7 +68,7 @@ public final class NewMessage {
   }
 
   /**
-   * Holds the message back, and with it the later messages of its partition.
+   * Holds the message back, and unless the queue is shared, the later messages of its partition.
    *
    * @param delay up to 365 days; rounded up to whole seconds
    */
@@ -92,6 +92,16 @@ public final class NewMessage {
     var all = new LinkedHashMap<>(headers);
     all.putAll(more);
     return new NewMessage(queue, payload, partition, transactionId, delaySeconds, all);
+  }
+
+  /** The message with a generated transaction id, unless it has one. */
+  NewMessage identified() {
+    boolean hasId = transactionId != null && !transactionId.isEmpty();
+    return hasId ? this : transactionId(new TransactionIds().next());
+  }
+
+  boolean isDelayed() {
+    return delaySeconds > 0;
   }
 
   /** The fields for headers and delay in a pushed item, each after a comma. */

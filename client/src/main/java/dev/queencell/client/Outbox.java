@@ -43,7 +43,13 @@ final class Outbox {
 
   private boolean closed;
 
-  Outbox(ProducerOptions options) {
+  /** Starts a thread that calls {@link #take} until that returns nothing. */
+  private final Runnable startDispatch;
+
+  private boolean dispatching;
+
+  Outbox(ProducerOptions options, Runnable startDispatch) {
+    this.startDispatch = startDispatch;
     this.options = options;
   }
 
@@ -59,7 +65,10 @@ final class Outbox {
         message.answer();
         return;
       }
-      message.sentNanos = System.nanoTime();
+      if (!dispatching) {
+        startDispatch.run();
+        dispatching = true;
+      }
       usedBytes += message.sizeBytes;
       lane.waiting.add(message);
       if (lane.sent++ == 0) {
@@ -75,7 +84,7 @@ final class Outbox {
   }
 
   private void awaitRoom(Message message) throws InterruptedException {
-    long leftNanos = MILLISECONDS.toNanos(options.deliveryTimeoutMs());
+    long leftNanos = MILLISECONDS.toNanos(message.timeoutMs);
     while (!closed && message.sizeBytes > options.bufferBytes() - usedBytes) {
       if (answering.contains(Thread.currentThread())) {
         // Only the lanes that this thread holds may be able to free room, so it can't wait.
@@ -85,7 +94,7 @@ final class Outbox {
         return;
       }
       if (leftNanos <= 0) {
-        throw noRoom(message, "the buffer stayed full for " + options.deliveryTimeoutMs() + " ms");
+        throw noRoom(message, "the buffer stayed full for " + message.timeoutMs + " ms");
       }
       leftNanos = hurry(leftNanos);
     }
@@ -110,11 +119,13 @@ final class Outbox {
     }
   }
 
-  /** Waits until a push is due and returns its messages, lane by lane; empty after the last. */
+  /**
+   * Waits until a push is due and returns its messages, lane by lane; empty once all are answered.
+   */
   List<Message> take() throws InterruptedException {
     lock.lock();
     try {
-      while (!closed || !unanswered.isEmpty()) {
+      while (!unanswered.isEmpty()) {
         if (ready.isEmpty() || pushes == options.pushesMax()) {
           work.await();
           continue;
@@ -127,6 +138,7 @@ final class Outbox {
         }
         work.awaitNanos(linger);
       }
+      dispatching = false;
       return List.of();
     } finally {
       lock.unlock();

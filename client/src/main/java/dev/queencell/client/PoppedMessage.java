@@ -21,7 +21,8 @@ public final class PoppedMessage {
           "offset",
           "headers",
           "queue",
-          "delivery");
+          "delivery",
+          "suspect");
   static final int TRANSACTION_ID = 0;
   static final int PARTITION_ID = 1;
   static final int PARTITION = 2;
@@ -34,6 +35,8 @@ public final class PoppedMessage {
   private static final int HEADERS = 9;
   private static final int QUEUE = 10;
   private static final int DELIVERY = 11;
+  private static final int SUSPECT = 12;
+  private static final byte[] TRUE = JsonBytes.ascii("true");
   private static final byte[] SHARED = JsonBytes.ascii("\"shared\"");
   private static final byte[] ORDERED = JsonBytes.ascii("\"ordered\"");
   private static final byte[] NULL = JsonBytes.ascii("null");
@@ -100,6 +103,11 @@ public final class PoppedMessage {
       return DeliveryMode.SHARED;
     }
     return rows.is(row, DELIVERY, ORDERED) ? DeliveryMode.ORDERED : DeliveryMode.SPAN;
+  }
+
+  /** Whether its last lease expired, so that it may have killed its worker. */
+  boolean isSuspect() {
+    return rows.is(row, SUSPECT, TRUE);
   }
 
   /** 1 on its first delivery. A {@code span} queue counts the deliveries of the whole batch. */

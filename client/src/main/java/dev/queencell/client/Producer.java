@@ -2,10 +2,12 @@ package dev.queencell.client;
 
 import dev.queencell.client.Lane.Message;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.Function;
+import java.util.function.LongSupplier;
 
 /**
  * Sends single messages at the cost of batches: gathers what is sent within a few milliseconds into
@@ -21,24 +23,33 @@ import java.util.function.Function;
  * returns at once.
  */
 public final class Producer implements AutoCloseable {
-  private static final String DEFAULT_PARTITION = "Default";
   private static final byte[] NO_FIELDS = {};
   private static final long BACKOFF_NANOS = 500_000_000;
+  private static final long PACE_MS_MAX = 1_000;
+
+  /** A push of more messages uses its request well, so the next one does not wait. */
+  private static final int PACED_MESSAGES_MAX = 50;
 
   private final long bufferBytes;
+  private final long timeoutMs;
+  private final LongSupplier shortfallMs;
   private final Outbox outbox;
   private final BatchSender sender;
   private final Instrumentation instrumentation;
 
+  /** Has a thread only while it has messages. {@code shortfallMs} is that of a {@link RatePace}. */
   Producer(
-      Function<PushBatch, PushResult> push,
+      BatchSender.Push push,
+      LongSupplier shortfallMs,
       ProducerOptions options,
       Instrumentation instrumentation) {
     this.instrumentation = instrumentation;
     bufferBytes = options.bufferBytes();
-    outbox = new Outbox(options);
-    sender = new BatchSender(push, options.deliveryTimeoutMs());
-    Thread.ofVirtual().name("queen-producer").start(this::dispatch);
+    timeoutMs = options.deliveryTimeoutMs();
+    this.shortfallMs = shortfallMs;
+    outbox =
+        new Outbox(options, () -> Thread.ofVirtual().name("queen-producer").start(this::dispatch));
+    sender = new BatchSender(push);
   }
 
   /** Sends a message under a transaction id that the producer makes. */
@@ -65,7 +76,7 @@ public final class Producer implements AutoCloseable {
       String queue, String partition, String transactionId, byte[] payload)
       throws InterruptedException {
     if (instrumentation.equals(Instrumentation.NONE)) {
-      return enqueue(key(queue, partition), transactionId, payload.clone(), NO_FIELDS);
+      return enqueue(Lane.Key.of(queue, partition), transactionId, payload.clone(), NO_FIELDS);
     }
     return send(
         NewMessage.of(queue, Codec.JSON_BYTES, payload)
@@ -80,7 +91,7 @@ public final class Producer implements AutoCloseable {
       var fields = message.headers(watched.headers()).optionalFields();
       var future =
           enqueue(
-              key(message.queue, message.partition),
+              Lane.Key.of(message.queue, message.partition),
               message.transactionId,
               message.payload,
               fields);
@@ -92,11 +103,39 @@ public final class Producer implements AutoCloseable {
     }
   }
 
+  /** Sends a message that halts no partition, and withdraws it at a timeout or an interrupt. */
+  Receipt sendAndWait(NewMessage sent, long waitMs) {
+    var key = Lane.Key.of(sent.queue, sent.partition);
+    var message = new Message(key, sent.transactionId, sent.payload, sent.optionalFields(), waitMs);
+    message.isAwaited = true;
+    try {
+      return enqueue(key, message).get(message.leftMs(System.nanoTime()), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw (SendException) e.getCause().fillInStackTrace();
+    } catch (TimeoutException e) {
+      throw message.withdraw(
+          SendException.Reason.TIMED_OUT, sent.queue + ": not delivered in " + waitMs + " ms");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw message.withdraw(SendException.Reason.ABORTED, sent.queue + ": interrupted");
+    }
+  }
+
   private CompletableFuture<Receipt> enqueue(
       Lane.Key key, String transactionId, byte[] payload, byte[] optionalFields)
       throws InterruptedException {
     var message =
-        new Message(key, "".equals(transactionId) ? null : transactionId, payload, optionalFields);
+        new Message(
+            key,
+            "".equals(transactionId) ? null : transactionId,
+            payload,
+            optionalFields,
+            timeoutMs);
+    return enqueue(key, message);
+  }
+
+  private CompletableFuture<Receipt> enqueue(Lane.Key key, Message message)
+      throws InterruptedException {
     if (message.sizeBytes > bufferBytes) {
       throw new IllegalArgumentException(
           "the message needs %d bytes; bufferBytes is %d"
@@ -112,7 +151,7 @@ public final class Producer implements AutoCloseable {
 
   /** Lets a halted partition take messages again. Those that were sent before still fail. */
   public void resume(String queue, String partition) {
-    outbox.resume(key(queue, partition));
+    outbox.resume(Lane.Key.of(queue, partition));
   }
 
   /**
@@ -142,17 +181,16 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  private static Lane.Key key(String queue, String partition) {
-    return new Lane.Key(
-        Objects.requireNonNull(queue, "queue"),
-        partition == null || partition.isEmpty() ? DEFAULT_PARTITION : partition);
-  }
-
   private void dispatch() {
     try {
       for (var next = outbox.take(); !next.isEmpty(); next = outbox.take()) {
         var batch = next;
         Thread.ofVirtual().name("queen-push").start(() -> push(batch));
+        long paceMs = batch.size() > PACED_MESSAGES_MAX ? 0 : shortfallMs.getAsLong();
+        if (paceMs > 0) {
+          // A lone sender gains no larger batch by waiting.
+          Thread.sleep(Math.min(PACE_MS_MAX, batch.size() == 1 ? paceMs / 2 : paceMs));
+        }
       }
     } catch (InterruptedException e) {
       throw new IllegalStateException("the producer's own thread was interrupted", e);

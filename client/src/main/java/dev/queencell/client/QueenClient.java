@@ -1,23 +1,25 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The message plane for one caller. Light: it adds three headers to requests over its transport's
- * pool. Every call is one request and blocks until its answer; nothing is retried unless {@link
- * #retrying} asked for it. Thread-safe.
+ * pool. A call is one request and blocks until its answer; nothing is retried unless {@link
+ * #retrying} or a send's timeout asks for it. Thread-safe.
  *
  * <p>Failures are {@link QueenException}s: a {@link QueenStatusException} when the server refused,
  * a {@link QueenTransportException} when no answer came.
  */
-public final class QueenClient {
+public final class QueenClient implements Sender {
   /** A long poll's HTTP timeout is its wait plus this margin. */
   static final long POP_MARGIN_MS = 5_000;
 
@@ -37,12 +39,26 @@ public final class QueenClient {
   /** A proxy keeps a waiting pop's body up to this size, to repeat it after a broker's crash. */
   private static final int WAITING_POP_BODY_BYTES_MAX = 2 * 1024;
 
+  /** One push at a time, so that the sends that come meanwhile share the next. */
+  private static final ProducerOptions TIMED_SENDS =
+      ProducerOptions.DEFAULTS.withLingerMs(0).withPushesMax(1);
+
+  /** A pop that does not wait may miss messages that the broker has yet to read. */
+  private static final long DRAIN_WAIT_MS = 500;
+
+  private static final RetryOn429 DRAIN_RETRIES = new RetryOn429(10);
+
+  final RatePace pace;
+  final Warnings warnings;
   private final HttpExchange exchange;
   private final long timeoutMs;
   private final Caller caller;
   private final RetryOn429 retry;
   private final HttpExchange.Headers headers;
   private final Instrumentation instrumentation;
+
+  /** Made by the first send with a timeout. */
+  private Producer timedSends;
 
   static {
     QueenException.initialiseSubclasses();
@@ -60,6 +76,8 @@ public final class QueenClient {
       Instrumentation instrumentation) {
     this.instrumentation = instrumentation;
     this.exchange = exchange;
+    this.warnings = exchange.warnings;
+    this.pace = new RatePace(warnings);
     this.timeoutMs = timeoutMs;
     this.caller = caller;
     this.retry = retry;
@@ -87,9 +105,9 @@ public final class QueenClient {
    * @return once the message is durable
    * @throws SendException when the queue does not take the message
    */
+  @Override
   public Receipt send(NewMessage message) {
-    boolean hasId = message.transactionId != null && !message.transactionId.isEmpty();
-    var identified = hasId ? message : message.transactionId(new TransactionIds().next());
+    var identified = message.identified();
     return watched(
         message.queue,
         context -> {
@@ -106,6 +124,70 @@ public final class QueenClient {
           }
           return new Receipt(item.transactionId(), item.status());
         });
+  }
+
+  /**
+   * Sends one message within a time that covers all waits and attempts. Concurrent sends of this
+   * client share pushes, in order within a partition; a refused message fails only its own send. An
+   * interrupt cancels the send, and stays set. No attempt begins after the call has ended.
+   *
+   * @return once the message is durable
+   * @throws SendException which tells whether the message may be stored all the same
+   */
+  @Override
+  public Receipt send(NewMessage message, Duration timeout) {
+    long waitMs = TimeUnit.MILLISECONDS.convert(timeout);
+    var receipt =
+        watched(
+            message.queue,
+            context -> timedSends().sendAndWait(message.identified().headers(context), waitMs));
+    if (message.isDelayed()
+        && message.partition == null
+        && warnings.isNew("delay " + message.queue)) {
+      Thread.startVirtualThread(() -> warnIfDelaysBlock(message.queue));
+    }
+    return receipt;
+  }
+
+  private synchronized Producer timedSends() {
+    if (timedSends == null) {
+      timedSends =
+          new Producer(this::pushOnce, pace::shortfallMs, TIMED_SENDS, Instrumentation.NONE);
+    }
+    return timedSends;
+  }
+
+  private void warnIfDelaysBlock(String queue) {
+    try {
+      if (queue(queue).options().getOrDefault("delivery", "span").equals("span")) {
+        LOG.warn(
+            "a delayed message holds back later ones in queue {}; configure it as shared", queue);
+      }
+    } catch (QueenException | ConnectionPool.ClosedException e) {
+      LOG.debug("the delivery mode of queue {} is unknown", queue, e);
+    }
+  }
+
+  /** A producer's request; the producer decides about retries. */
+  private PushResult pushOnce(PushBatch batch, long silenceMsMax) {
+    long silenceMs = Math.min(timeoutMs, silenceMsMax);
+    Function<JsonBytes, byte[]> post =
+        body ->
+            noted(exchange.send("POST", PUSH, headers, body.buffer(), body.length(), silenceMs))
+                .body();
+    try {
+      return PushResult.parse(batch.send(post), batch.size());
+    } catch (QueenException e) {
+      if (QueenException.isRateLimit(e)) {
+        warnings.rateLimited();
+      }
+      throw e;
+    }
+  }
+
+  private Connection.Answer noted(Connection.Answer answer) {
+    pace.note(answer.rate());
+    return answer;
   }
 
   /**
@@ -126,7 +208,7 @@ public final class QueenClient {
    * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
    */
   public Producer producer(ProducerOptions options) {
-    return new Producer(retrying(RetryOn429.NEVER)::pushUnwatched, options, instrumentation);
+    return new Producer(this::pushOnce, () -> 0, options, instrumentation);
   }
 
   public Producer producer() {
@@ -234,7 +316,7 @@ public final class QueenClient {
   }
 
   public Timers timers() {
-    return new Timers(new Documents(this::request));
+    return new Timers(new Documents(this::request), warnings);
   }
 
   public OffsetReads offsets() {
@@ -265,7 +347,7 @@ public final class QueenClient {
     }
     var ignored = response.path("ignoredOptions");
     if (!ignored.isEmpty()) {
-      exchange.warnings.options(queue, ignored.toString());
+      warnings.options(queue, ignored.toString());
     }
   }
 
@@ -335,15 +417,56 @@ public final class QueenClient {
 
   /** Starts consuming batches in the background, until the returned handle is closed. */
   public Consumption consume(Consumption.Settings settings, Consumption.Handler handler) {
-    return new Consumption(this, settings, watched(settings, handler), false);
+    return consume(settings, (Duration) null, handler);
+  }
+
+  /**
+   * The same with a time limit for each call of the handler, or null for none. At the limit the
+   * handler is interrupted and counts as failed; the loop goes on even if the handler does not end.
+   */
+  public Consumption consume(
+      Consumption.Settings settings, Duration timeLimit, Consumption.Handler handler) {
+    return new Consumption(this, settings, timeLimit, watched(settings, handler), false);
   }
 
   /** The same message by message. A payload that the codec can't read fails like its handler. */
   public <T> Consumption consume(
       Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
-    Consumption.Handler one =
-        single -> handler.handle(new Message<>(single.getFirst().decode(codec), single.getFirst()));
-    return new Consumption(this, settings, watched(settings, one), true);
+    return consume(settings, null, codec, handler);
+  }
+
+  /** Consumes message by message, with a time limit for each, or null for none. */
+  public <T> Consumption consume(
+      Consumption.Settings settings,
+      Duration timeLimit,
+      Codec<T> codec,
+      Message.Handler<T> handler) {
+    return new Consumption(
+        this, settings, timeLimit, watched(settings, decoding(codec, handler)), true);
+  }
+
+  /**
+   * Handles messages one by one on the calling thread until none is due, for a test. It renews no
+   * lease, and does not wait for delays and backoffs.
+   *
+   * @throws QueenException when a request fails
+   */
+  public <T> void drain(Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
+    var patient = retrying(DRAIN_RETRIES);
+    var pop = settings.request().leaseSeconds(settings.leaseSeconds()).waitUpTo(DRAIN_WAIT_MS);
+    var one = watched(settings, decoding(codec, handler));
+    for (var popped = patient.pop(pop); !popped.isEmpty(); popped = patient.pop(pop)) {
+      var acks = new AckBatch(pop.groupName());
+      new Delivery(popped.messages(), one, settings.onFailure(), verdict -> verdict.addTo(acks))
+          .oneByOne(() -> false);
+      if (acks.size() > 0 && !patient.ack(acks).allSucceeded()) {
+        throw new IllegalStateException("a lease ended before its messages were handled");
+      }
+    }
+  }
+
+  private static <T> Consumption.Handler decoding(Codec<T> codec, Message.Handler<T> handler) {
+    return one -> handler.handle(new Message<>(one.getFirst().decode(codec), one.getFirst()));
   }
 
   private Consumption.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {
@@ -410,7 +533,7 @@ public final class QueenClient {
       Hangup hangup) {
     for (int attempts = 1; ; attempts++) {
       try {
-        return exchange.send(method, path, sent, body, length, responseTimeoutMs, hangup);
+        return noted(exchange.send(method, path, sent, body, length, responseTimeoutMs, hangup));
       } catch (QueenStatusException e) {
         if (e.status() != 429 || attempts >= retry.attemptsMax()) {
           throw e;

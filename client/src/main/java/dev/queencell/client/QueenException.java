@@ -25,6 +25,10 @@ public abstract sealed class QueenException extends RuntimeException
    */
   public abstract boolean outcomeUnknown();
 
+  static boolean isRateLimit(Throwable failure) {
+    return failure instanceof QueenStatusException e && e.code().equals(Codes.RATE_LIMITED);
+  }
+
   /**
    * Initialises every subclass, to work around JDK-8389310: a virtual thread that wakes by an
    * exception can run compiled code that the JVM has discarded. While only one is known, JDK 25.0.3

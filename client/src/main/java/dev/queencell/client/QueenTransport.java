@@ -105,6 +105,15 @@ public final class QueenTransport implements AutoCloseable {
     this(baseUrl, Options.DEFAULTS);
   }
 
+  /**
+   * The base URL in a pasted text: without whitespace, quotes, and a closing {@code /api/v1} or
+   * {@code /console}.
+   */
+  public static URI baseUrl(String pasted) {
+    var url = Caller.unquoted(Objects.requireNonNull(pasted, "the URL is not set"));
+    return checked(URI.create(url.replaceFirst("(?<!/)/(api/v1|console)/*(#.*)?$", "")));
+  }
+
   private static URI checked(URI baseUrl) {
     if (baseUrl.getHost() == null || !isHttp(baseUrl.getScheme())) {
       throw new IllegalArgumentException(

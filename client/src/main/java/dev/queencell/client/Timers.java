@@ -3,6 +3,7 @@ package dev.queencell.client;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -62,13 +63,19 @@ public final class Timers {
 
   private record Schedules(List<Schedule> results) {}
 
+  private record Warned(List<Warning> results) {}
+
+  private record Warning(String warning) {}
+
   private record Count(long count) {}
 
   private record LastError(String lastError) {}
 
   private final Documents documents;
+  private final Warnings warnings;
 
-  Timers(Documents documents) {
+  Timers(Documents documents, Warnings warnings) {
+    this.warnings = warnings;
     this.documents = documents;
   }
 
@@ -78,7 +85,7 @@ public final class Timers {
 
   /** Applies up to 256 operations in one commit. */
   public List<Result> apply(List<TimerOperation> operations) {
-    return documents.post(PATH, request(operations), Answer.class).results();
+    return post(operations, Answer.class).results();
   }
 
   /**
@@ -91,7 +98,7 @@ public final class Timers {
       throw new IllegalArgumentException(
           "the operation has no Cron; use apply for operations without one");
     }
-    return documents.post(PATH, request(List.of(operation)), Schedules.class).results().getFirst();
+    return post(List.of(operation), Schedules.class).results().getFirst();
   }
 
   /** Cancels by the route that no plan, storage quota or pause closes. */
@@ -141,8 +148,16 @@ public final class Timers {
         .count();
   }
 
-  private static Map<String, Object> request(List<TimerOperation> operations) {
-    return Map.of("operations", operations.stream().map(TimerOperation::fields).toList());
+  private <T> T post(List<TimerOperation> operations, Class<T> type) {
+    var request = Map.of("operations", operations.stream().map(TimerOperation::fields).toList());
+    var body = documents.post(PATH, request, byte[].class);
+    if (operations.stream().anyMatch(TimerOperation::hasCron)) {
+      Documents.read(PATH, body, Warned.class).results().stream()
+          .map(Warning::warning)
+          .filter(Objects::nonNull)
+          .forEach(warnings::once);
+    }
+    return Documents.read(PATH, body, type);
   }
 
   private static String pagePath(String queue, String after, int limit) {

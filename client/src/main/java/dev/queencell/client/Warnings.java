@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Warns once for each transport of a field or an option that the server ignores. Thread-safe. */
+/** Logs each warning once for a transport. Thread-safe. */
 final class Warnings {
   static final String IGNORED_HEADER = "x-queen-ignored";
 
@@ -29,7 +29,17 @@ final class Warnings {
     }
   }
 
-  private boolean isNew(String key) {
+  void rateLimited() {
+    once("the plan's rate limit is reached; sends and workers wait, and use larger batches");
+  }
+
+  void once(String text) {
+    if (isNew(text)) {
+      LOG.warn("{}", text);
+    }
+  }
+
+  boolean isNew(String key) {
     return logged.size() < WARNINGS_MAX && logged.add(key);
   }
 }

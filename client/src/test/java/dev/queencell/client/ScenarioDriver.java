@@ -4,6 +4,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.CertificateFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,10 +24,12 @@ final class ScenarioDriver {
                 QueenTransport.Options.DEFAULTS,
                 List.of(CertificateFactory.getInstance("X.509").generateCertificate(pem)))) {
       var queen = transport.client(Caller.withApiKey(System.getenv("QUEEN_KEY")));
-      if (args[0].equals("send")) {
-        send(queen, Integer.parseInt(args[1]));
-      } else {
-        new ScenarioDriver().work(queen, Integer.parseInt(args[1]), Integer.parseInt(args[2]));
+      var rest = List.of(args).subList(2, args.length);
+      int number = Integer.parseInt(args[1]);
+      switch (args[0]) {
+        case "send" -> send(queen, number);
+        case "each" -> sendEach(queen, Duration.ofSeconds(number), rest);
+        default -> new ScenarioDriver().work(queen, number, rest);
       }
     } catch (CompletionException e) {
       var cause = e.getCause() instanceof SendException send ? send.getCause() : e.getCause();
@@ -46,8 +49,46 @@ final class ScenarioDriver {
     }
   }
 
+  /** Each send begins once the one before it waits, which gives the sends an order. */
+  private static void sendEach(QueenClient queen, Duration timeout, List<String> names)
+      throws InterruptedException {
+    var threads = new ArrayList<Thread>();
+    for (var name : names) {
+      var message = NewMessage.of("jobs", name.equals("huge") ? "x".repeat(300_000) : name);
+      var thread =
+          Thread.ofPlatform()
+              .start(() -> System.out.println(outcome(queen, message, name, timeout)));
+      threads.add(thread);
+      while (thread.isAlive() && thread.getState() != Thread.State.TIMED_WAITING) {
+        thread.join(0, 1);
+      }
+    }
+    for (var thread : threads) {
+      thread.join();
+    }
+  }
+
+  private static String outcome(
+      QueenClient queen, NewMessage message, String name, Duration timeout) {
+    try {
+      queen.send(message, timeout);
+      return "sent " + name;
+    } catch (SendException e) {
+      var code =
+          e.getCause() instanceof QueenStatusException refusal ? refusal.code() : e.reason().name();
+      return "unsent %s %s %s"
+          .formatted(name, code.replace("TIMED_OUT", "timeout"), e.outcomeUnknown());
+    }
+  }
+
+  private static Duration limit(List<String> seconds, int index, Duration none) {
+    int given = index < seconds.size() ? Integer.parseInt(seconds.get(index)) : 0;
+    return given == 0 ? none : Duration.ofSeconds(given);
+  }
+
   /** The Java loop never ends by itself: it reports a revoked key to its listener. */
-  private void work(QueenClient queen, int threads, int leaseSeconds) {
+  private void work(QueenClient queen, int threads, List<String> seconds) {
+    int leaseSeconds = Integer.parseInt(seconds.getFirst());
     var revoked = new CompletableFuture<Void>();
     var settings =
         Consumption.Settings.of(Consumption.Settings.of("jobs", "workers").request(), leaseSeconds)
@@ -60,7 +101,9 @@ final class ScenarioDriver {
                   }
                 });
     try (var worker =
-        queen.consume(settings, Codec.TEXT, job -> handle(job.payload())).keepAlive()) {
+        queen
+            .consume(settings, limit(seconds, 1, null), Codec.TEXT, this::handle)
+            .keepAlive(limit(seconds, 2, Duration.ofSeconds(leaseSeconds)))) {
       // Shutdown hooks run in any order, and "stopping" must not be printed before the stop.
       Runnable announceStop =
           () -> {
@@ -72,12 +115,16 @@ final class ScenarioDriver {
     }
   }
 
-  private void handle(String name) throws InterruptedException {
+  private void handle(Message<String> job) throws InterruptedException {
+    var name = job.payload();
     System.out.println("start " + name);
     if (name.equals("poison") || (name.equals("flaky") && flakyRuns.incrementAndGet() <= 2)) {
       throw new IllegalStateException("card declined");
     }
-    while (name.equals("hold") && !Files.exists(Path.of("release"))) {
+    if (name.equals("later") && job.popped().deliveryAttempt() == 1) {
+      throw new RetryLaterException(Duration.ofSeconds(1), "busy");
+    }
+    while (name.equals("hang") || (name.equals("hold") && !Files.exists(Path.of("release")))) {
       Thread.sleep(50);
     }
     System.out.println("end " + name);

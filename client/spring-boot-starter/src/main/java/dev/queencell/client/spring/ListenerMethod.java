@@ -9,6 +9,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -28,7 +29,8 @@ record ListenerMethod(
     Method method,
     boolean takesMessage,
     Codec<Object> codec,
-    Consumption.Settings settings) {
+    Consumption.Settings settings,
+    Duration timeLimit) {
   private static final long WAIT_MS = 20_000;
 
   /** The listeners of a class, with the inherited ones. */
@@ -82,7 +84,12 @@ record ListenerMethod(
     var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);
     return new ListenerMethod(
-        bean, invocable, takesMessage, codecs.of(takesMessage ? payloadOf(type) : type), settings);
+        bean,
+        invocable,
+        takesMessage,
+        codecs.of(takesMessage ? payloadOf(type) : type),
+        settings,
+        listener.timeoutSeconds() == 0 ? null : Duration.ofSeconds(listener.timeoutSeconds()));
   }
 
   /** Looks at the bean's proxy too, since {@code @EnableAsync} may name another annotation. */
@@ -105,7 +112,7 @@ record ListenerMethod(
   }
 
   Consumption start(QueenClient client) {
-    return client.consume(settings, codec, this::call);
+    return client.consume(settings, timeLimit, codec, this::call);
   }
 
   private void call(Message<Object> message) throws Exception {

@@ -37,4 +37,7 @@ public @interface QueenListener {
 
   /** How long the messages of a dead process stay leased. A living one renews its leases. */
   int leaseSeconds() default 60;
+
+  /** After so long a call is interrupted and its message fails; 0 sets no limit. */
+  int timeoutSeconds() default 0;
 }

@@ -3,17 +3,24 @@ package dev.queencell.client.spring;
 import dev.queencell.client.NewMessage;
 import dev.queencell.client.QueenClient;
 import dev.queencell.client.Receipt;
+import dev.queencell.client.Sender;
+import java.time.Duration;
 import java.util.UUID;
 
 /**
- * Sends objects as messages. A send is one request, returns when the message is durable, and throws
- * as {@link QueenClient#send} does. Thread-safe.
+ * Sends objects as messages. A send returns when the message is durable, and throws as {@link
+ * QueenClient#send} does. Thread-safe.
  */
 public class QueenTemplate {
-  private final QueenClient client;
+  private final Sender client;
   private final PayloadCodecs codecs;
 
   public QueenTemplate(QueenClient client, PayloadCodecs codecs) {
+    this((Sender) client, codecs);
+  }
+
+  /** Sends through any sender, such as a test's {@link dev.queencell.client.RecordingSender}. */
+  public QueenTemplate(Sender client, PayloadCodecs codecs) {
     this.client = client;
     this.codecs = codecs;
   }
@@ -29,6 +36,11 @@ public class QueenTemplate {
 
   public Receipt send(NewMessage message) {
     return client.send(message);
+  }
+
+  /** Retries until a deadline, as {@link QueenClient#send(NewMessage, Duration)} does. */
+  public Receipt send(NewMessage message, Duration timeout) {
+    return client.send(message, timeout);
   }
 
   /**

@@ -1,0 +1,31 @@
+package dev.queencell.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/** Records messages for a test without a broker. Nothing is deduplicated. Thread-safe. */
+public final class RecordingSender implements Sender {
+  private final Queue<NewMessage> sent = new ConcurrentLinkedQueue<>();
+
+  @Override
+  public Receipt send(NewMessage message) {
+    var identified = message.identified();
+    sent.add(identified);
+    return new Receipt(identified.transactionId, PushStatus.QUEUED);
+  }
+
+  @Override
+  public Receipt send(NewMessage message, Duration timeout) {
+    return send(message);
+  }
+
+  /** The messages sent to a queue so far, in order, as a handler would get them. */
+  public <T> List<Message<T>> sent(String queue, Codec<T> codec) {
+    return sent.stream()
+        .filter(message -> message.queue.equals(queue))
+        .map(message -> Message.of(message, codec, 1))
+        .toList();
+  }
+}

@@ -1,0 +1,118 @@
+package dev.queencell.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Times the calls of a consume loop's handler. With a time limit each call has a thread of its own,
+ * so that the loop can leave behind a handler that ignores its interrupt. Thread-safe.
+ */
+final class TimedHandler implements Consumption.Handler {
+  private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
+
+  private final Consumption.Handler handler;
+  private final Duration limit;
+  private final ThreadFactory threads;
+
+  /** By the loop's thread. */
+  private final Map<Thread, Call> running = new ConcurrentHashMap<>();
+
+  private volatile boolean cancelled;
+
+  private record Call(PoppedMessage first, long sinceNanos, boolean isLogged) {}
+
+  /** Takes a null limit for none. */
+  TimedHandler(Consumption.Handler handler, Duration limit, ThreadFactory threads) {
+    if (limit != null && !limit.isPositive()) {
+      throw new IllegalArgumentException("the time limit is " + limit + "; it must be positive");
+    }
+    this.handler = handler;
+    this.limit = limit;
+    this.threads = threads;
+  }
+
+  @Override
+  public void handle(List<PoppedMessage> batch) throws Exception {
+    running.put(Thread.currentThread(), new Call(batch.getFirst(), System.nanoTime(), false));
+    try {
+      if (cancelled) {
+        throw new InterruptedException();
+      } else if (limit == null) {
+        handler.handle(batch);
+      } else {
+        handleInTime(batch);
+      }
+    } catch (Exception e) {
+      throw cancelled ? new Delivery.CancelledException() : e;
+    } finally {
+      running.remove(Thread.currentThread());
+    }
+  }
+
+  private void handleInTime(List<PoppedMessage> batch) throws Exception {
+    var call =
+        new FutureTask<Void>(
+            () -> {
+              handler.handle(batch);
+              return null;
+            });
+    var thread = threads.newThread(call);
+    thread.start();
+    try {
+      call.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof Exception thrown ? thrown : e;
+    } catch (TimeoutException e) {
+      throw at(thread, "the job exceeded its time limit of " + limit.toMillis() + " ms");
+    } finally {
+      call.cancel(true);
+    }
+  }
+
+  /** An exception whose stack trace shows where a handler hangs. */
+  private static TimeoutException at(Thread thread, String text) {
+    var late = new TimeoutException(text);
+    late.setStackTrace(thread.getStackTrace());
+    return late;
+  }
+
+  /** Warns once of each call without a time limit that has run for so long. */
+  void logLongCalls(long seconds) {
+    running.forEach(
+        (thread, call) -> {
+          long ranSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - call.sinceNanos);
+          boolean isDue = limit == null && !call.isLogged && ranSeconds >= seconds;
+          if (isDue && running.replace(thread, call, new Call(call.first, call.sinceNanos, true))) {
+            LOG.warn(
+                "job {} of queue {} has run for {} s without a time limit",
+                call.first.transactionId(),
+                call.first.queue(),
+                ranSeconds,
+                at(thread, "the handler is still running"));
+          }
+        });
+  }
+
+  /** Interrupts the running calls. One that throws from now on gives its messages back. */
+  void cancel() {
+    cancelled = true;
+    for (var thread : running.keySet()) {
+      // Under the entry's lock, so that the interrupt can't hit the ack after the call.
+      running.computeIfPresent(
+          thread,
+          (same, call) -> {
+            thread.interrupt();
+            return call;
+          });
+    }
+  }
+}
