@@ -155,6 +155,7 @@ reach_changes() {
       ?*:*) used[$module]=1 && touch_subjects "$module" "$path" ;;
       :client/python/* | :client/typescript/*) reach tests/scripts/{clients,libraries}.bats ;;
       :*.md | :docs/*) ;;
+      :examples/*) reach tests/scripts/libraries.bats ;;
       :tests/scripts/*.bats) reach "$path" ;;
       :tools/* | :tests/scripts/* | :packaging/* | :loader.sh | :reset-cell-db.sh | :runpt.sh | :vm-cell.sh) reach "${SLOW_SCRIPT_TESTS[@]}" "${QUICK_SCRIPT_TESTS[@]}" ;;
       *)

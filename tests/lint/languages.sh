@@ -13,7 +13,8 @@ OXLINT=(npx --yes oxlint@1.99.0 --config tests/lint/oxlint.json --deny-warnings 
 TSC=(npx --yes --package typescript@5.9.3 --package @types/node@20.19.0 --call)
 CACHE=${XDG_CACHE_HOME:-$HOME/.cache}/queencell
 EXEMPT=tests/lint/exempt.txt
-TEST_PATH='^tests/|/src/test/'
+# libraries.bats checks the types of the Express example, against the built package.
+TEST_PATH='^tests/|/src/test/|^examples/express/'
 
 FAILED=()
 

@@ -6,6 +6,7 @@ load kit
 load cells
 load quick-java
 load libraries
+load examples
 
 setup_file() {
   need_jars_built
@@ -17,6 +18,7 @@ setup_file() {
   copy_home "$CELL_HOME"
   kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1 --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
   install_libraries --cacert "$FOLDER/cert.pem"
+  install_examples
 
   export SSL_CERT_FILE=$FOLDER/cert.pem CURL_CA_BUNDLE=$FOLDER/cert.pem NODE_EXTRA_CA_CERTS=$FOLDER/cert.pem
   QUEEN_URL=$(setting QUEENCELL_PROXY_URL) STATE_URL=$(setting QUEENCELL_STATE_URL)
@@ -44,7 +46,10 @@ teardown_file() { kit down --purge; }
 
 setup() { cd "$APP" || return; }
 
-teardown() { if [[ -n ${WORKER:-} ]]; then kill -s KILL "$WORKER" 2>/dev/null || true; fi; }
+teardown() {
+  if [[ -n ${WORKER:-} ]]; then kill -s KILL "$WORKER" 2>/dev/null || true; fi
+  end_examples
+}
 
 python() { timeout 900 "$PYTHON_TOOLS/python" "$@" 3>&-; }
 scenario() { python scenarios.py "$@"; }
@@ -114,6 +119,10 @@ tutorial_worker() {
   new_tenant
   node generated.mjs
 }
+
+@test "the FastAPI example passes its tests, and serves a job's result" { fastapi_example; }
+@test "the Django example passes its tests, and survives dropped database connections" { django_example; }
+@test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
 
 @test "the calls of the Python library" { python python_calls.py; }
 @test "the Python library shows no event loop to other greenlets" { new_tenant && python greenlets.py; }

@@ -1,0 +1,91 @@
+# shellcheck shell=bash disable=SC2154
+# Runs the applications of examples/ on the cell of libraries.bats, with the packages that this cell serves.
+
+EXAMPLE_PROCESSES=()
+
+# install_examples: their dependencies. Call it before the cell's certificate replaces the trusted ones.
+install_examples() {
+  local packages
+  mapfile -t packages < <(cat -- "$ROOT"/examples/{fastapi,django}/requirements.txt)
+  EXAMPLE_PYTHON=$(installed with_pip httpx==0.28.1 "${packages[@]}")/bin/python
+  mapfile -t packages < <(jq -r '.dependencies + .devDependencies | to_entries[] | "\(.key)@\(.value)"' "$ROOT/examples/express/package.json")
+  EXAMPLE_MODULES=$(installed with_npm "${packages[@]}" @types/node@20.19.0)/node_modules
+  export EXAMPLE_PYTHON EXAMPLE_MODULES
+}
+
+# enter_example NAME: copies it below APP, where the libraries are installed, and gives it a tenant and a port.
+enter_example() {
+  cp -R -- "$ROOT/examples/$1" "$APP/example-$1"
+  new_tenant
+  cd "$APP/example-$1" || return
+  PORT=$(free_port_base)
+  export PORT PYTHONPATH=$APP
+  # Compiling a framework is most of a start.
+  unset PYTHONDONTWRITEBYTECODE
+}
+
+in_background() {
+  "$@" 3>&- &
+  EXAMPLE_PROCESSES+=($!)
+}
+
+# stop_worker: the process that was started last ends cleanly at SIGTERM.
+stop_worker() {
+  kill -s TERM "${EXAMPLE_PROCESSES[-1]}"
+  wait "${EXAMPLE_PROCESSES[-1]}"
+  unset 'EXAMPLE_PROCESSES[-1]'
+}
+
+end_examples() { if ((${#EXAMPLE_PROCESSES[@]} > 0)); then kill -s KILL "${EXAMPLE_PROCESSES[@]}" || true; fi; }
+
+# submit PATH CURL-OPTION…: waits for the server, and prints the id of the new job.
+submit() {
+  eventually 60 curl -s -o /dev/null "http://127.0.0.1:$PORT/" && curl -fsS "http://127.0.0.1:$PORT/$1" "${@:2}" | jq -r .id | grep .
+}
+
+# serves PATH CONDITION
+serves() { [[ $(curl -fsS "http://127.0.0.1:$PORT/$1" | jq "$2") == true ]]; }
+
+fastapi_example() {
+  local python=$EXAMPLE_PYTHON id
+  enter_example fastapi
+  timeout 600 "$python" -m unittest
+  in_background "$python" -m uvicorn web:app --port "$PORT"
+  in_background "$python" counter.py
+  id=$(submit counts --json '{"text":"to be"}')
+  eventually 60 serves "counts/$id" '.words == 2'
+  stop_worker
+}
+
+django_example() {
+  local python=$EXAMPLE_PYTHON id
+  local sql='import psycopg, sys; psycopg.connect(dbname="postgres", autocommit=True).execute(sys.argv[1])'
+  enter_example django
+  PGPORT=$(setting QUEENCELL_PORT_PG) PGUSER=$(setting QUEENCELL_PG_USER) PGPASSWORD=$(<"$(setting QUEENCELL_PG_PASSWORD_FILE)")
+  export PGHOST=127.0.0.1 PGPORT PGUSER PGPASSWORD PGDATABASE=shop
+  "$python" -c "$sql" 'CREATE DATABASE shop'
+  timeout 600 "$python" manage.py test
+  "$python" manage.py migrate --run-syncdb
+  in_background "$python" manage.py runserver --noreload "$PORT"
+  in_background "$python" manage.py relay
+  in_background "$python" manage.py worker
+  for _ in 1 2; do
+    id=$(submit orders -d item=tea)
+    eventually 60 serves "orders/$id" .confirmed
+    "$python" -c "$sql" "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname = 'shop'"
+  done
+  stop_worker
+}
+
+express_example() {
+  local id
+  enter_example express
+  ln -s -- "$EXAMPLE_MODULES" node_modules
+  "$NODE_TOOLS/.bin/tsc" --allowJs --checkJs --noEmit --strict --skipLibCheck --module nodenext --types node ./*.js
+  timeout 600 node --test
+  in_background node server.js
+  in_background node worker.js
+  id=$(submit mails/reset --json '{"to":"ann@example.com"}')
+  eventually 60 grep -q 'To: ann@example.com' "sent/$id.eml"
+  stop_worker
+}
