@@ -9,16 +9,12 @@ import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.calls.GroupCalls;
-import dev.queencell.broker.writer.calls.LogCalls;
 import dev.queencell.broker.writer.calls.PartitionLists;
 import dev.queencell.broker.writer.calls.QueueCalls;
-import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.IdlePartitions;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Duration;
@@ -406,49 +402,6 @@ class PagedDeferredTest extends PagingFixture {
     simulation.pass(Duration.ofSeconds(10));
 
     assertEquals(inMemory, lag("v2"));
-  }
-
-  @Test
-  void aMessageListFindsNoCopyThatASeekHasEnded() {
-    deferJobs(true);
-    simulation.seek(all("audit"), 0);
-    checkAllWait("audit");
-    simulation
-        .engine()
-        .calls()
-        .tell(
-            TENANT,
-            writer -> writer.directory.find(TENANT, "orders").idle.addHolder(new CleanupBlocker()));
-    simulation.seek(all("billing"), Long.MAX_VALUE);
-    assertTrue(storedRows() > JOBS);
-
-    var listed =
-        new LogCalls(simulation.engine().calls())
-            .partitions(new Scope(TENANT, "orders", null, null), null, JOBS);
-    assertEquals(JOBS, listed.partitions().size());
-    assertEquals(JOBS, storedRows());
-  }
-
-  /** Keeps the pager from deleting ended rows, as a long backfill does. */
-  private record CleanupBlocker() implements IdlePartitions.Holder {
-    @Override
-    public void beforePageIn(Partition partition) {}
-
-    @Override
-    public boolean holds(Partition partition) {
-      return false;
-    }
-
-    @Override
-    public boolean hasBacklog() {
-      return true;
-    }
-
-    @Override
-    public void cancel() {}
-
-    @Override
-    public void sought(Group group, Partition partition, Seek seek) {}
   }
 
   @Test

@@ -36,7 +36,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
@@ -47,16 +46,11 @@ import java.util.stream.Stream;
 public record LogCalls(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(LogCalls.class);
 
-  /** The partitions that a list keeps in memory together while their ended copies are deleted. */
-  private static final int CLEANUP_PARTITIONS_MAX = 64;
-
-  private record Written(PartitionState state, boolean mayHaveEndedCopies) {}
-
   /** Collects the partitions that were written last. The caller and the writer use it in turn. */
   private static final class Newest {
     private final int partitionsMax;
     private final Set<Long> ids = new HashSet<>();
-    private final TreeMap<MessageOrder, Written> byEnd = new TreeMap<>();
+    private final TreeMap<MessageOrder, PartitionState> byEnd = new TreeMap<>();
     private MessageOrder horizon = MessageOrder.FIRST;
 
     Newest(int partitionsMax) {
@@ -68,7 +62,7 @@ public record LogCalls(WriterCalls calls) {
         var end = new MessageOrder(one.writtenMicros(), one.id, Long.MAX_VALUE);
         boolean isFilled = one.firstOffset < one.nextOffset || one.mayRetain();
         if (isFilled && horizon.isBefore(end) && ids.add(one.id)) {
-          byEnd.put(end, written(one));
+          byEnd.put(end, stateOf(one));
         }
         if (byEnd.size() > partitionsMax) {
           var oldest = byEnd.pollFirstEntry().getKey();
@@ -124,10 +118,8 @@ public record LogCalls(WriterCalls calls) {
                 .toList();
       }
     }
-    var listed = newest.byEnd.descendingMap().values();
-    deleteEndedCopies(tenant, listed);
-    return new PartitionState.Listing(
-        listed.stream().map(Written::state).toList(), found.mode, newest.horizon);
+    var listed = List.copyOf(newest.byEnd.descendingMap().values());
+    return new PartitionState.Listing(listed, found.mode, newest.horizon);
   }
 
   /** The queues of a scope from a name on, by name. */
@@ -163,26 +155,6 @@ public record LogCalls(WriterCalls calls) {
                 .filter(Objects::nonNull)
                 .map(LogCalls::stateOf)
                 .toList());
-  }
-
-  /**
-   * A message list reads the stored copies. Paging a partition in deletes those that a seek has
-   * ended.
-   */
-  private void deleteEndedCopies(UUID tenant, Collection<Written> listed) {
-    var ids =
-        listed.stream()
-            .filter(Written::mayHaveEndedCopies)
-            .map(one -> PartitionId.of(one.state.uuid()));
-    for (var some : ids.gather(Gatherers.windowFixed(CLEANUP_PARTITIONS_MAX)).toList()) {
-      var _ = calls.onPartitions(tenant, used -> some.forEach(used::add), _ -> true);
-    }
-  }
-
-  private static Written written(Partition partition) {
-    boolean hasPagedCopies = partition.pagedRow != null && partition.pagedRow.deferred().rows() > 0;
-    return new Written(
-        stateOf(partition), hasPagedCopies && PagedQueue.of(partition.queue).hasOutdatedRows());
   }
 
   private static Candidates candidates(
