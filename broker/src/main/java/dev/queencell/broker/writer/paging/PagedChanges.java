@@ -6,6 +6,7 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
+import dev.queencell.broker.writer.paging.PagedGroup.Placement.Kind;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.PagedTotals;
 import dev.queencell.broker.writer.state.Queue;
@@ -21,35 +22,74 @@ public record PagedChanges(PagedQueue paged) {
 
   /** Applies a seek; one that {@code neverSkips} moves no cursor forward. */
   public void seek(Group group, long sinceMicros, boolean neverSkips) {
-    place(group, neverSkips ? Placement.Kind.SEEK_BACK : Placement.Kind.SEEK, sinceMicros);
+    place(group, neverSkips ? Kind.SEEK_BACK : Kind.SEEK, sinceMicros);
   }
 
   /** Places a group's cursors in front of the first messages written since a time. */
-  void place(Group group, Placement.Kind kind, long sinceMicros) {
-    var plan = new PlacementPlan(paged, group, kind, sinceMicros);
-    if (plan.changesNothing) {
+  void place(Group group, Kind asked, long sinceMicros) {
+    long read = paged.sums.readBy(group).partitions();
+    boolean isBack = asked == Kind.SEEK_BACK;
+    boolean skipsAll = sinceMicros > paged.newestMicros;
+    boolean onlyAddsCursors = asked == Kind.SUBSCRIPTION || (isBack && skipsAll);
+    if (paged.count() == 0 || (onlyAddsCursors && read == paged.count())) {
       return;
     }
+    // Without cursors, or with all at their ends, a placement moves every cursor like a seek.
+    var kind = read == 0 || (isBack && paged.isCaughtUp(group)) ? Kind.SEEK : asked;
+    // Unlike a seek to the end, a seek to a time behind all messages keeps the scheduled jobs.
+    long startMicros = skipsAll && !paged.hasDeferred(group) ? Long.MAX_VALUE : sinceMicros;
+    apply(group, new Placement(kind, paged.beginEpoch(), startMicros), skipsAll);
+  }
+
+  private void apply(Group group, Placement placement, boolean skipsAll) {
     var sums = paged.sums;
-    boolean changesBacklog = plan.changesBacklog();
+    boolean changesBacklog = !(skipsAll && paged.isCaughtUp(group) && sums.hasReaderOfAll());
     boolean hadDeferred = paged.hasDeferred(group);
-    var own = paged.of(group);
-    plan.addTo(own, paged.beginEpoch());
-    own.hasConsumed |= plan.skipsAll && !paged.queue.options.leasesSpans();
+    boolean mayKeepDeferred = hadDeferred && !endsAllDeferred(placement);
+    record(group, placement, mayKeepDeferred);
+    paged.of(group).hasConsumed |= skipsAll && !paged.queue.options.leasesSpans();
     sums.readAll(group);
     if (hadDeferred) {
       searchOutdatedRows();
     }
-    if (!plan.skipsAll) {
+    if (!skipsAll) {
       paged.searchJobsToDefer();
     }
     if (changesBacklog) {
-      var backlog = plan.backlog();
-      sums.backlogByGroup.put(
-          group, backlog.orElse(sums.backlogAtMost(sums.backlogOf(group).open())));
-      followBacklogOfGroup(backlog.isPresent(), hadDeferred);
+      boolean isAll = readsAll(placement) && !mayKeepDeferred;
+      boolean isKnown = isAll || paged.isCaughtUp(group);
+      var known = isAll ? sums.stored.unread() : PagedTotals.Tally.NONE;
+      var atMost = sums.backlogAtMost(sums.backlogOf(group).open());
+      sums.backlogByGroup.put(group, isKnown ? known : atMost);
+      followBacklogOfGroup(isKnown, hadDeferred);
     }
     paged.readersChanged();
+  }
+
+  private void record(Group group, Placement placement, boolean mayKeepDeferred) {
+    var own = paged.of(group);
+    if (placement.kind() == Kind.SEEK_BACK && !paged.sums.readsAll(group)) {
+      // A seek back leaves a missing cursor at the beginning, which is right only for a subscriber.
+      var first = new Placement(Kind.SUBSCRIPTION, placement.epoch(), placement.sinceMicros());
+      own.add(first, paged.hasOutdatedRows());
+    } else if (placement.kind() == Kind.SEEK && !mayKeepDeferred) {
+      own.clearBacklog();
+    }
+    own.add(placement, paged.hasOutdatedRows());
+  }
+
+  /** Whether a placement skips all deferred messages, or has all read again from segments. */
+  private boolean endsAllDeferred(Placement placement) {
+    return placement.sinceMicros() == Long.MAX_VALUE
+        ? placement.kind() == Kind.SEEK
+        : readsAll(placement) && paged.sums.outliving() == 0;
+  }
+
+  /** Whether a placement rewinds every cursor to its partition's first segment. */
+  private boolean readsAll(Placement placement) {
+    return placement.isSeek()
+        && placement.sinceMicros() != Long.MAX_VALUE
+        && placement.sinceMicros() <= paged.expiresAfter.get(PagedQueue.Expiry.AGE).micros();
   }
 
   /** Forgets a group that is being deleted. */
@@ -102,12 +142,6 @@ public record PagedChanges(PagedQueue paged) {
         || !paged.sums.deriveBacklog()) {
       paged.beginRecount(true);
     }
-  }
-
-  /** Searches all partitions for a group's backlog, and counts it again. */
-  void rescan(Group group) {
-    paged.of(group).replayAfter = Position.START;
-    paged.beginRecount(false);
   }
 
   /** Empties the partitions; returns the number of their messages. */

@@ -107,6 +107,7 @@ public final class PagedQueue implements PagedOut {
    */
   int withWork;
 
+  /** The recount that is under way, or null. */
   Recount recount;
 
   final Queue queue;
@@ -231,7 +232,7 @@ public final class PagedQueue implements PagedOut {
   /**
    * The position, by last due times, in front of all partitions with a delay that runs at a time.
    */
-  Position beforeDelaysRunningAt(long micros) {
+  private Position beforeDelaysRunningAt(long micros) {
     // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
     return Position.before(micros - LongStream.of(commit.timeline().excesses()).max().orElse(0));
   }
@@ -274,11 +275,6 @@ public final class PagedQueue implements PagedOut {
         ? new PagedRows.Summable(purgedEpoch, 0, 0)
         : new PagedRows.Summable(
             purgedEpoch, seek.epoch(), seek.sinceMicros() <= sinceMicros ? 0 : seek.sinceMicros());
-  }
-
-  /** The recount that is under way, or null. */
-  Recount recount() {
-    return recount;
   }
 
   @Override
@@ -356,7 +352,7 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public PagingRow toRow() {
-    return PagingState.toRow(queue);
+    return PagingState.toRow(this);
   }
 
   @Override
@@ -482,7 +478,7 @@ public final class PagedQueue implements PagedOut {
     }
   }
 
-  void rewind(Expiry rule, long micros) {
+  private void rewind(Expiry rule, long micros) {
     expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
   }
 

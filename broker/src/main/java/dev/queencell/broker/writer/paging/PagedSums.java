@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.paging;
 
+import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.PagedTotals;
 import dev.queencell.broker.writer.state.PagedTotals.Tally;
@@ -165,7 +166,8 @@ final class PagedSums implements PagedTotals {
    * Adds partitions to the stored totals, perhaps to the queue's backlog, and to that of some
    * groups.
    */
-  void addSummed(Tally partitions, boolean isBacklog, List<Group> groups) {
+  void addSummed(PagedRows.Sum sum, boolean isBacklog, List<Group> groups) {
+    var partitions = new Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
     stored = stored.plus(partitions, 1);
     backlog = isBacklog ? backlog.plus(partitions, 1) : backlog;
     groups.forEach(group -> backlogByGroup.put(group, backlogOf(group).plus(partitions, 1)));
@@ -229,7 +231,7 @@ final class PagedSums implements PagedTotals {
     return readByGroup.values().stream().allMatch(read -> read.messages() == 0);
   }
 
-  private boolean readsAll(Group group) {
+  boolean readsAll(Group group) {
     return readBy(group).partitions() == stored.partitions();
   }
 

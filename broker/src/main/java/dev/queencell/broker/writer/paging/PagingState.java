@@ -6,7 +6,6 @@ import dev.queencell.broker.writer.paging.PagedGroup.Placement;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.PagedTotals;
 import dev.queencell.broker.writer.state.PagedTotals.Tally;
-import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 import java.util.Objects;
@@ -27,8 +26,8 @@ final class PagingState {
 
   private PagingState() {}
 
-  static PagingRow toRow(Queue queue) {
-    var paged = PagedQueue.of(queue);
+  static PagingRow toRow(PagedQueue paged) {
+    var queue = paged.queue;
     var times = LongStream.builder().add(paged.purgedAtMicros).add(paged.newestMicros);
     paged.expiresAfter.values().forEach(position -> times.add(position.micros()));
     var out = new StateOutput().number(FORMAT).number(paged.epoch).number(paged.purgedEpoch);

@@ -40,6 +40,7 @@ final class PartitionRead {
   /** The last rows, which were taken out of {@link #rows} because of too many deferred messages. */
   final List<PagedRows.Row> leftOut = new ArrayList<>(0);
 
+  private final PagedQueue paged;
   private final long[] groupIds;
   private final boolean readsCursors;
   private final boolean countsDeadLetters;
@@ -60,21 +61,20 @@ final class PartitionRead {
   PartitionRead(Queue queue, boolean withCursors) {
 
     this.queue = queue;
+    paged = PagedQueue.of(queue);
 
     groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
-    PagedQueue.of(queue).groups.values().forEach(own -> notePlacements(own.placements));
+    for (var own : paged.groups.values()) {
+      own.placements.forEach(one -> placedEpochs.merge(one.sinceMicros(), one.epoch(), Math::max));
+    }
   }
 
   /** Begins the queue's one read. */
   static PartitionRead begin(Queue queue, boolean withCursors) {
     PagedQueue.of(queue).reads.begin();
     return new PartitionRead(queue, withCursors);
-  }
-
-  private void notePlacements(List<Placement> placements) {
-    placements.forEach(one -> placedEpochs.merge(one.sinceMicros(), one.epoch(), Math::max));
   }
 
   /** The most searches by time that one partition of this read needs. */
@@ -172,7 +172,7 @@ final class PartitionRead {
   }
 
   private boolean isPurged(PagedRows.Row row) {
-    return row.epoch() < PagedQueue.of(queue).purgedEpoch
+    return row.epoch() < paged.purgedEpoch
         && (row.contents().firstOffset() < row.contents().nextOffset()
             || row.deferred().rows() > 0);
   }
@@ -196,19 +196,12 @@ final class PartitionRead {
     partition.isPagedOut = true;
     partition.pagedRow = row;
     partition.lastDueMicros = isPurged ? 0 : row.lastDueMicros();
-    partition.usedAtSeconds =
-        (int)
-            TimeUnit.MICROSECONDS.toSeconds(
-                Math.max(row.usedMicros(), isPurged ? PagedQueue.of(queue).purgedAtMicros : 0));
+    long usedMicros = Math.max(row.usedMicros(), isPurged ? paged.purgedAtMicros : 0);
+    partition.usedAtSeconds = (int) TimeUnit.MICROSECONDS.toSeconds(usedMicros);
     partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
-    PagedQueue.of(queue)
-        .groups
-        .forEach(
-            (group, own) -> {
-              if (readsCursors) {
-                addCursor(cursors, partition, group, own.placements);
-              }
-            });
+    if (readsCursors) {
+      paged.groups.forEach((group, own) -> addCursor(cursors, partition, group, own.placements));
+    }
     return partition;
   }
 

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.PagedTotals;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.Comparator;
 import java.util.List;
@@ -24,16 +23,6 @@ final class Recount {
 
   private Position after;
 
-  /**
-   * One scan.
-   *
-   * @param summable selects the partitions that PostgreSQL adds up
-   * @param isBacklog all their messages are in the queue's backlog; otherwise none is
-   * @param lagging the groups that have completed none of those messages
-   */
-  record Step(
-      Position after, PagedRows.Summable summable, boolean isBacklog, List<Group> lagging) {}
-
   Recount(PagedQueue paged, boolean countsBytes) {
     this.paged = paged;
     this.countsBytes = countsBytes;
@@ -51,9 +40,10 @@ final class Recount {
   }
 
   /**
-   * Adds up the partitions that the last seek of each lagging group has rewound to their beginning.
+   * Starts the next scan. PostgreSQL adds up the partitions that the last seek of each lagging
+   * group has rewound to their beginning.
    */
-  Step nextStep() {
+  void scan(PageIn pageIn) {
     var lagging = lagging();
     boolean isRead = paged.sums.hasReaderOfAll();
     long beforeEpoch = isRead || paged.sums.isUnread() ? Long.MAX_VALUE : 0;
@@ -64,14 +54,14 @@ final class Recount {
       sinceMicros = Math.max(sinceMicros, seek == null ? 0 : seek.sinceMicros());
     }
     var summable = new PagedRows.Summable(paged.purgedEpoch, beforeEpoch, sinceMicros);
-    return new Step(after, summable, !isRead || !lagging.isEmpty(), lagging);
+    boolean isBacklog = !isRead || !lagging.isEmpty();
+    pageIn.scan(paged.queue, after, summable, (sum, rest) -> add(sum, isBacklog, lagging, rest));
   }
 
   /** Adds the result of a scan: a sum, and the partitions that the sum leaves out. */
-  void add(Step step, PagedRows.Sum sum, List<Partition> others) {
-    var tally =
-        new PagedTotals.Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
-    counted.addSummed(tally, step.isBacklog, step.lagging);
+  private void add(
+      PagedRows.Sum sum, boolean isBacklog, List<Group> lagging, List<Partition> others) {
+    counted.addSummed(sum, isBacklog, lagging);
     for (var partition : others) {
       counted.count(partition, 1);
       paged.noteConsumed(partition);

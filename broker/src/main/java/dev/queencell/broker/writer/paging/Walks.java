@@ -118,7 +118,8 @@ public record Walks(
         && !paged.isCounting()
         && paged.sums.backlogOf(group).messages() > 0) {
       // A move can reorder times that lie around a step of the clock.
-      new PagedChanges(paged).rescan(group);
+      own.replayAfter = Position.START;
+      paged.beginRecount(false);
     }
   }
 
@@ -127,11 +128,9 @@ public record Walks(
   }
 
   boolean recount(Queue queue) {
-    var recount = PagedQueue.of(queue).recount();
+    var recount = PagedQueue.of(queue).recount;
     if (recount != null) {
-      var step = recount.nextStep();
-      pageIn.scan(
-          queue, step.after(), step.summable(), (sum, others) -> recount.add(step, sum, others));
+      recount.scan(pageIn);
     }
     return recount != null;
   }
@@ -142,7 +141,7 @@ public record Walks(
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);
     long now = commit.nowMicros();
-    if (PagedQueue.of(queue).expiryMicros(retention) > now) {
+    if (paged.expiryMicros(retention) > now) {
       paged.expiring.clear();
       return false;
     }
