@@ -94,16 +94,12 @@ public final class ExpiryForecast {
     if (reads.isEmpty()) {
       PagedQueue.of(queue)
           .list(
-              new PagedReads.Listing(
-                  Order.LAST_WRITE,
-                  pagedOutAfter,
-                  READ_ROWS_MAX,
-                  true,
-                  page -> {
-                    page.partitions().forEach(this::plan);
-                    pagedOutAfter = page.next();
-                    step(then);
-                  }));
+              new PagedReads.Listing(Order.LAST_WRITE, pagedOutAfter, READ_ROWS_MAX, true),
+              page -> {
+                page.partitions().forEach(this::plan);
+                pagedOutAfter = page.next();
+                step(then);
+              });
       return;
     }
     reader.ask(

@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
@@ -35,17 +34,12 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     T copy(WriterParts writer, Queue queue, List<Partition> page);
   }
 
-  /**
-   * @param next null for the last page
-   */
-  record Copied<T>(T value, Position next) {}
+  /** What was copied of a page, and where the next page begins; null after the last. */
+  record Copied<T, P>(T value, P next) {}
 
   private interface PageReader<T> {
     T read(WriterParts writer, Queue queue, PagedReads.Page page);
   }
-
-  /** A page of a limited list; {@code rest} is null for the last one. */
-  private record Ranked<T>(T value, Ranking rest) {}
 
   /**
    * The progress of a limited list, which takes several pages when the queue has many groups.
@@ -95,45 +89,27 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
     }
     return filter.limit() == 0
         ? pages(Order.NAME, Position.START, copier)
-        : busiest(filter, group, copier);
+        : pagesFrom(Ranking.START, from -> busiest(from, filter.limit(), group, copier));
   }
 
-  private <T> Stream<T> busiest(PartitionFilter filter, String group, Copier<T> copier) {
-    Function<Ranking, Ranked<T>> read =
-        ranking ->
-            ranking == null
-                ? null
-                : read(
-                        then ->
-                            new PagedReads.Listing(
-                                Order.LAST_WRITE_DESCENDING,
-                                ranking.after,
-                                filter.limit(),
-                                true,
-                                then),
-                        (writer, queue, page) -> {
-                          var candidates =
-                              ranking.candidates(
-                                  queue, page, queue.groups.get(group), filter.limit());
-                          var certain =
-                              candidates.stream()
-                                  .takeWhile(
-                                      one ->
-                                          backlog(one, queue.groups.get(group)) > 0
-                                              || page.next() == null
-                                              || one.writtenMicros() >= page.next().micros())
-                                  .toList();
-                          boolean isLast =
-                              page.next() == null
-                                  || ranking.listed.size() + certain.size() == filter.limit();
-                          return new Ranked<>(
-                              copier.copy(writer, queue, certain),
-                              isLast ? null : ranking.next(page, candidates, certain));
-                        })
-                    .orElse(null);
-    return Stream.iterate(
-            read.apply(Ranking.START), Objects::nonNull, last -> read.apply(last.rest))
-        .map(Ranked::value);
+  /** The next page of a limited list. */
+  private <T> Optional<Copied<T, Ranking>> busiest(
+      Ranking ranking, int limit, String groupName, Copier<T> copier) {
+    return read(
+        new PagedReads.Listing(Order.LAST_WRITE_DESCENDING, ranking.after, limit, true),
+        (writer, queue, page) -> {
+          var group = queue.groups.get(groupName);
+          var candidates = ranking.candidates(queue, page, group, limit);
+          long seenFromMicros = page.next() == null ? Long.MIN_VALUE : page.next().micros();
+          var certain =
+              candidates.stream()
+                  .takeWhile(
+                      one -> backlog(one, group) > 0 || one.writtenMicros() >= seenFromMicros)
+                  .toList();
+          boolean isLast = page.next() == null || ranking.listed.size() + certain.size() == limit;
+          var rest = isLast ? null : ranking.next(page, candidates, certain);
+          return new Copied<>(copier.copy(writer, queue, certain), rest);
+        });
   }
 
   private static long backlog(Partition partition, Group group) {
@@ -156,32 +132,27 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
 
   /** All pages after a position by last write, without empty and {@code skipped} partitions. */
   <T> Stream<T> pagesWithout(PagedRows.Summable skipped, Position after, Copier<T> copier) {
-    return pagesFrom(
-        after, from -> read(then -> new PagedReads.Search(from, skipped, then), copying(copier)));
+    return pagesFrom(after, from -> read(new PagedReads.Search(from, skipped), copying(copier)));
   }
 
-  private static <T> Stream<T> pagesFrom(
-      Position after, Function<Position, Optional<Copied<T>>> page) {
-    Function<Position, Copied<T>> read =
-        from -> from == null ? null : page.apply(from).orElse(null);
+  private static <T, P> Stream<T> pagesFrom(P after, Function<P, Optional<Copied<T, P>>> page) {
+    Function<P, Copied<T, P>> read = from -> from == null ? null : page.apply(from).orElse(null);
     return Stream.iterate(read.apply(after), Objects::nonNull, last -> read.apply(last.next))
         .map(Copied::value);
   }
 
   /** One page; empty without the queue. */
-  <T> Optional<Copied<T>> page(
+  <T> Optional<Copied<T, Position>> page(
       Order order, Position after, int rowsMax, boolean withCursors, Copier<T> copier) {
-    return read(
-        then -> new PagedReads.Listing(order, after, rowsMax, withCursors, then), copying(copier));
+    return read(new PagedReads.Listing(order, after, rowsMax, withCursors), copying(copier));
   }
 
-  private static <T> PageReader<Copied<T>> copying(Copier<T> copier) {
+  private static <T> PageReader<Copied<T, Position>> copying(Copier<T> copier) {
     return (writer, queue, page) ->
         new Copied<>(copier.copy(writer, queue, page.partitions()), page.next());
   }
 
-  private <T> Optional<T> read(
-      Function<Consumer<PagedReads.Page>, PagedReads.Request> listing, PageReader<T> reader) {
+  private <T> Optional<T> read(PagedReads.Request request, PageReader<T> reader) {
     return calls.inSteps(
         tenant,
         (writer, work) -> {
@@ -191,9 +162,7 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
             return;
           }
           PagedQueue.of(queue)
-              .list(
-                  listing.apply(
-                      page -> work.finish(Optional.of(reader.read(writer, queue, page)))));
+              .list(request, page -> work.finish(Optional.of(reader.read(writer, queue, page))));
         });
   }
 }

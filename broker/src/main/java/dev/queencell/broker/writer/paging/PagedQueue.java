@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -207,11 +208,11 @@ public final class PagedQueue implements PagedOut {
     commit.pagingDue.add(queue);
   }
 
-  public void list(PagedReads.Request listing) {
+  public void list(PagedReads.Request request, Consumer<PagedReads.Page> then) {
     if (!hasBegun()) {
-      listing.then().accept(PagedReads.Page.EMPTY);
+      then.accept(PagedReads.Page.EMPTY);
     } else {
-      reads.listings.add(listing);
+      reads.listings.add(new PagedReads.Waiting(request, then));
       commit.pagingDue.add(queue);
     }
   }
@@ -357,13 +358,8 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public void listWithJobs(Position after, BiConsumer<List<Partition>, Position> then) {
-    list(
-        new PagedReads.Listing(
-            Order.LAST_DUE,
-            after,
-            Integer.MAX_VALUE,
-            true,
-            page -> then.accept(page.partitions(), page.next())));
+    var request = new PagedReads.Listing(Order.LAST_DUE, after, Integer.MAX_VALUE, true);
+    list(request, page -> then.accept(page.partitions(), page.next()));
   }
 
   /** When retention next needs one of the partitions. */

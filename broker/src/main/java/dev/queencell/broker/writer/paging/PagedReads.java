@@ -19,22 +19,20 @@ public final class PagedReads {
   record Lookup(ArrayDeque<String> names, ArrayDeque<Long> ids, Runnable then) {}
 
   /** Asks for a page of partitions that are only looked at. */
-  public sealed interface Request {
-    Consumer<Page> then();
-  }
+  public sealed interface Request {}
+
+  record Waiting(Request request, Consumer<Page> then) {}
 
   /**
    * A page of all partitions.
    *
    * @param withCursors also reads cursors and dead letters, which may shorten the page
    */
-  public record Listing(
-      Order order, Position after, int rowsMax, boolean withCursors, Consumer<Page> then)
+  public record Listing(Order order, Position after, int rowsMax, boolean withCursors)
       implements Request {}
 
   /** A page by last write, with cursors, that leaves out empty and {@code skipped} partitions. */
-  public record Search(Position after, PagedRows.Summable skipped, Consumer<Page> then)
-      implements Request {}
+  public record Search(Position after, PagedRows.Summable skipped) implements Request {}
 
   /**
    * The result of a {@link Request}, true during the call that gets it.
@@ -46,7 +44,7 @@ public final class PagedReads {
   }
 
   final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
-  final ArrayDeque<Request> listings = new ArrayDeque<>(0);
+  final ArrayDeque<Waiting> listings = new ArrayDeque<>(0);
   private boolean isUnderWay;
   private boolean isDiscarded;
 

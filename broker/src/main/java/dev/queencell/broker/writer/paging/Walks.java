@@ -41,9 +41,9 @@ public record Walks(
       return false;
     }
     Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
-    switch (listings.element()) {
+    switch (listings.element().request()) {
       case PagedReads.Search search -> search(queue, search, finish);
-      case PagedReads.Listing(var order, var after, int rowsMax, boolean withCursors, _) ->
+      case PagedReads.Listing(var order, var after, int rowsMax, boolean withCursors) ->
           pageIn.read(
               PartitionRead.begin(queue, withCursors),
               order,
