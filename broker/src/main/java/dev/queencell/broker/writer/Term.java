@@ -150,14 +150,9 @@ public final class Term {
   }
 
   /**
-   * The present id of a partition that a client may know from before a move; null for null. Waits
-   * for the load of an absent tenant.
+   * Maps the partition ids that a client may know from before a move to the present ones, and null
+   * to null. Loads an unloaded tenant, and does not block.
    */
-  PartitionId present(UUID tenant, PartitionId named) {
-    return WriterCalls.joined(presentIds(tenant)).apply(named);
-  }
-
-  /** The same for any of a tenant's ids, without blocking. */
   public CompletableFuture<UnaryOperator<PartitionId>> presentIds(UUID tenant) {
     var former = parts.directory.formerIds;
     var table = tenants.isUnloaded(tenant) ? null : former.of(tenant);

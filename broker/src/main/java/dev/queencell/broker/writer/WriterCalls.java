@@ -169,7 +169,7 @@ public final class WriterCalls {
   /** The id in this cell of a partition that a client may know from before a move. */
   public UUID presentPartition(UUID tenant, UUID named) {
     var id = PartitionId.of(named);
-    var present = inOneTerm(term -> term.present(tenant, id));
+    var present = inOneTerm(term -> joined(term.presentIds(tenant)).apply(id));
     return present.equals(id) ? named : present.toUuid();
   }
 
@@ -227,7 +227,7 @@ public final class WriterCalls {
 
   /** The same with some partitions in memory, as far as they exist. */
   public <T> T onPartitions(UUID tenant, Consumer<PartitionNames> used, WriterTask.Body<T> body) {
-    return joined(submit(tenant, () -> WriterTask.of(tenant, body).using(used)));
+    return run(tenant, () -> WriterTask.of(tenant, body).using(used));
   }
 
   /** The same without a value. */
@@ -237,7 +237,12 @@ public final class WriterCalls {
 
   /** The same for a function that may wait for reads. */
   public <T> T inSteps(UUID tenant, WriterTask.Steps<T> steps) {
-    return joined(submit(tenant, () -> new WriterTask<>(tenant, steps)));
+    return run(tenant, () -> new WriterTask<>(tenant, steps));
+  }
+
+  /** Like {@link #submit}, and waits for the value. */
+  public <T> T run(UUID tenant, Supplier<WriterCommand<T>> command) {
+    return joined(submit(tenant, command));
   }
 
   /** Starts a work like {@link #start}; each term gets a new one. */

@@ -339,11 +339,7 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public Optional<QueueView> queue(UUID tenant, String queue, String group) {
-    return calls.onWriter(
-        tenant,
-        writer ->
-            Optional.ofNullable(writer.directory.find(tenant, queue))
-                .map(found -> QueueViews.of(found, group, true, timeline())));
+    return calls.onQueue(tenant, queue, found -> QueueViews.of(found, group, true, timeline()));
   }
 
   @Override

@@ -139,9 +139,8 @@ public record GroupCalls(WriterCalls calls) {
     var lookup = new DeadLetterFiling.Lookup();
     WriterTask.Steps<Outcome> steps =
         (writer, work) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, work);
-    return WriterCalls.joined(
-        calls.submit(
-            key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(partitionOf(key))));
+    return calls.run(
+        key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(partitionOf(key)));
   }
 
   /**
@@ -229,6 +228,6 @@ public record GroupCalls(WriterCalls calls) {
               groups.stream().map(group -> group.queue).filter(one -> one.pagedOut.isCounting());
           return new Attempt(deleted, counting.map(one -> one.key.name()).toList());
         };
-    return WriterCalls.joined(calls.submit(tenant, () -> WriterTask.of(tenant, body).flushing()));
+    return calls.run(tenant, () -> WriterTask.of(tenant, body).flushing());
   }
 }

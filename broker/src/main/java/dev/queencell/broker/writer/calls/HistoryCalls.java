@@ -97,12 +97,7 @@ public record HistoryCalls(WriterCalls calls) {
 
   /** Samples the backlogs of the loaded tenants. */
   public static void sampleBacklogs(Term term) {
-    term.call(
-        null,
-        writer -> {
-          writer.backlogSamples.take();
-          return null;
-        });
+    WriterCalls.joined(term.tell(null, writer -> writer.backlogSamples.take()));
   }
 
   /**

@@ -26,7 +26,6 @@ import dev.queencell.platform.sql.Statements;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +35,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -146,6 +147,12 @@ public record LogCalls(WriterCalls calls) {
 
   /** Those of some partitions that exist. */
   public List<PartitionState> states(UUID tenant, List<PartitionId> ids) {
+    return ofEach(tenant, ids, (_, found) -> stateOf(found));
+  }
+
+  /** Pages in those of some partitions that exist, and copies a view of each, once. */
+  private <T> List<T> ofEach(
+      UUID tenant, List<PartitionId> ids, BiFunction<WriterParts, Partition, T> view) {
     return calls.onPartitions(
         tenant,
         used -> ids.forEach(used::add),
@@ -153,7 +160,8 @@ public record LogCalls(WriterCalls calls) {
             ids.stream()
                 .map(id -> writer.directory.find(tenant, id))
                 .filter(Objects::nonNull)
-                .map(LogCalls::stateOf)
+                .distinct()
+                .map(found -> view.apply(writer, found))
                 .toList());
   }
 
@@ -180,14 +188,11 @@ public record LogCalls(WriterCalls calls) {
 
   /** A partition with its readers; empty when it is gone or another tenant's. */
   public Optional<PartitionState.WithReaders> partition(UUID tenant, PartitionId id) {
-    return calls.onPartitions(
-        tenant,
-        used -> used.add(id),
-        writer ->
-            Optional.ofNullable(writer.directory.find(tenant, id))
-                .map(
-                    found ->
-                        new PartitionState.WithReaders(stateOf(found), readersOf(writer, found))));
+    return ofEach(tenant, List.of(id), LogCalls::withReaders).stream().findAny();
+  }
+
+  private static PartitionState.WithReaders withReaders(WriterParts writer, Partition partition) {
+    return new PartitionState.WithReaders(stateOf(partition), readersOf(writer, partition));
   }
 
   /** Whether a tenant has a partition. */
@@ -198,19 +203,8 @@ public record LogCalls(WriterCalls calls) {
 
   /** The readers of partitions by their numbers; a partition that is gone is left out. */
   public Map<Long, Readers> readers(UUID tenant, List<PartitionId> ids) {
-    return calls.onPartitions(
-        tenant,
-        used -> ids.forEach(used::add),
-        writer -> {
-          var readers = new HashMap<Long, Readers>();
-          for (var id : ids) {
-            var partition = writer.directory.find(tenant, id);
-            if (partition != null) {
-              readers.computeIfAbsent(partition.id, _ -> readersOf(writer, partition));
-            }
-          }
-          return readers;
-        });
+    return ofEach(tenant, ids, (writer, one) -> Map.entry(one.id, readersOf(writer, one))).stream()
+        .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
   }
 
   private static PartitionState stateOf(Partition partition) {

@@ -131,8 +131,7 @@ public record QueueCalls(WriterCalls calls) {
           return writer.queueAdmin.empty(tenant, queue, names);
         };
     Consumer<PartitionNames> used = all -> names.forEach(name -> all.add(queue, name));
-    return WriterCalls.joined(
-        calls.submit(tenant, () -> WriterTask.of(tenant, step).using(used).flushing()));
+    return calls.run(tenant, () -> WriterTask.of(tenant, step).using(used).flushing());
   }
 
   /**

@@ -183,10 +183,9 @@ public record SeekCalls(WriterCalls calls) {
     WriterTask.Steps<Boolean> steps =
         (writer, work) -> writer.groupAdmin.backfill(key, sinceMicros, () -> work.finish(true));
     var _ =
-        WriterCalls.joined(
-            calls.submit(
-                key.tenant(),
-                () -> new WriterTask<>(key.tenant(), steps).using(GroupCalls.partitionOf(key))));
+        calls.run(
+            key.tenant(),
+            () -> new WriterTask<>(key.tenant(), steps).using(GroupCalls.partitionOf(key)));
   }
 
   /**
@@ -207,9 +206,7 @@ public record SeekCalls(WriterCalls calls) {
       long below = end;
       do {
         long from = below;
-        var step =
-            WriterCalls.joined(
-                calls.submit(tenant, () -> new DeferredSweep(tenant, target, seek, from)));
+        var step = calls.run(tenant, () -> new DeferredSweep(tenant, target, seek, from));
         below = step.below();
         ofCursor += step.copies();
       } while (below > 0);

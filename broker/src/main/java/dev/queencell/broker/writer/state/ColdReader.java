@@ -163,9 +163,7 @@ public final class ColdReader {
         popIsOver,
         cursor,
         ShortRead.of(partition, 0, LongStream.range(from, to)),
-        (reader, bytesMax) ->
-            reader.forward(
-                source, from, to, FETCH_SEGMENTS_MAX, Math.min(FETCH_BYTES_MAX, bytesMax)),
+        (reader, bytesMax) -> reader.forward(source, from, to, FETCH_SEGMENTS_MAX, bytesMax),
         segments -> {
           segments.forEach(segment -> cache.add(partition, segment));
           long found = segments.isEmpty() ? to : segments.getFirst().base();
@@ -183,7 +181,7 @@ public final class ColdReader {
         popIsOver,
         cursor,
         null,
-        (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
+        wanted::segments,
         segments ->
             segments.stream()
                 .takeWhile(segment -> segment.count() > 0)
@@ -215,7 +213,7 @@ public final class ColdReader {
           if (bytesMax == 0) {
             return Optional.empty();
           }
-          var segments = reading.read(reader, bytesMax);
+          var segments = reading.read(reader, Math.min(FETCH_BYTES_MAX, bytesMax));
           share.resize(share.bytes() + Segment.bytesOf(segments));
           return Optional.of(segments);
         };
@@ -390,7 +388,7 @@ public final class ColdReader {
         popIsOver,
         cursor,
         shortRead(cursor, offsets),
-        (reader, bytesMax) -> wanted.segments(reader, Math.min(FETCH_BYTES_MAX, bytesMax)),
+        wanted::segments,
         segments -> {
           for (var segment : segments) {
             if (segment.count() == 0) {
