@@ -69,7 +69,7 @@ public final class MessageCursor extends GroupCursor {
   DeferredMessages deferred;
 
   /** Null while no message is shelved. */
-  PagedOutMessages shelved;
+  OffloadedRedeliveries shelved;
 
   /** When the visible messages are shelved; the largest number while there are none. */
   long shelvesAtMicros = Long.MAX_VALUE;
@@ -186,9 +186,9 @@ public final class MessageCursor extends GroupCursor {
     return new OffloadedMessages(this);
   }
 
-  public PagedOutMessages shelved() {
+  public OffloadedRedeliveries shelved() {
     if (shelved == null) {
-      shelved = new PagedOutMessages(this, commit, reader, budget);
+      shelved = new OffloadedRedeliveries(this, commit, reader, budget);
     }
     return shelved;
   }

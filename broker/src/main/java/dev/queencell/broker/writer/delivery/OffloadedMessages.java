@@ -12,8 +12,8 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 /**
  * The open messages of a {@link MessageCursor} that exist only as rows: counts them, takes them out
  * of memory and loads them again. Those of a {@code shared} queue that wait long are {@link
- * DeferredMessages}. Those that came back and that no pop takes are {@link PagedOutMessages}. This
- * view is made on demand, so that it costs a cursor no heap.
+ * DeferredMessages}. Those that came back and that no pop takes are {@link OffloadedRedeliveries}.
+ * This view is made on demand, so that it costs a cursor no heap.
  */
 public record OffloadedMessages(MessageCursor cursor) {
   /**

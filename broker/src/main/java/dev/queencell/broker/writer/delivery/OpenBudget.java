@@ -22,8 +22,8 @@ import java.util.function.Predicate;
  * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by
  * the heap that is left for them, which tenants share as a {@link Budget}. A bound keeps new
  * messages from being opened; open ones are delivered again and completed. A message that waits for
- * its time does not count towards the plan. {@link PagedOutMessages} count towards group and plan,
- * and need room in the heap only when a pop loads them.
+ * its time does not count towards the plan. {@link OffloadedRedeliveries} count towards group and
+ * plan, and need room in the heap only when a pop loads them.
  *
  * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
  * since each group makes rows of its own, and are written at a pace for each tenant.

@@ -28,7 +28,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * <p>Rows are read beside the writer. No message is shelved and no row changes while a read is
  * under way, so a row that was read is current if its message is still shelved.
  */
-public final class PagedOutMessages {
+public final class OffloadedRedeliveries {
   private static final int EXPIRY_ROWS_MAX = 500;
 
   // Estimates of the heap: this object with its first row, and each run.
@@ -64,7 +64,8 @@ public final class PagedOutMessages {
   /** No message without a copy was opened before this time. */
   private long openedMicros = Long.MAX_VALUE;
 
-  PagedOutMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader, OpenBudget budget) {
+  OffloadedRedeliveries(
+      MessageCursor cursor, OpenCommit commit, ColdReader reader, OpenBudget budget) {
     this.cursor = cursor;
     this.commit = commit;
     this.reader = reader;
