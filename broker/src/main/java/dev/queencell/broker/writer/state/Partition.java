@@ -223,15 +223,6 @@ public final class Partition {
     return pending;
   }
 
-  /** The part of {@link #pending} that waits for a delay or a retry. */
-  public long waiting() {
-    long notWaiting = cursors.length == 0 || isUnread() ? nextOffset - firstOffset : 0;
-    for (var cursor : cursors) {
-      notWaiting = Math.max(notWaiting, cursor.pending() - cursor.waitingCount());
-    }
-    return pending() - notWaiting;
-  }
-
   /** The messages that a group has yet to complete; 0 if it does not read the partition. */
   public long pendingFor(Group group) {
     var cursor = cursor(group);
