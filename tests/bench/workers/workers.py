@@ -24,7 +24,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-PIP = ["httpx==0.28.1", "procrastinate==3.10.0", "psycopg[binary]==3.3.11"]
+PIP = ["httpx==0.28.1", "sniffio==1.3.1", "procrastinate==3.10.0", "psycopg[binary]==3.3.11"]
 NPM = ["bullmq@6.9.0", "ioredis@5"]
 PEERS = {"node": "bullmq", "python": "procrastinate"}
 BACKLOG_BY_CONCURRENCY = {1: 4_000, 20: 12_000}
