@@ -67,4 +67,17 @@ class PagedReadsTest extends PagingFixture {
           assertEquals(range(0, ORDERS), drain("billing"));
         });
   }
+
+  @Test
+  void aDueReminderStartsNoSearchAmongTheWaitingOnes() {
+    simulation.restartWith(Simulation.SMALL_SIZES);
+    queue.configure("'delivery':'shared'");
+    drain("billing");
+    range(0, 500).forEach(n -> queue.pushTo("order-" + n, n < 10 ? 60 : 3_600, "" + n));
+    simulation.pass(Duration.ofMinutes(2));
+
+    assertReadsByPage(() -> assertEquals(range(0, 10), drain("billing")));
+    simulation.pass(Duration.ofHours(1));
+    assertEquals(range(10, 500), drainByLongPolls("billing"));
+  }
 }

@@ -86,6 +86,12 @@ final class PagedGroup {
     return !delayedAfter.isEnd();
   }
 
+  /** Notes that the whole backlog waits, so that the replay need not search it. */
+  void delayBacklog() {
+    delayedAfter = backlogAfter();
+    replayAfter = Position.END;
+  }
+
   /** Takes the delayed messages as due, after the queue's delay was shortened. */
   void forgetDueTimes() {
     replayAfter = backlogAfter();

@@ -85,11 +85,11 @@ public final class PagedQueue implements PagedOut {
   /** The partitions of earlier epochs are empty, whatever their rows say. */
   long purgedEpoch;
 
-  /** A change of the options has ended the backoffs of spans in earlier epochs. */
-  long resumedEpoch;
-
   /** The time of that purge; 0 once retention has seen all its partitions. */
   long purgedAtMicros;
+
+  /** A change of the options has ended the backoffs of spans in earlier epochs. */
+  long resumedEpoch;
 
   long newestMicros;
 

@@ -74,6 +74,8 @@ public record Walks(
       var before = own.replayAfter;
       if (paged.sums.backlogOf(group).messages() == 0) {
         own.clearBacklog();
+      } else if (!paged.isCounting() && paged.sums.backlogOf(group).ready() == 0) {
+        own.delayBacklog();
       }
       if (!own.replayAfter.equals(before)) {
         group.touchLater();
