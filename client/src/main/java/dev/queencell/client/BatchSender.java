@@ -61,7 +61,7 @@ final class BatchSender {
     } catch (InterruptedException | RuntimeException | Error e) {
       for (var message : batch) {
         if (!message.settled()) {
-          message.outcomeUnknown |= !(e instanceof ConnectionPool.ClosedException);
+          message.outcomeUnknown |= !(e instanceof TransportClosedException);
           message.fail(Reason.ABORTED, "aborted", e);
         }
       }

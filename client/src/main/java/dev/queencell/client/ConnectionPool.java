@@ -2,7 +2,6 @@ package dev.queencell.client;
 
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.io.Serial;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -53,15 +52,6 @@ final class ConnectionPool {
 
   /** The shortest timeout of any request so far. */
   private volatile long timeoutMinMs = Long.MAX_VALUE;
-
-  /** The pool was closed before the request got a connection. */
-  static final class ClosedException extends IllegalStateException {
-    @Serial private static final long serialVersionUID = 1;
-
-    ClosedException() {
-      super("the transport is closed");
-    }
-  }
 
   /** Opens nothing yet; {@code tls} is null for plain HTTP. */
   ConnectionPool(String host, int port, QueenTransport.Tls tls, QueenTransport.Options options) {
@@ -190,7 +180,7 @@ final class ConnectionPool {
   private synchronized Connection watched(Connection connection) {
     if (closed) {
       connection.close();
-      throw new ClosedException();
+      throw new TransportClosedException();
     }
     open.add(connection);
     if (watchdog == null) {

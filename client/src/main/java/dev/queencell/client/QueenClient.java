@@ -163,7 +163,7 @@ public final class QueenClient implements Sender {
         LOG.warn(
             "a delayed message holds back later ones in queue {}; configure it as shared", queue);
       }
-    } catch (QueenException | ConnectionPool.ClosedException e) {
+    } catch (QueenException | TransportClosedException e) {
       LOG.debug("the delivery mode of queue {} is unknown", queue, e);
     }
   }

@@ -1,0 +1,12 @@
+package dev.queencell.client;
+
+import java.io.Serial;
+
+/** The transport was closed before a request could be sent. */
+final class TransportClosedException extends IllegalStateException {
+  @Serial private static final long serialVersionUID = 1;
+
+  TransportClosedException() {
+    super("the transport is closed");
+  }
+}
