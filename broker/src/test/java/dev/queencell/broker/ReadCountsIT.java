@@ -3,6 +3,7 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.TestDatabase;
@@ -32,7 +33,8 @@ class ReadCountsIT {
   private static OwnerEngine engine;
   private static WireClient client;
 
-  private final WireNeighbour neighbour = WireNeighbour.beside(client.api(), "q", "order-1", "g");
+  private final WireNeighbour neighbour =
+      WireNeighbour.beside(client.api(), "q", "order-1", PopRequest.QUEUE_MODE);
 
   @BeforeAll
   static void storeRemindersAndRestart() {

@@ -7,6 +7,7 @@ import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
@@ -34,7 +35,8 @@ class ManyPartitionsIT {
   private static OwnerEngine engine;
   private static WireClient client;
 
-  private final WireNeighbour neighbour = WireNeighbour.beside(client.api(), "q", "order-1", "g");
+  private final WireNeighbour neighbour =
+      WireNeighbour.beside(client.api(), "q", "order-1", PopRequest.QUEUE_MODE);
 
   @BeforeAll
   static void handleOrders() {
