@@ -197,7 +197,8 @@ class DedupLoadIT {
     for (int i = 0; i < items.size(); i++) {
       assertEquals(first.get(i).messageId(), again.get(i).messageId());
     }
-    assertEquals(before + 9, reads(), "a window's size, its keys, and the ids");
+    assertEquals(
+        before + 1 + 9, reads(), "all tails, then each window's size, its keys, and the ids");
     cell.neighbour.push("retry", "p0");
   }
 }
