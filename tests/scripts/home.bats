@@ -126,7 +126,7 @@ setup() { open_folder; }
   mkdir "$FOLDER/real"
   ln -s real "$FOLDER/link"
   run kit_shell "for step in lock_home check_ports_before_build provide_toolchain find_jdk need_jars find_account own_home check_account_access check_settings take_settings bring_up; do eval \"\$step() { :; }\"; done
-    ACCOUNT='' OPT_HOME='$FOLDER/link/cell'; show_status() { echo \"home: \$QUEENCELL_HOME\"; }; cmd_up"
+    ACCOUNT='' OPT_HOME='$FOLDER/link/cell'; show_summary() { echo \"home: \$QUEENCELL_HOME\"; }; cmd_up"
   exits 0
   has "home: $(cd "$FOLDER/real" && pwd -P)/cell"
 }
