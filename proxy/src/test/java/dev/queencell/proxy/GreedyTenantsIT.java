@@ -228,7 +228,7 @@ class GreedyTenantsIT {
     var loaded = new HashSet<String>();
     tenants.forEach(tenant -> loaded.add(tenant.identity().brokerTenantUuid()));
     // Queues with few partitions, since those of a large one are paged out.
-    var item = "{'queue':'q%d','partition':'%0200d','payload':1}";
+
     var items = new AtomicInteger();
     Await.until(
         "the silent tenants are unloaded",
@@ -240,7 +240,10 @@ class GreedyTenantsIT {
                   "push",
                   random
                       .longs(500)
-                      .mapToObj(name -> item.formatted(items.getAndIncrement() / 250, name))
+                      .mapToObj(
+                          name ->
+                              "{'queue':'q%d','partition':'%0200d','payload':1}"
+                                  .formatted(items.getAndIncrement() / 250, name))
                       .collect(Collectors.joining(",", "{'items':[", "]}")));
           assertTrue(Set.of(201, 503, 507).contains(pushed.status()), pushed::text);
           modestTenantIsServed();
