@@ -58,7 +58,7 @@ ensure_up() {
   # A new one below a link is known by its own path only once it is there.
   resolve_home "$QUEENCELL_HOME"
   lock_home
-  STARTED_UNITS=() RESTARTED_UNITS=() PORT_HELD='' TRAINED_PIDS=() FRESH='' PREPARE_PID=''
+  STARTED_UNITS=() RESTARTED_UNITS=() PORT_HELD='' MIGRATES='' TRAINED_PIDS=() FRESH='' PREPARE_PID=''
   load_cell_env || true
   exec {UP_STDERR}>&2
   trap 'exit 130' INT TERM HUP
@@ -217,7 +217,7 @@ bring_up() {
 
 start_state_and_broker() {
   if [[ -z ${SKIPS_TRAINING:-} ]] && aot_wanted; then
-    if [[ -z $PORT_HELD ]]; then
+    if [[ -z $PORT_HELD$MIGRATES ]]; then
       step 'start queencell-state, and train the JVMs for fast starts' train_aot
       step 'start queencell-broker' start_all broker
       return

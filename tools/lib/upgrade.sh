@@ -14,6 +14,7 @@ begin_upgrade() {
   local changes='' size=0
   local -a folders=()
   check_upgrade
+  MIGRATES=${changes:+1}
   "$@"
   if [[ -n $changes && -z ${OPT_NO_WAY_BACK:-} ]]; then step 'copy the data for a rollback' keep_way_back; fi
 }
