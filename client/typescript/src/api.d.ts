@@ -5,7 +5,22 @@
 export class Queen {
   constructor(options?: QueenOptions);
 
-  /** Sends one message, and resolves when it is durable. */
+  /**
+   * Sends one message, and resolves when it is durable.
+   *
+   * A message without a `transactionId` gets a UUIDv7, so retries create no duplicates unless the
+   * queue's deduplication is off. The time limit covers waiting and retries, and restarts only when
+   * part of a batch is stored.
+   *
+   * Concurrent sends share one request, in the order of their calls. A rejected message fails only
+   * its own send, and a full queue delays no other queue. Sends of more than 50 messages or 1 MiB
+   * go separately, so smaller ones can overtake them. Near the rate limit, pushes are spaced by up
+   * to a second.
+   *
+   * A message carries its caller's OpenTelemetry context. With another tracer, put `traceparent` in
+   * `headers`. With the scope `read`, the client warns once if a delay blocks the default partition
+   * of a `span` queue.
+   */
   send<T>(
     queue: string,
     data: T,
@@ -31,10 +46,34 @@ export class Queen {
    * Runs the handler for each job, until SIGTERM or SIGINT. A handler that returns completes its
    * job, and one that throws fails it. At a stop, running handlers finish and other jobs are given
    * back. Rejects if the API key is revoked, or if the first pop gets a permanent error.
+   *
+   * A pop takes one job of a `shared` queue, or one partition of any other, for each idle handler.
+   * In a `span` queue a partition's batch is acknowledged at once, so up to `batch` jobs run again
+   * after a crash; `attempt` counts deliveries of the batch, and jobs that use `complete` share its
+   * retry count. A job that may have crashed its last worker runs alone: the worker waits up to one
+   * lease time for running jobs, and pops no others for up to five.
+   *
+   * When a lease is lost, `job.signal` aborts for every job of its pop. The handler should then
+   * throw, which uses up no retry. If it returns, the job is completed provided its lease is still
+   * valid. A handler that ignores its time limit keeps running beside its own retry, and can keep
+   * the process alive until `process.exit()`. Without a limit, a job is logged after five lease
+   * times.
+   *
+   * During an outage, pops are retried indefinitely, and acknowledgements for `leaseSeconds`, even
+   * at a stop. Jobs that are on the network when a stop closes the long poll wait for their lease
+   * to expire. The application's own signal handler still runs, and a second signal more than a
+   * second later ends the process.
    */
   work<T = any>(queue: string, handler: Handler<T>, options?: WorkOptions): Promise<void>;
 
-  /** In a handler: completes the job, pushes its results and writes keys, all in one transaction. */
+  /**
+   * In a handler: completes the job, pushes its results and writes keys, all in one transaction.
+   *
+   * Needs the scope `produce`. The request is never split, and is retried if its response is lost.
+   * The outcome can remain `inDoubt` if the library generated none of the results' ids, or if a
+   * key-value operation is conditional. Let that error propagate: either the transaction has
+   * committed, or the job will run again.
+   */
   complete(job: Job, results?: Iterable<Message>, options?: { kv?: object[] }): Promise<void>;
 
   /**

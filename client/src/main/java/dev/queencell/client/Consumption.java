@@ -37,6 +37,12 @@ import org.slf4j.LoggerFactory;
  * <p>Failed requests are reported to the listener and tried again after a {@link Backoff}; acks for
  * as long as the lease may last, so that a broker that restarts delivers nothing again that was
  * done. No exception or error ends the loop; only {@link #close()} does.
+ *
+ * <p>A handler or codec that throws, even an {@code Error}, fails its message; the error text has
+ * five stack frames. A message that may have killed its last worker runs alone, after a wait of up
+ * to one lease time for running handlers. When an ack or a renewal is refused, or the lease
+ * expires, the pop's unstarted messages are given back. Without a time limit, a job is logged after
+ * five lease times.
  */
 public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);

@@ -21,6 +21,16 @@ import java.util.function.LongSupplier;
  * blocks belongs in a future's {@code Async} methods. The producer itself never waits in a
  * callback: {@link #send} takes up to a second {@code bufferBytes} there, and {@link #close}
  * returns at once.
+ *
+ * <p>A push is repeated after no response, 408, 429 and 5xx, honouring {@code Retry-After}.
+ * Partitions that meet back pressure, a failed commit or a full spool are tried again while others
+ * continue. A 413 for too many messages halves this and later batches. After 400, 403 or another
+ * 413, the batch is split until only the rejected message fails. Any other status fails the whole
+ * push.
+ *
+ * <p>To recover a halted partition in order, stop sending to it, call {@link #flush} and {@link
+ * #resume}, and resend the failed messages. If a failure has {@code outcomeUnknown()}, resend with
+ * its {@code transactionId()}.
  */
 public final class Producer implements AutoCloseable {
   private static final byte[] NO_FIELDS = {};

@@ -13,6 +13,11 @@ import javax.net.ssl.SSLSocket;
  * server and process, take a light {@link QueenClient} per tenant from it, close it at the end.
  *
  * <p>Calls block: run them on virtual threads. Thread-safe.
+ *
+ * <p>Uses the JVM's SOCKS proxy ({@code socksProxyHost}) if one is set, but resolves host names
+ * locally. Idle connections that the server has closed are discarded. If it closes one just as a
+ * request is sent, the request fails with an unknown outcome. A field or option that the server
+ * ignores is logged once per transport.
  */
 public final class QueenTransport implements AutoCloseable {
   /**

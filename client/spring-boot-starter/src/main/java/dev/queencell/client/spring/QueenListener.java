@@ -10,6 +10,10 @@ import java.lang.annotation.Target;
  * Makes a bean's method the handler of a queue's messages. Its one parameter is the payload, or a
  * {@link dev.queencell.client.Message} of the payload. Returning completes the message; throwing
  * makes the broker deliver it again. Texts may hold {@code ${placeholders}}.
+ *
+ * <p>With {@code spring.main.lazy-initialization}, beans that may have a listener are still created
+ * at startup. If a listener's class is outside the application's packages, make it the return type
+ * of its {@code @Bean} method.
  */
 @Documented
 @Target(ElementType.METHOD)

@@ -12,6 +12,8 @@ import java.util.Objects;
  * expression keeps its next time, so a deployment neither doubles nor skips a run. A failure stops
  * the start. A schedule whose bean is removed runs on until somebody cancels it.
  *
+ * <p>At most one bean may name the same queue and key.
+ *
  * @param key names the schedule within its queue
  * @param payload of each run's message; goes through the {@link PayloadCodecs}
  * @param partition null takes the queue's {@code Default}
