@@ -38,6 +38,8 @@ class ConsoleAccountIT extends ConsoleFixture {
     look("usage");
     var docs = page.context().waitForPage(() -> follow("API reference"));
     assertThat(docs.locator("#routes")).containsText("/api/v1/push");
+    assertThat(docs.locator("#routes")).containsText("Responds after the commit");
+    assertThat(docs.locator("#routes")).containsText("items.queue: Created by the first push");
     for (var screen : List.of("API keys", "Members", "Cell", "Tenants", "Benchmark runs")) {
       assertThat(named(AriaRole.LINK, screen)).hasCount(0);
     }
