@@ -228,16 +228,25 @@ public final class EphemeralRoutes implements AutoCloseable {
   }
 
   public void measure(Meters meters) {
-    meters.counter("queencell.ephemeral.pushed", null, pushed::sum);
-    meters.counter("queencell.ephemeral.popped", null, popped::sum);
+    meters.counter(
+        "queencell.ephemeral.pushed", "Messages pushed to ephemeral queues", pushed::sum);
+    meters.counter(
+        "queencell.ephemeral.popped", "Messages popped from ephemeral queues", popped::sum);
     for (var why : Drop.values()) {
       meters.counter(
-          "queencell.ephemeral.dropped", null, () -> queues.dropped(why), "cause", why.word());
+          "queencell.ephemeral.dropped",
+          "Ephemeral messages dropped, by cause",
+          () -> queues.dropped(why),
+          "cause",
+          why.word());
     }
-    meters.gauge("queencell.ephemeral.waiting", null, waiting::sum);
-    meters.gauge("queencell.ephemeral.queues", null, queues::count);
-    meters.gauge("queencell.ephemeral.bytes", null, queues::cellBytes);
-    meters.gauge("queencell.ephemeral.max.bytes", null, () -> queues.cellBytesMax.getAsLong());
+    meters.gauge("queencell.ephemeral.waiting", "Long polls on ephemeral queues", waiting::sum);
+    meters.gauge("queencell.ephemeral.queues", "Ephemeral queues", queues::count);
+    meters.gauge("queencell.ephemeral.bytes", "Memory used by ephemeral queues", queues::cellBytes);
+    meters.gauge(
+        "queencell.ephemeral.max.bytes",
+        "Memory limit of ephemeral queues",
+        () -> queues.cellBytesMax.getAsLong());
     meters.budget(
         "ephemeral_bytes",
         () -> new BudgetUse(queues.cellBytes(), queues.cellBytesMax.getAsLong()));

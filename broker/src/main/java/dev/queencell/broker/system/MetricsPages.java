@@ -2,7 +2,6 @@ package dev.queencell.broker.system;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
-import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.engine.Metering.TenantCounts;
 import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.ProcessUse;
@@ -35,7 +34,6 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
-import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -286,27 +284,56 @@ public final class MetricsPages {
       DoubleSupplier waiting = () -> metering.works(kind).waiting();
       meters.gauge(
           "queen.admission.waiting", "Commands waiting for the writer", waiting, "lane", name);
-      of(name, "queen.admission.admitted", "lane", m -> m.works(kind).admitted());
-      of(
-          name,
-          "queen.admission.wait.seconds",
+      meters.counter(
+          "queen.admission.admitted",
+          "Commands admitted to the writer",
+          () -> engine.metering().works(kind).admitted(),
           "lane",
-          m -> m.works(kind).waitNanos() / NANOS_PER_SECOND);
+          name);
+      meters.counter(
+          "queen.admission.wait.seconds",
+          "Time that commands waited for the writer",
+          () -> engine.metering().works(kind).waitNanos() / NANOS_PER_SECOND,
+          "lane",
+          name);
       if (kind != WorkKind.MAINT) {
-        of(name, "queen.batch.commits", "op", m -> m.works(kind).commits());
-        of(name, "queen.batch.requests", "op", m -> m.works(kind).requests());
-        of(name, "queen.batch.messages", "op", m -> m.works(kind).messages());
+        meters.counter(
+            "queen.batch.commits",
+            "Commits that included this operation",
+            () -> engine.metering().works(kind).commits(),
+            "op",
+            name);
+        meters.counter(
+            "queen.batch.requests",
+            "Requests in commits, by operation",
+            () -> engine.metering().works(kind).requests(),
+            "op",
+            name);
+        meters.counter(
+            "queen.batch.messages",
+            "Messages in commits, by operation",
+            () -> engine.metering().works(kind).messages(),
+            "op",
+            name);
       }
     }
-    of("on", "queencell.autopilot.pops", "mode", m -> m.autopilot(true).pops());
-    of("on", "queencell.autopilot.partitions", "mode", m -> m.autopilot(true).partitions());
-    of("shadow", "queencell.autopilot.pops", "mode", m -> m.autopilot(false).pops());
-    of("shadow", "queencell.autopilot.partitions", "mode", m -> m.autopilot(false).partitions());
+    autopilotMeters("on", true);
+    autopilotMeters("shadow", false);
   }
 
-  private void of(String value, String name, String label, ToDoubleFunction<Metering> read) {
-    DoubleSupplier count = () -> read.applyAsDouble(engine.metering());
-    meters.counter(name, "Total since the process started", count, label, value);
+  private void autopilotMeters(String mode, boolean applied) {
+    meters.counter(
+        "queencell.autopilot.pops",
+        "Pops whose number of partitions the broker chose; shadow: not applied",
+        () -> engine.metering().autopilot(applied).pops(),
+        "mode",
+        mode);
+    meters.counter(
+        "queencell.autopilot.partitions",
+        "Partitions that the broker chose for pops",
+        () -> engine.metering().autopilot(applied).partitions(),
+        "mode",
+        mode);
   }
 
   private void engineMeters() {
