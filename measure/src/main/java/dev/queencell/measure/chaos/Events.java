@@ -22,8 +22,15 @@ final class Events {
   private final List<Event> events = new ArrayList<>();
 
   /**
-   * A row of docs/operators/measurement-files.md; {@code ms} is null where no time belongs to the
-   * event.
+   * A row of both files.
+   *
+   * @param fault for a verdict, the name of the load or client
+   * @param event {@code began}, {@code ended}, {@code well} (all processes are healthy), {@code
+   *     delivering}, and at the end {@code verdict}; exceptionally {@code started} (the script had
+   *     to start PostgreSQL), {@code not-well}, {@code not-delivering}, {@code skipped} (impossible
+   *     on this cell) or {@code left-out} (no time)
+   * @param ms since the fault began, or for events after {@code ended} since it ended; null where
+   *     no time belongs to the event
    */
   record Event(long epochMs, String fault, String event, Long ms, String note) {}
 

@@ -30,6 +30,10 @@ import tools.jackson.databind.node.JsonNodeFactory;
  *
  * <p>The loader's consumers also keep up, so a commit that a failover loses was mostly delivered
  * before. This producer fills a queue that nobody reads until the end.
+ *
+ * <p>{@code consumer-broker.txt} and {@code consumer-proxy.txt} have the time of each
+ * acknowledgement, and {@code unread-answered.txt} and {@code unread-found.txt} that of each push,
+ * in epoch milliseconds.
  */
 final class Witnesses implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(200);

@@ -4,5 +4,30 @@
  *
  * <p>Computes the result, and the next point to measure, from the points' summaries. Runs no point
  * itself.
+ *
+ * <p>Each result is a JSON file with its {@code kind}, its options in {@code plan}, and the run ids
+ * for each reason in {@code doubts}. A CSV file of the same name has its rows.
+ *
+ * <ul>
+ *   <li>{@code ladder.json} has {@code finished}, {@code ceiling} and {@code rungs}. The ceiling
+ *       has {@code ratePerSec} and {@code runId} (null when no rate passed), {@code limitRunId},
+ *       {@code text} and {@code limitedBy}: as in a summary, or {@code latency} or {@code verdict},
+ *       and null when no higher rate was tried. A rung has {@code ratePerSec}, {@code runId},
+ *       {@code passes}, {@code failure} in words, {@code achievedShare}, its latencies, and the
+ *       main figures of its summary. Runs are named {@code rate-500}, or {@code rate-500_2} after
+ *       an interruption.
+ *   <li>{@code capacity.json} has {@code finished}, {@code steps}, the suggested {@code capacity},
+ *       and {@code answers} with {@code target}, the {@code tenants} that fit for a year, {@code
+ *       limitedBy} and {@code text}. {@code stepTable}, {@code costTable} and {@code advice} are as
+ *       printed. {@code capacity-setting.json} has the tenants' rates, and the limits of plan, disk
+ *       and proxy.
+ *   <li>{@code compare.json} has {@code results}, one for each rate: the valid {@code rounds},
+ *       {@code discardedRounds}, {@code quotaRounds} (those discarded for a quota), the run ids in
+ *       {@code points}, and {@code metrics}. A metric has {@code a}, {@code b} and {@code
+ *       difference}, each with {@code median}, {@code min}, {@code max} and {@code rounds}. {@code
+ *       cellCpuMicrosPerProxyRequest} has only a difference.
+ *   <li>{@code bench.json} has {@code cases}, each with {@code case} (such as {@code s1:500}),
+ *       {@code runIds} and {@code metrics}.
+ * </ul>
  */
 package dev.queencell.measure.series;

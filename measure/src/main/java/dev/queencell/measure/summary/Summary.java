@@ -69,6 +69,25 @@ final class Summary {
     return Window.at(point.usage(), (long) startEpochMs, seconds);
   }
 
+  /**
+   * The loader's figures, and the caps that the kernel had in force.
+   *
+   * <ul>
+   *   <li>{@code tunedForOtherCaps}: the caps that the cell was sized for, as options of {@code
+   *       up}; null when they were in force.
+   *   <li>{@code plans}: how many of the loaded tenants were on each plan.
+   *   <li>{@code offeredPerSec}, {@code achievedPushPerSec}, {@code deliveredPerSec}: messages due
+   *       by the schedule, accepted, and delivered for the first time.
+   *   <li>{@code missing}, {@code duplicate}, {@code crossTenant}: messages of the whole run.
+   *   <li>{@code latencyMs}: from the scheduled instant to the delivery. {@code tenantP99Ms} has
+   *       the percentiles of the tenants' own p99, or null for one tenant. Both cover the ramp too
+   *       if {@code latencyIncludesRamp}.
+   *   <li>{@code rampMaxLatencyMs}: the worst push or delivery that was due during the ramp.
+   *   <li>{@code shed}: messages not sent because too many pushes were in flight. {@code backlog}:
+   *       those still queued at the end.
+   *   <li>{@code tls}: the loader's TLS provider; null over plain HTTP.
+   * </ul>
+   */
   private void loader() {
     out.set("runId", point.record().path("runId"));
     out.set("verdict", point.record().path("verdict"));
@@ -103,6 +122,11 @@ final class Summary {
     out.put("refusedRequests", refused).put("failedRequests", failed);
   }
 
+  /**
+   * CPU of the cell and of each process. {@code throttledMicrosPerSec} is summed over CPUs, so it
+   * can exceed a million. {@code cpuPressureShare} is the part of the time in which some thread
+   * waited for a CPU.
+   */
   private void cpu() {
     put("cellCores", cores("slice"));
     put("cellCpuMicrosPerMessage", perMessage(used("slice", "cpuMicros")));
@@ -113,6 +137,10 @@ final class Summary {
     put("cpuPressureShare", used("slice", "cpuPressureMicros") / MICROS_PER_SECOND);
   }
 
+  /**
+   * CPU of the broker's serial stages, and the rate at which the slower one fills a core; null when
+   * PostgreSQL runs outside the cell.
+   */
   private void stages(List<Sample> threads) {
     var stages = Stages.in(window, threads);
     var each = out.putObject("stageMicrosPerMessage");
@@ -134,6 +162,7 @@ final class Summary {
         unit -> perMessage(counters.perSecond(window, unit, ServiceCounters.ALLOCATED_BYTES)));
   }
 
+  /** The broker's database, without the sampler's own commits. */
   private void postgres() {
     double commits = window.rate(point.database(), "commits");
     double fsyncs = window.rate(point.database(), "walFsyncs");
@@ -197,6 +226,7 @@ final class Summary {
     out.put("limitedBy", Double.isNaN(deliveredPerSec) ? null : Limit.of(evidence).word());
   }
 
+  /** The periods without samples, the sampled share of the window, and what could not be read. */
   private void sampler() {
     out.putArray("sampleGaps");
     // The report is there from the start; its end is written at the end.
