@@ -16,6 +16,9 @@ took. Nothing else in that database is touched.
   --force       even during a measurement, which invalidates its results
   --home DIR    the cell's home (default $QUEENCELL_HOME, else .cell here)
 
+Spooled messages stay. The script refuses if the database role does not own the schema or lacks CREATE on
+the database, or if another application's view or foreign key depends on the broker's tables.
+
 Example: reset-cell-db.sh --with-proxy
 END
 }

@@ -54,6 +54,11 @@ Options
   --version          the release of these scripts; status shows that of the running cell
   -h, --help         this text
 
+up waits for a crash recovery or a migration as long as it makes progress, and fails after 60 s without
+any. If up is killed, the next up resumes with its options. Where .cell can't lie beside the scripts, the
+default home is under /var/lib/queencell for root, and under ~/.local/state/queencell for other users.
+try deletes no data, and leaves the cell running; without --warm it skips the warm-up and the caches.
+
 Environment: JAVA_HOME; QUEENCELL_HOME; QUEENCELL_USER, whom the services run as when root starts
 them (default queencell, created if missing); PGSS=1 preloads pg_stat_statements at up;
 QUEENCELL_AOT=0 starts the JVMs without their ahead-of-time caches; QUEENCELL_PATIENCE=N multiplies

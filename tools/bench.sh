@@ -25,6 +25,10 @@ that this stage implies. Writes the points, bench.json and bench.csv.
   s7  no load: 10,000 consumers in a long poll
   s8  the pipeline of s5 with batched pushes, and pops over many partitions
 
+Only points with the verdict PASS count; s4 does not verify the order between consumers. The stages need
+--cell-cpus 2 or more, and their ceiling ignores waits for the disk. To simulate a remote database, set
+commit_delay = 2000 and commit_siblings = 0 in PostgreSQL.
+
   --cases A:R,B:R     shape and messages/s of each column; s7 takes no rate
                       (default $CASES_DEFAULT)
   --rounds N          how often each is measured                        (default $ROUNDS_DEFAULT)

@@ -20,6 +20,13 @@ delivered, no request is shed, refused or fails, and p99 is within the limit for
 99% of the tenants. Prints how many tenants fit for a year, by CPU, memory and disk, and the cost per
 tenant, and writes report.html. The tenants that the script creates stay in the cell.
 
+A tenant's cost covers all five processes. Memory is what the kernel charges, with the page cache. Disk
+covers both databases, and assumes consumers that keep up and messages of the loader's size, kept for the
+plan's default retention, or else up to its quota. The cell's own disk includes the WAL and the first
+watermark. The price is divided in proportion to CPU. The loader needs a file descriptor for each connected
+tenant, and another for each that sends. With -- -crowd=false the tenants share one connection pool, and
+latencies exclude the ramp.
+
   --plan CODE         the tenants' plan, which sets their rates         (default free)
   --p99-ms MS         the limit for the p99 latency                     (default 250)
   --price AMOUNT      the cell's monthly price

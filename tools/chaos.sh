@@ -49,6 +49,23 @@ retry, and for a queue that is read only at the end.
   --list           names the faults
   -h, --help       this text
 
+Faults
+  kill-UNIT, pause-UNIT  kill -9 or SIGSTOP of that process
+  kill-backend           kill -9 of the broker's session in PostgreSQL, which then restarts all sessions
+  stop-pg                an immediate stop of PostgreSQL
+  delay, stall, cut      the connection from broker to PostgreSQL is slow, silent or reset (new cell only)
+  full-disk              a file takes every free block (new cell only; needs root and a loop device)
+  long-*                 a pause, stall or cut that outlasts the request timeouts
+  forgotten-transaction  an idle transaction in each database holds a snapshot and read locks, as a dump
+                         does; messages must come through before it ends
+With --standby, the script is the failover manager, and restores replication after each fault:
+  switchover             the primary shuts down cleanly, and the standby is promoted
+  kill-primary           kill -9 of the primary; the standby is promoted after --hold
+  freeze-primary         the standby is promoted, and the frozen primary resumes after --long
+  standby-away           the standby is stopped
+  stale-standby          the standby is stopped for --hold, the primary killed, and the standby promoted;
+                         with async this loses commits, and the exit code is 3
+
 Writes to --out the files of a point named chaos (see runpt.sh -h), events.csv and events.json.
 Exit codes: 0 no message lost and the cell recovered from every fault; 1 set-up failed, the cell did not
 recover, or the time ran out before a fault of the fixed order; 2 bad options; 3 a verdict is FAIL;

@@ -20,6 +20,16 @@ All kinds together take about 15 minutes.
   --second-cell SLUG  a registered cell, for move-in and move-out       (default: both are skipped)
   --out DIR           output directory                      (default: a new folder in out/)
 
+A neighbour's rate limits are lifted while it builds up its backlog. Some kinds have a further check:
+  slow-large, parked-acks  another tenant's push of 12 MiB is served meanwhile
+  left-jobs                another tenant's worker gets a batch of 200 jobs
+  delays, dlq-chain        the neighbour's partitions stay within its limits
+  move-tasks               the neighbour's stored data does not grow
+
+To prepare --second-cell second, beside a running cell:
+  ./vm-cell.sh up --cell-cpus 1 --cell-mem 2 --home /var/tmp/second --port-base 7000
+  tools/tenant.sh cell second http://127.0.0.1:7003 --capacity 0
+
 Cell options, as for vm-cell.sh. A running cell with these caps and --enforce 1 is used as it is, with TLS
 if it has TLS. Otherwise the script starts the cell, and afterwards stops it or restores its former options:
   --cell-cpus N --cell-mem G --cap HOW --pg WHERE --home DIR --port-base N --build|--no-build

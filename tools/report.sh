@@ -16,6 +16,11 @@ rate through the proxy and at the broker are compared round by round.
   --markdown       also FILE.md, for a pull request
   --png            also a picture of each figure in FILE-png/, where a Chromium is installed
 
+A gap in a line, a dashed frame and a dash in a table mean unknown, not 0. A ring marks a step that did
+not pass, and time outside the steady window is shaded. A difference that changes its sign between rounds
+is noise. In a long run, adjacent samples are merged: counts are summed, histograms combined, and other
+values show their maximum. With more than 12 points, the charts over time are left out.
+
 Exits 0 with a report, whatever the points' verdicts; 1 when a folder holds no point or a file can't
 be written; 2 for a wrong command line.
 

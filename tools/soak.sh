@@ -32,6 +32,8 @@ process. Prints a row for each check and writes, in addition to the files of run
 
 A trend stops the run: a value that rose (throughput: fell) in each third of the time after the warm-up,
 significantly and by more than a threshold, or a process that restarts repeatedly.
+A trend shows from the ninth check after the warm-up. The warm-up must last until retention removes as much
+as arrives, and the broker's cache is full: over an hour for 200 MiB at 100 messages of 500 bytes a second.
 
 Exit codes: 0 passed, 1 no cell or a busy machine, 2 wrong command line, 3 the verdict is FAIL, 4 a trend
 stopped the run, 130 interrupted.

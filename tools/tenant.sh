@@ -14,7 +14,10 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     list all tenants by slug; with --rows, one page
   top [--search TEXT] [--sort COLUMN] [--troubled] [--idle-days N] [--rows N] [--offset N]
                                     list clusters with backlog, message rate, dead letters and refused
-                                    requests, most severe first
+                                    requests, most severe first; COLUMN is trouble, load, tenant, cluster,
+                                    plan_code, backlog, msgs_per_sec, dead_letters, refusals,
+                                    retained_bytes or idle_days; rates and refusals cover this minute and
+                                    the last, and the brokers' figures are up to ten seconds old
   find EMAIL | SLUG                 find tenants, including deleted ones, with their billing contacts
                                     and accepted terms of service
   show SLUG                         show a tenant and its clusters
@@ -33,7 +36,8 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     requests, resume allows all requests
   reopen SLUG                       reopen a tenant within seven days after it was closed
   block | unblock CLUSTER           block or unblock the pushes of one cluster
-         [--reason TEXT]            with grace, suspend and block: the reason shown to the tenant
+         [--reason TEXT]            with grace, suspend and block: the reason shown to the tenant,
+                                    up to 200 characters; without it, the previous reason is cleared
   key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read]
                                     create an API key, with its SQS credentials
   keys CLUSTER                      list a cluster's API keys
@@ -61,17 +65,23 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   mail                              show the counts of sent and failed emails, and the last error
   incidents CLUSTER [--mail on|off] list stalled groups, new dead letters and schedules that skip runs
   usage SLUG [--month 2026-11]      show a tenant's monthly usage, for an invoice
-  export [--month 2026-11]          export the monthly usage of all tenants, including deleted ones, as CSV
+  export [--month 2026-11]          export the monthly usage of all tenants, including deleted ones, as CSV;
+                                    a name that a spreadsheet would take for a formula gets an apostrophe
   audit SLUG [--rows N]             show the audit log, newest first
   enforce on | off | default        enforce plan limits at all proxies; default: each proxy's own setting
   cells                             list all cells, with their brokers and their number of clusters
   cell CELL BROKER-URL … [--capacity N] [--class shared|dedicated] [--secret-file FILE]
-                                    register a cell, or replace its brokers
+                                    register a cell, or replace its brokers (1 to 8, on one database);
+                                    the capacity counts clusters, and 0 admits no new ones; FILE has an
+                                    admin token for brokers that require a JWT
   move CLUSTER CELL [--max-seconds N] [--drop-ephemeral]
-                                    move a cluster with all its data; its requests wait during the copy
+                                    move a cluster with all its data; its requests wait during the last
+                                    part of the copy, for at most N seconds (default 300, up to 3600);
+                                    each earlier pass may take ten times as long
   purge SLUG --yes                  refuse a tenant's requests, and delete all its messages
   delete SLUG --yes [--force]       purge a tenant, then delete it; --force skips the purge
 
+Commands are safe to repeat, but key, link, sign-up-link and sign-up --new-code issue a new secret each time.
 --home is the cell's home directory (default $QUEENCELL_HOME, else .cell beside the scripts). --json prints the
 response instead of a table. Exit codes: 0 done, 1 refused or failed, 2 bad command line.
 
