@@ -59,7 +59,7 @@ make_queue_key() {
     said=$(cell_jar sql --jdbc-url "$QUEENCELL_PG_JDBC_URL" --user "$QUEENCELL_PG_USER" --password-file "$QUEENCELL_PG_PASSWORD_FILE" \
       "SELECT 'schemas=' || count(to_regclass('queen.flyway_schema_history'))" 2>&1) || true
     if [[ $said != *schemas=0* ]]; then
-      note "this home has no secrets/queue-key for encrypted queues; all brokers of a database need the same one (docs/operators/operating.md)"
+      note "this home has no secrets/queue-key for encrypted queues; all brokers of a database need the same one (docs/operators/encryption.md)"
       return 0
     fi
   fi
