@@ -67,7 +67,7 @@ final class CmOptions {
           .with(FINAL_TARGETED, INTERMEDIATE_TARGETED, WORKERS, WORK_MIN_MS, WORK_MAX_MS)
           .with(OTA_GROUPS, RunOptions.DRAIN.withDefault(30), RunOptions.REPORT)
           .with(RunOptions.TIMEOUT, RunOptions.FAIL_ON_VERIFY, RunOptions.OUT, RunOptions.RUN_ID)
-          .with(RunOptions.NOTE, GATHER);
+          .with(RunOptions.NOTE, GATHER, RunOptions.WHILE_LOCKED);
 
   private CmOptions() {}
 }

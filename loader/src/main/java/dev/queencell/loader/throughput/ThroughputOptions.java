@@ -63,7 +63,8 @@ final class ThroughputOptions {
                   + " closed-loop consumers.")
           .with(RATE, RunOptions.MAX_INFLIGHT.withDefault(20_000), RunOptions.PACERS)
           .with(RunOptions.RAMP_SEC, ACTIVE_PARTITIONS, RunOptions.VERIFY.withDefault(false))
-          .with(RunOptions.FAIL_ON_VERIFY, RunOptions.FAULT, RunOptions.SEND);
+          .with(RunOptions.FAIL_ON_VERIFY, RunOptions.FAULT, RunOptions.SEND)
+          .with(RunOptions.WHILE_LOCKED);
 
   static final OptionSet ORDER =
       OptionSet.ofMode(
