@@ -29,6 +29,7 @@ import table
 EXTRA_ROWS = ["ordered", "sqs", "elasticmq"]
 ROWS = [row for row in ("proxy", "ack-and-pop", "broker", "library", "haproxy", *servers.PEERS) if row not in EXTRA_ROWS]
 PORTS = 7
+WORK = "/var/cache/queencell-peers"
 
 
 def whole(least, most):
@@ -70,7 +71,7 @@ def parse_options():
     option("--seconds", "N", "measured seconds of a point", 15, type=whole(1, 600))
     option("--points", "N", "least number of paced points in a search; 0 takes the rate of a closed loop", 4, type=whole(0, 20))
     option("--warm", "N", "seconds of full load before a JVM's first search", 60, type=whole(0, 600))
-    option("--work", "DIR", "folder for programs and data", "/var/cache/queencell-peers", type=lambda text: Path(text).resolve())
+    option("--work", "DIR", "folder for programs and data", WORK, type=lambda text: Path(text).resolve())
     option("--out", "FILE", "file that points are added to, instead of a new one in --work", type=Path)
     option("--port-base", "N", f"first of {PORTS} ports on 127.0.0.1", 27000, type=whole(1024, 65530))
     options = parser.parse_args()
@@ -200,16 +201,21 @@ def count_syncs(options, server):
     print(f"{title}: {count} syncs during 30 messages", flush=True)
 
 
+def take(work):
+    """Makes the work folder, and locks it until this process ends."""
+    os.umask(0o022)  # the servers' users read the programs
+    work.mkdir(parents=True, exist_ok=True)
+    try:
+        fcntl.flock(os.open(work, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        raise host.Failure(f"another run uses {work}") from None
+
+
 def main(options):
     if options.command == "table":
         print(*table.tables(options.out), sep="\n", end="")
         return 0
-    os.umask(0o022)  # the servers' users read the programs
-    options.work.mkdir(parents=True, exist_ok=True)
-    try:
-        fcntl.flock(os.open(options.work, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        raise host.Failure(f"another run uses {options.work}") from None
+    take(options.work)
     chosen = install(options)
     if options.command == "syncs":
         for server in filter(lambda server: server.rows, chosen):

@@ -30,7 +30,7 @@ def java():
 
 
 class Cell:
-    """A built checkout. Its home keeps jars, caches and tenants between runs, and no messages."""
+    """A built checkout. Its home keeps jars, caches and tenants between runs; each start deletes its messages."""
 
     syncs = warms_up = True
 
@@ -62,15 +62,17 @@ class Cell:
     @contextlib.contextmanager
     def running(self):
         script = self.checkout / "vm-cell.sh"
+        is_used = self.home.exists()
         try:
             host.run(script, "up", "--home", self.home, "--port-base", self.port, "--no-build",
                      "--cell-cpus", host.CPUS, "--cell-mem", host.GIB)
             group = re.search("QUEENCELL_CGROUP='(.*)'", (self.home / "cell.env").read_text())[1]
             if not group:
                 raise host.Failure(f"the cell in {self.home} runs without a cap")
+            if is_used:
+                host.run(self.checkout / "reset-cell-db.sh", "--home", self.home)
             host.run(self.checkout / "loader.sh", "--home", self.home, "-mode", "provision", "-tenants", 4)
             yield group
-            host.run(self.checkout / "reset-cell-db.sh", "--home", self.home)
         finally:
             with host.uninterrupted():
                 if (self.home / "cell.env").exists():
@@ -198,9 +200,10 @@ class Pgmq(OnPostgres):
 class QueenMq(OnPostgres):
     """Queen MQ's own server, under one cap with its database."""
 
-    def __init__(self, options):
+    def __init__(self, options, pool=64, tenants=True):
         super().__init__(options, f"Queen MQ {QUEEN_MQ} on the cell's PostgreSQL", "queen-mq", "-keep")
         self.prefix = self.work / f"queen-mq-{QUEEN_MQ}"
+        self.pool, self.tenants = pool, tenants
 
     def install(self):
         super().install()
@@ -209,14 +212,15 @@ class QueenMq(OnPostgres):
 
     def configure(self):
         postgres = self.configure_postgres(self.port + 1)
-        self.write("data/postgresql.conf", "max_connections = 120")
+        self.write("data/postgresql.conf", f"max_connections = {self.pool + 56}")
         # Without the first two settings it listens on all addresses.
         self.env |= {
             "QUEEN_BIND_ADDR": "127.0.0.1", "QUEEN_SYNC_ENABLED": "false", "PORT": str(self.port),
             "PG_HOST": "127.0.0.1", "PG_PORT": str(self.port + 1), "PG_USER": "peers", "PG_PASSWORD": PASSWORD,
-            "PG_DATABASE": "postgres", "DB_POOL_SIZE": "64", "FILE_BUFFER_DIR": f"{self.folder}/buffer",
-            "QUEEN_TENANCY_HEADER": "true", "QUEEN_KV_TRUSTED_PROXY": "1",
+            "PG_DATABASE": "postgres", "DB_POOL_SIZE": str(self.pool), "FILE_BUFFER_DIR": f"{self.folder}/buffer",
         }
+        if self.tenants:
+            self.env |= {"QUEEN_TENANCY_HEADER": "true", "QUEEN_KV_TRUSTED_PROXY": "1"}
         both = '"$@" & until grep -qs ^ready data/postmaster.pid; do sleep 0.1; done; exec "$0"'
         return "sh", "-c", both, self.prefix / "bin/queen", *postgres
 
