@@ -1,0 +1,66 @@
+"""The judgement of shapes.py, on a simulated queue whose capacity is known."""
+
+import unittest
+from xml.etree import ElementTree
+
+import shape_results as results
+from shape_results import CELL, Run, Sample
+
+
+def ramp(capacity: float, stalled: range = range(0), cores: float = 1, **fixed: float) -> list[Sample]:
+    """Offers 50 more messages in each second, until the search would end."""
+    samples: list[Sample] = []
+    backlog = 0.0
+    while len(samples) < 100 and not results.is_overrun(samples):
+        second = len(samples) + 1
+        delivered = 0 if second in stalled else min(capacity, backlog + 50 * second)
+        backlog += 50 * second - delivered
+        sample: Sample = dict.fromkeys(("shed", "errors", "latenessP99Ms", "loaderCores"), 0)
+        sample |= {"seconds": second, "offered": 50 * second, "delivered": delivered, "cpuSeconds": cores * second}
+        samples.append(sample | {"endToEndP99Ms": 1000 * backlog / capacity, "memoryMib": 9, "diskMib": second} | fixed)
+    return samples
+
+
+def search(server: str, capacity: float, **more: object) -> Run:
+    run = {"kind": "top", "shape": "s3", "server": server, "round": 1, "pool": None, "verdict": "PASS"}
+    return run | results.top(ramp(capacity)) | more
+
+
+def ratios(*runs: Run) -> list[str]:
+    return [text for _, _, text in results.ratios(list(runs), "peer")]
+
+
+class Results(unittest.TestCase):
+    def test_a_search_finds_the_capacity_also_after_a_short_stall(self) -> None:
+        for stalled in (range(0), range(11, 13)):
+            top = results.top(ramp(1000, stalled))
+            self.assertEqual((1000, 1000, "server"), (top["held"], top["cpuMicros"], top["limit"]))
+
+    def test_a_slow_or_failing_server_holds_no_rate(self) -> None:
+        for samples in (ramp(1000, endToEndP99Ms=1001), ramp(1000, errors=1), ramp(1000, shed=1)):
+            self.assertEqual(0, results.top(samples)["held"])
+
+    def test_a_busy_loader_is_the_limit_only_while_the_server_has_cpu_left(self) -> None:
+        self.assertEqual("loader", results.top(ramp(1000, cores=0.6, loaderCores=0.95))["limit"])
+        self.assertEqual("server", results.top(ramp(1000, loaderCores=0.95))["limit"])
+
+    def test_a_limit_that_was_not_reached_makes_the_ratio_a_bound(self) -> None:
+        self.assertEqual(["≥ 4.90"], ratios(search(CELL, 10**6), search("peer", 1000)))
+        self.assertEqual(["≤ 0.20"], ratios(search(CELL, 1000), search("peer", 10**6)))
+
+    def test_a_ratio_takes_the_median_of_the_best_verified_pool(self) -> None:
+        others = search("peer", 800, pool=8), search("peer", 4000, pool=64, verdict="FAIL")
+        best = [search("peer", rate, pool=24, round=i + 1) for i, rate in enumerate((1000, 2500, 1500))]
+        self.assertEqual(["2.00"], ratios(search(CELL, 3000), *others, *best))
+
+    def test_a_soak_compares_cpu_and_shows_growth(self) -> None:
+        key = {"kind": "soak", "shape": "s3", "began": 1, "seconds": 99, "offered": 1, "pool": None, "verdict": "PASS"}
+        sides = {CELL: 0.2, "peer": 0.6}
+        runs = [key | {"server": name} | results.steady(ramp(10**6, cores=cores)) for name, cores in sides.items()]
+        self.assertEqual(["3.00"], ratios(*runs))
+        self.assertIn("| 9 → 9 | 51 → 84 |", "".join(results.tables(runs, "peer")))
+        self.assertIn("3.00×", ElementTree.fromstring(results.chart(runs, "peer")).itertext())
+
+
+if __name__ == "__main__":
+    unittest.main()
