@@ -2,6 +2,7 @@ package dev.queencell.proxy.upstream;
 
 import java.io.IOException;
 import java.util.List;
+import org.apache.hc.client5.http.UnsupportedSchemeException;
 import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.config.RequestConfig;
@@ -37,6 +38,12 @@ public final class HttpCalls implements AutoCloseable {
       HttpClients.custom()
           .setConnectionManager(
               PoolingHttpClientConnectionManagerBuilder.create()
+                  // The default strategy would read the JDK's trust store at each start.
+                  .setTlsSocketStrategy(
+                      (_, host, _, _, _) -> {
+                        throw new UnsupportedSchemeException(
+                            "the proxy calls " + host + " by plain HTTP only");
+                      })
                   .setMaxConnTotal(CONNECTIONS_MAX)
                   .setMaxConnPerRoute(CONNECTIONS_PER_SERVER_MAX)
                   .setDefaultConnectionConfig(
