@@ -23,10 +23,6 @@ call push -d '{"items":[{"queue":"q","payload":1},{"queue":"q","payload":2}]}'
 call ack -d "$(call pop/queue/q | jq '.messages[0] | {transactionId, partitionId, status: "completed"}')"
 call resources/queues
 tenant delete seed --yes
-# PostgreSQL's 4,096 iterations cost each short JVM a sixth of its CPU time.
-for database in pg statepg; do
-  kit psql "$database" <<<"SET scram_iterations = 1; ALTER ROLE CURRENT_USER PASSWORD '$(<"$CELL_HOME/secrets/$database-password")';"
-done
 kit down
 trap - EXIT
 : >"$CELL_HOME/seeded"

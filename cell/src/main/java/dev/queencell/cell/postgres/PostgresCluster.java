@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
 /**
  * A data directory: made by {@code initdb}, set up by one file of settings of our own.
@@ -37,7 +38,16 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
   private static final String UNFINISHED = ".initialising";
   private static final Duration INITDB_DEADLINE = Duration.ofMinutes(2);
   private static final int FIRST_WITH_BUILTIN_LOCALE = 17;
+  private static final int FIRST_WITH_SCRAM_ITERATIONS = 16;
   private static final int NAME_LENGTH_MAX = 63;
+
+  /**
+   * The kit's passwords. Their 256 random bits need no slow hash, which each login would repeat.
+   */
+  private static final Pattern RANDOM_PASSWORD = Pattern.compile("[0-9a-f]{64}");
+
+  /** PostgreSQL's default. */
+  private static final String ITERATIONS_OF_LATER_PASSWORDS = "scram_iterations = 4096\n";
 
   /** Whether the data directory has been initialised. */
   public boolean exists() {
@@ -79,11 +89,17 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
           binaries.major() >= FIRST_WITH_BUILTIN_LOCALE
               ? List.of("--locale=C", "--locale-provider=builtin", "--builtin-locale=C.UTF-8")
               : List.of("--locale=C.UTF-8"));
+      boolean hashesOnce =
+          binaries.major() >= FIRST_WITH_SCRAM_ITERATIONS
+              && RANDOM_PASSWORD.matcher(password).matches();
+      if (hashesOnce) {
+        initdb.add("--set=scram_iterations=1");
+      }
       initdb.addAll(List.of(initdbOptions));
       Command.run(initdb, "", INITDB_DEADLINE);
       Files.writeString(
           unfinished.resolve("postgresql.conf"),
-          "include '" + SETTINGS_FILE + "'\n",
+          (hashesOnce ? ITERATIONS_OF_LATER_PASSWORDS : "") + "include '" + SETTINGS_FILE + "'\n",
           StandardOpenOption.APPEND);
       writePrivately(unfinished.resolve(SETTINGS_FILE), "");
       for (var database : databases) {

@@ -28,7 +28,9 @@ public record ServerPair(PostgresServer first, PostgresServer second) implements
 
   /** Gives a server the role and its database. */
   public static void addOwner(PostgresServer server, String password) {
-    sql(server, "CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(OWNER, password));
+    sql(
+        server,
+        "SET scram_iterations = 1; CREATE ROLE %s LOGIN PASSWORD '%s'".formatted(OWNER, password));
     sql(server, "ALTER ROLE %s SET client_min_messages = error".formatted(OWNER));
     sql(server, "CREATE DATABASE %1$s OWNER %1$s".formatted(OWNER));
   }
