@@ -177,6 +177,7 @@ class ManagementApiTest {
     assertEquals(10, json.get("requests").get("total").intValue());
     assertEquals("owner", json.get("role").stringValue());
     assertEquals("1.2.3", json.get("build").get("version").stringValue());
+    assertTrue(api.get("/metrics?build=false").json().path("build").isMissingNode());
     assertTrue(json.get("memory").get("rss").longValue() > 0);
     var page = api.get("/metrics/prometheus");
     assertEquals(

@@ -105,8 +105,12 @@ public final class MetricsPages {
         bodies.shares::freeBytes);
   }
 
-  /** The JSON page. Rates are always 0, as in Queen MQ: whoever wants one takes two pages. */
-  ObjectNode json() {
+  /**
+   * The JSON page. Rates are always 0, as in Queen MQ: whoever wants one takes two pages.
+   *
+   * @param withBuild adds the build's identity, which hashes the whole jar the first time
+   */
+  ObjectNode json(boolean withBuild) {
     stats = engine.stats();
     var s = stats;
     var page = Json.object().put("uptime", ProcessUse.uptimeMs() / 1000);
@@ -126,8 +130,7 @@ public final class MetricsPages {
     page.putObject("cpu").put("user", cpu.userMicros()).put("system", cpu.systemMicros());
     page.put("role", engine.role().word()).put("diskMarks", engine.disk().marksPassed());
     page.set("engine", Json.mapper().valueToTree(s));
-    page.set("build", Json.mapper().valueToTree(build));
-    return page;
+    return withBuild ? page.set("build", Json.mapper().valueToTree(build)) : page;
   }
 
   /** The open sessions, and PostgreSQL's version and settings. */

@@ -29,7 +29,7 @@ public record StatusRoutes(
         "/live", ctx -> Answer.send(ctx, 200, warmUp.addTo(Json.object().put("status", "live"))));
     routes.get("/ready", this::ready);
     routes.get("/status", this::status);
-    routes.get("/metrics", ctx -> Answer.send(ctx, 200, metrics.json()));
+    routes.get("/metrics", this::json);
     routes.get("/metrics/prometheus", this::prometheus);
   }
 
@@ -90,6 +90,10 @@ public record StatusRoutes(
             .put("ownerUrl", engine.ownerUrl());
     answer.set("limits", limits());
     Answer.send(ctx, 200, answer);
+  }
+
+  private void json(Context ctx) throws IOException {
+    Answer.send(ctx, 200, metrics.json(!"false".equals(Query.of(ctx).text("build"))));
   }
 
   private void prometheus(Context ctx) throws IOException {

@@ -91,7 +91,8 @@ public final class CellBroker {
     for (var url : found.brokerUrls()) {
       try {
         var metrics =
-            Json.readObjectOrEmpty(call(found, List.of(url), "GET", "/metrics", null).body());
+            Json.readObjectOrEmpty(
+                call(found, List.of(url), "GET", "/metrics?build=false", null).body());
         if (metrics.path("role").asString("").equals("owner")) {
           return Optional.of(new Owner(url, metrics));
         }
