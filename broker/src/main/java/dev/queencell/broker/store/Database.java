@@ -3,6 +3,7 @@ package dev.queencell.broker.store;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.NewerSchemaException;
 import dev.queencell.platform.sql.Primary;
+import dev.queencell.platform.sql.SchemaHistory;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
@@ -23,6 +24,7 @@ public final class Database {
   public static final int SOCKET_TIMEOUT_SECONDS = 60;
 
   private static final String SCHEMA = "queen";
+  private static final String MIGRATIONS = "db/queen";
 
   /** The journal's statements differ by their combination of parts; all of them stay prepared. */
   private static final int PREPARED_STATEMENTS_MAX = 2048;
@@ -99,15 +101,17 @@ public final class Database {
    * serializes them.
    */
   public void migrate() {
-    if (migrated) {
+    var sessions = primary.dataSource("migration", Primary.NO_TIMEOUT);
+    if (migrated || SchemaHistory.isCurrent(sessions, SCHEMA, MIGRATIONS)) {
+      migrated = true;
       return;
     }
     var flyway =
         Flyway.configure(Database.class.getClassLoader())
-            .dataSource(primary.dataSource("migration", Primary.NO_TIMEOUT))
+            .dataSource(sessions)
             .schemas(SCHEMA)
             .defaultSchema(SCHEMA)
-            .locations("classpath:db/queen")
+            .locations("classpath:" + MIGRATIONS)
             // By default Flyway passes over the migrations of later releases.
             .ignoreMigrationPatterns(new String[0])
             .load();

@@ -10,6 +10,7 @@ import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.NewerSchemaException;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.platform.sql.PrimaryStatus;
+import dev.queencell.platform.sql.SchemaHistory;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
@@ -44,6 +45,7 @@ public final class Database implements AutoCloseable {
   private static final Statements STATEMENTS = new Statements("/dev/queencell/state/sql/");
 
   private static final String SCHEMA = "queen_proxy";
+  private static final String MIGRATIONS = "dev/queencell/state/schema";
   private static final int POOL_SIZE_MAX = 8;
   private static final int FIRST_LOGIN_RETRIES = 5;
   private static final int POOL_IDLE_MIN = 1;
@@ -206,14 +208,18 @@ public final class Database implements AutoCloseable {
   }
 
   private static void migrate(Primary primary) {
+    var sessions = primary.dataSource("state-migration", Primary.NO_TIMEOUT);
+    if (SchemaHistory.isCurrent(sessions, SCHEMA, MIGRATIONS)) {
+      return;
+    }
     var flyway =
         Flyway.configure()
-            .dataSource(primary.dataSource("state-migration", Primary.NO_TIMEOUT))
+            .dataSource(sessions)
             // On a busy machine the first login of a cold JVM can exceed its time-out.
             .connectRetries(FIRST_LOGIN_RETRIES)
             .connectRetriesInterval(1)
             .schemas(SCHEMA)
-            .locations("classpath:dev/queencell/state/schema")
+            .locations("classpath:" + MIGRATIONS)
             .validateMigrationNaming(true)
             // By default Flyway passes over the migrations of later releases.
             .ignoreMigrationPatterns(new String[0])

@@ -1,0 +1,56 @@
+package dev.queencell.broker.store;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.platform.sql.Primary;
+import dev.queencell.platform.sql.SchemaHistory;
+import dev.queencell.testsupport.TestDatabase;
+import java.sql.SQLException;
+import java.util.List;
+import org.flywaydb.core.api.exception.FlywayValidateException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class SchemaHistoryIT {
+  private static final String HISTORY = "queen.flyway_schema_history";
+
+  @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
+
+  @Test
+  void onlyTheHistoryThatFlywayWroteForThisBuildSkipsFlyway() throws SQLException {
+    assertFalse(isCurrent());
+    database().migrate();
+    run("CREATE TABLE written AS TABLE " + HISTORY);
+    for (var change :
+        List.of(
+            "UPDATE " + HISTORY + " SET checksum = checksum + 1",
+            "UPDATE " + HISTORY + " SET success = false",
+            "UPDATE " + HISTORY + " SET description = 'another'",
+            "DELETE FROM " + HISTORY)) {
+      assertTrue(isCurrent());
+      run(change + " WHERE version = '10'");
+      assertThrows(FlywayValidateException.class, database()::migrate, change);
+      run("DELETE FROM " + HISTORY + "; INSERT INTO " + HISTORY + " TABLE written");
+    }
+  }
+
+  private static boolean isCurrent() {
+    return SchemaHistory.isCurrent(
+        database().primary().dataSource("test", Primary.NO_TIMEOUT), "queen", "db/queen");
+  }
+
+  private static Database database() {
+    return new Database(
+        new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
+  }
+
+  private static void run(String sql) throws SQLException {
+    try (var session = DATABASE.connect();
+        var statement = session.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+}
