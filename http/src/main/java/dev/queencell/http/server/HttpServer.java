@@ -74,6 +74,11 @@ public final class HttpServer implements AutoCloseable {
 
   private static final Set<String> METHODS = Set.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
+  static {
+    // Without a value Jetty starts the JVM's MBean server, only to choose the padding of a queue.
+    System.getProperties().putIfAbsent("org.eclipse.jetty.util.referencesPerCacheLine", "16");
+  }
+
   private final Javalin javalin;
   private final Dispatcher dispatcher;
   private final long stopTimeoutMs;
