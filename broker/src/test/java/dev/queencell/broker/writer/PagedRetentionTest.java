@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
@@ -130,6 +131,30 @@ class PagedRetentionTest extends PagingFixture {
 
     queue.pushTo("ann", 0, "1", "2", "3");
     simulation.kill();
+
+    assertEquals(List.of("1", "2", "3"), popByName("ann"));
+  }
+
+  @Test
+  void aLargeQueueKeepsMessagesForAnOfflineDeviceThatAnotherGroupHasCompleted() {
+    simulation
+        .engine()
+        .calls()
+        .admit(TENANT, TenantLimits.parse("{\"max_partitions_per_queue\":2}"));
+    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':5,'dedupWindowSeconds':0");
+    assertEquals(List.of(), popByName("ann"));
+    simulation.pass(Duration.ofSeconds(1));
+    queue.pushTo("ann", 0, "0");
+    assertEquals(List.of("0"), popByName("ann"));
+    for (int round = 0; round < 4; round++) {
+      push(5 * round, 5 * round + 5);
+      drain("audit");
+      simulation.pass(Duration.ofSeconds(40));
+    }
+
+    queue.pushTo("ann", 0, "1", "2", "3");
+    drain("audit");
+    simulation.pass(Duration.ofMinutes(1));
 
     assertEquals(List.of("1", "2", "3"), popByName("ann"));
   }

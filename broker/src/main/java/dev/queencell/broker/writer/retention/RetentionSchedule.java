@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /**
  * Schedules each partition for retention, by the age of its oldest segment. A partition in which
@@ -159,12 +160,26 @@ public final class RetentionSchedule {
 
   /** How long an empty partition stays after its last use. */
   public long cleanupMicros(Queue queue) {
+    long crowded = Math.max(CROWDED_SECONDS_MIN, queue.options.dedupWindowSeconds()) * MICROS;
+    return Math.min(usualCleanupMicros(queue), queue.isCrowded() ? crowded : Long.MAX_VALUE);
+  }
+
+  private long usualCleanupMicros(Queue queue) {
     var options = queue.options;
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
-    long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
-    int crowdedSeconds = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds());
-    return queue.isCrowded() ? Math.min(usual, crowdedSeconds * MICROS) : usual;
+    return options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
+  }
+
+  /**
+   * Only its cursor makes retention wait for a group that pops by name. If another group reads the
+   * partition too, a crowded queue therefore keeps it for the usual time. Otherwise this returns 0.
+   */
+  private long keptUntilMicros(Partition partition) {
+    boolean isShared = partition.cursors().length > 1 || partition.isUnread();
+    return isShared && Stream.of(partition.cursors()).anyMatch(one -> !one.group.registered)
+        ? partition.writtenMicros() + usualCleanupMicros(partition.queue)
+        : 0;
   }
 
   private long usedMicros(Partition partition) {
@@ -401,13 +416,16 @@ public final class RetentionSchedule {
           directory.isThere(partition)
               && partition.isIdle(now)
               && usedMicros(partition) + cleanupMicros(partition.queue) <= now
+              && keptUntilMicros(partition) <= now
               && !stillNeeded.contains(partition.id);
       if (unusedStill) {
         remove(partition);
         removed++;
       } else if (directory.isThere(partition)) {
         long backoff = stillNeeded.contains(partition.id) ? backoffMicros(partition.queue) : 0;
-        partition.usedAtSeconds = (int) ((now + backoff) / MICROS);
+        long kept = keptUntilMicros(partition) - cleanupMicros(partition.queue);
+        partition.usedAtSeconds =
+            (int) Math.min(Integer.MAX_VALUE, Math.max(now + backoff, kept) / MICROS);
         watch(partition);
       }
     }
