@@ -11,11 +11,11 @@ import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.delivery.MessageCursor;
+import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.ReadBatch;
-import dev.queencell.broker.writer.state.ShortRead;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -178,7 +178,7 @@ public final class PopClaims {
       longReads +=
           !loadsRows
                   && !cursor.group.conflation
-                  && ShortRead.suits(cursor.partition, cursor.pending())
+                  && ColdReader.isShort(cursor.partition, cursor.pending())
               ? 0
               : 1;
       if (patient) {

@@ -5,9 +5,7 @@ import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Permits;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares.Share;
-import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
-import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
@@ -30,6 +28,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -48,6 +47,8 @@ import java.util.stream.Stream;
 public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
+  private static final int SHORT_MESSAGES_MAX = 16;
+  private static final long BATCH_BYTES_MAX = 1024 * 1024;
 
   private final Callable<Storage.Reader> opener;
   private final Consumer<Exception> failed;
@@ -65,7 +66,7 @@ public final class ColdReader {
   private final Set<WantedId> unansweredIds = Collections.synchronizedSet(new LinkedHashSet<>());
   private final Permits turns;
   private final List<ReadBatch<?, ?>> batches = new ArrayList<>();
-  private final ReadBatch<ShortRead, List<Segment>> shortReads =
+  private final ReadBatch<ScatteredRead, List<Segment>> shortReads =
       newBatch(this::readShort, Segment::bytesOf);
 
   /** Reads whose turn comes after the term's end are dropped. */
@@ -112,18 +113,30 @@ public final class ColdReader {
   }
 
   private List<Optional<List<Segment>>> readShort(
-      Storage.Reader stored, UUID tenant, List<ShortRead> reads) throws SQLException {
-    return ShortRead.readAll(
-        stored.segments(),
-        reads,
-        Math.min(ShortRead.BATCH_BYTES_MAX, shares.answers.allowance(tenant)));
+      Storage.Reader stored, UUID tenant, List<ScatteredRead> reads) throws SQLException {
+    return ScatteredRead.together(
+        stored.segments(), reads, Math.min(BATCH_BYTES_MAX, shares.answers.allowance(tenant)));
   }
 
-  private void askShort(UUID tenant, ShortRead read, Consumer<List<Segment>> then, Runnable alone) {
-    if (read == null) {
+  /**
+   * Whether so many messages are probably small enough to be read with those of other partitions.
+   */
+  public static boolean isShort(Partition partition, long messages) {
+    return messages <= SHORT_MESSAGES_MAX
+        && partition.retainedBytes
+            <= partition.segmentCount * BATCH_BYTES_MAX / ReadBatch.READS_MAX;
+  }
+
+  private static ScatteredRead at(Partition partition, long groupId, List<Long> offsets) {
+    return new ScatteredRead(partition.source(), partition.firstOffset, groupId, offsets);
+  }
+
+  private void askShort(
+      Partition partition, ScatteredRead read, Consumer<List<Segment>> then, Runnable alone) {
+    if (read == null || read.offsets().isEmpty() || !isShort(partition, read.offsets().size())) {
       alone.run();
     } else {
-      shortReads.add(tenant, read, then, alone);
+      shortReads.add(partition.queue.key.tenant(), read, then, alone);
     }
   }
 
@@ -132,8 +145,8 @@ public final class ColdReader {
     var tenant = partition.queue.key.tenant();
     var source = partition.source();
     askShort(
-        tenant,
-        ShortRead.of(partition, 0, LongStream.of(offset)),
+        partition,
+        at(partition, 0, List.of(offset)),
         then,
         () ->
             readInSteps(
@@ -162,7 +175,7 @@ public final class ColdReader {
     readFor(
         popIsOver,
         cursor,
-        ShortRead.of(partition, 0, LongStream.range(from, to)),
+        at(partition, 0, LongStream.range(from, to).limit(SHORT_MESSAGES_MAX + 1).boxed().toList()),
         (reader, bytesMax) -> reader.forward(source, from, to, FETCH_SEGMENTS_MAX, bytesMax),
         segments -> {
           segments.forEach(segment -> cache.add(partition, segment));
@@ -201,7 +214,7 @@ public final class ColdReader {
   private void readFor(
       BooleanSupplier popIsOver,
       GroupCursor cursor,
-      ShortRead shortRead,
+      ScatteredRead shortRead,
       BoundedReading reading,
       Consumer<List<Segment>> found) {
     int moves = cursor.beginFetch();
@@ -228,18 +241,13 @@ public final class ColdReader {
           cursor.endFetch();
         };
     askShort(
-        cursor.tenant(),
+        cursor.partition,
         shortRead,
         segments -> {
           share.resize(share.bytes() + Segment.bytesOf(segments));
           end.accept(Optional.of(segments));
         },
         () -> read(cursor.tenant(), alone, end));
-  }
-
-  private static ShortRead shortRead(GroupCursor cursor, List<Long> offsets) {
-    return ShortRead.of(
-        cursor.partition, cursor.group.id, offsets.stream().mapToLong(Long::longValue));
   }
 
   /** Caches a segment that was read for another purpose, and that a pop will soon need. */
@@ -289,44 +297,20 @@ public final class ColdReader {
     }
   }
 
-  private static UUID idAt(List<Segment> found, long offset) {
-    return found.isEmpty() || !found.getFirst().holds(offset)
-        ? PushOutcome.UNKNOWN_ID
-        : found.getFirst().frameAt(offset).id();
-  }
-
   private void readIds(Partition partition, List<WantedId> wanted) {
-    if (wanted.size() == 1 && ShortRead.suits(partition, 1)) {
-      var only = wanted.getFirst();
-      segmentAt(partition, only.offset, found -> answer(only, idAt(found, only.offset)));
-      return;
-    }
-    var source = partition.source();
-    read(
-        partition.queue.key.tenant(),
-        reader -> ids(reader, source, wanted),
-        ids -> wanted.forEach(each -> answer(each, ids.get(each.offset()))));
-  }
-
-  /** Holds one segment at a time. */
-  private static Map<Long, UUID> ids(
-      StoredSegments reader, SegmentReader.Source source, List<WantedId> wanted)
-      throws SQLException {
-    var ids = new TreeMap<Long, UUID>();
-    wanted.forEach(each -> ids.put(each.offset(), PushOutcome.UNKNOWN_ID));
-    for (Long next = ids.firstKey(); next != null; ) {
-      var segments = reader.forward(source, next, ids.lastKey() + 1, 1, FETCH_BYTES_MAX);
-      if (segments.isEmpty()) {
-        break;
-      }
-      var segment = segments.getFirst();
-      var frame = new Frames.Reader(segment.frames());
-      for (long offset = segment.base(); frame.next(); offset++) {
-        ids.replace(offset, frame.id());
-      }
-      next = ids.ceilingKey(Math.max(next + 1, segment.end()));
-    }
-    return ids;
+    var byOffset = new TreeMap<>(wanted.stream().collect(Collectors.groupingBy(WantedId::offset)));
+    messages(
+        partition,
+        at(partition, 0, List.copyOf(byOffset.keySet())),
+        found -> {
+          for (var alone : found) {
+            var id = alone.count() == 0 ? PushOutcome.UNKNOWN_ID : alone.frameAt(alone.base()).id();
+            byOffset.remove(alone.base()).forEach(each -> answer(each, id));
+          }
+          if (!byOffset.isEmpty()) {
+            readIds(partition, byOffset.values().stream().flatMap(List::stream).toList());
+          }
+        });
   }
 
   /**
@@ -334,14 +318,17 @@ public final class ColdReader {
    * its own. The segment of a message that is gone is empty.
    */
   public void messages(GroupCursor cursor, List<Long> offsets, Consumer<List<Segment>> then) {
-    var wanted = ScatteredRead.of(cursor, offsets);
+    messages(cursor.partition, at(cursor.partition, cursor.group.id, offsets), then);
+  }
+
+  private void messages(Partition partition, ScatteredRead wanted, Consumer<List<Segment>> then) {
     askShort(
-        cursor.tenant(),
-        shortRead(cursor, offsets),
+        partition,
+        wanted,
         segments -> then.accept(wanted.messages(segments)),
         () ->
             readInSteps(
-                cursor.tenant(),
+                partition.queue.key.tenant(),
                 reader -> wanted.messages(wanted.segments(reader, FETCH_BYTES_MAX)),
                 then));
   }
@@ -382,12 +369,12 @@ public final class ColdReader {
       List<Long> offsets,
       LongConsumer gone) {
     var partition = cursor.partition;
-    var wanted = ScatteredRead.of(cursor, offsets);
+    var wanted = at(partition, cursor.group.id, offsets);
     cursor.fetched = before;
     readFor(
         popIsOver,
         cursor,
-        shortRead(cursor, offsets),
+        wanted,
         wanted::segments,
         segments -> {
           for (var segment : segments) {

@@ -1,29 +1,66 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.store.ReadAhead.Address;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * One short read of messages that may lie anywhere in a partition: from their segments, or else
  * from the copies of stragglers. A copy is durable before its segment goes, so a message that is in
  * neither place is gone. Made by the writer's thread, and run by the reader's.
  *
+ * @param groupId whose copies stand in for the segments below {@code firstOffset}; 0 for none
  * @param offsets ascending
  */
-public record ScatteredRead(Source source, long groupId, List<Long> offsets) {
+public record ScatteredRead(Source source, long firstOffset, long groupId, List<Long> offsets) {
   /** The most segments that one read returns; each takes one or two statements. */
   public static final int MESSAGES_MAX = 64;
 
-  static ScatteredRead of(GroupCursor cursor, List<Long> offsets) {
-    return new ScatteredRead(cursor.partition.source(), cursor.group.id, offsets);
+  /**
+   * The first segments of each read, up to a missing one or to a bound on all bytes. Each statement
+   * brings one more segment for every read that lacks any.
+   */
+  public static List<Optional<List<Segment>>> together(
+      StoredSegments stored, List<ScatteredRead> reads, long bytesMax) throws SQLException {
+    var all =
+        reads.stream().map(read -> new Progress(read.addresses(), new ArrayList<>(1))).toList();
+    var open = all;
+    for (long bytesLeft = bytesMax; bytesLeft > 0 && !open.isEmpty(); ) {
+      var segments =
+          stored.holding(open.stream().map(one -> one.left.element()).toList(), bytesLeft);
+      for (int i = 0; i < segments.size(); i++) {
+        segments.get(i).ifPresentOrElse(open.get(i)::add, open.get(i).left::clear);
+        bytesLeft -= segments.get(i).map(segment -> segment.frames().length).orElse(0);
+      }
+      open = open.stream().filter(one -> !one.left.isEmpty()).toList();
+    }
+    return all.stream()
+        .map(one -> Optional.of(one.found).filter(found -> !found.isEmpty()))
+        .toList();
+  }
+
+  private record Progress(ArrayDeque<Address> left, List<Segment> found) {
+    void add(Segment segment) {
+      found.add(segment);
+      left.removeIf(message -> segment.holds(message.offset()));
+    }
+  }
+
+  private ArrayDeque<Address> addresses() {
+    return offsets.stream()
+        .map(at -> new Address(source.partitionId(), at, at < firstOffset ? groupId : 0))
+        .collect(Collectors.toCollection(ArrayDeque::new));
   }
 
   /** The segments of the first offsets, each once; an empty one for a message that is gone. */
-  List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
+  public List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var found = new ArrayList<Segment>();
     long bytes = 0;
     for (long offset : offsets) {
@@ -39,7 +76,7 @@ public record ScatteredRead(Source source, long groupId, List<Long> offsets) {
   }
 
   /** A separate segment for each message in the result of {@link #segments}. */
-  List<Segment> messages(List<Segment> segments) {
+  public List<Segment> messages(List<Segment> segments) {
     var found = new ArrayList<Segment>();
     var walk = new Segment.Walk();
     for (var segment : segments) {
