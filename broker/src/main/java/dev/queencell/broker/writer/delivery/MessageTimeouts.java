@@ -1,13 +1,13 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.MessageLimits.Redrive;
+import dev.queencell.broker.store.ScatteredRead;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueMinutes;
-import dev.queencell.broker.writer.state.ScatteredRead;
 import dev.queencell.broker.writer.state.WriterClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

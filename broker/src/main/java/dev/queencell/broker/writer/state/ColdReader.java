@@ -5,6 +5,7 @@ import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Permits;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares.Share;
+import dev.queencell.broker.store.ScatteredRead;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.StoredSegments;

@@ -1,9 +1,7 @@
-package dev.queencell.broker.writer.state;
+package dev.queencell.broker.store;
 
 import dev.queencell.broker.store.ReadAhead.Address;
-import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader.Source;
-import dev.queencell.broker.store.StoredSegments;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
