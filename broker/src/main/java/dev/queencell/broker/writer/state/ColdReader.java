@@ -308,6 +308,14 @@ public final class ColdReader {
             var id = alone.count() == 0 ? PushOutcome.UNKNOWN_ID : alone.frameAt(alone.base()).id();
             byOffset.remove(alone.base()).forEach(each -> answer(each, id));
           }
+          if (found.getLast().count() == 0) {
+            // Retention has been here, so the other expired messages are not worth a search.
+            var expired = byOffset.headMap(partition.firstOffset);
+            expired
+                .values()
+                .forEach(all -> all.forEach(each -> answer(each, PushOutcome.UNKNOWN_ID)));
+            expired.clear();
+          }
           if (!byOffset.isEmpty()) {
             readIds(partition, byOffset.values().stream().flatMap(List::stream).toList());
           }
