@@ -12,7 +12,6 @@ import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentReader;
 import dev.queencell.broker.store.StoredKeys;
-import dev.queencell.broker.store.StoredSegments;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
@@ -59,15 +58,15 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
    * Runs the statements of this package through {@code tx}, and those of the store through {@code
    * storeTx}.
    */
-  record SessionReader(Connection session, Tx tx, Tx storeTx, Disk disk) implements Reader {
-    @Override
-    public StoredSegments segments() {
-      return new SegmentReader(storeTx);
+  record SessionReader(Connection session, Tx tx, Tx storeTx, Disk disk, SegmentReader segments)
+      implements Reader {
+    SessionReader(Connection session, Tx tx, Tx storeTx, Disk disk) {
+      this(session, tx, storeTx, disk, new SegmentReader(storeTx));
     }
 
     @Override
     public StoredQueues queues() throws SQLException {
-      return new PostgresQueues(session, tx, new SegmentReader(storeTx));
+      return new PostgresQueues(session, tx, segments);
     }
 
     @Override

@@ -21,6 +21,9 @@ public final class SegmentReader implements StoredSegments {
 
   private final Tx tx;
 
+  /** The table slot of the last row of {@link #holding}, which the next ones probably share. */
+  private short likelySlot = -1;
+
   public SegmentReader(Connection connection) {
     this(new Tx(connection, SQL));
   }
@@ -216,11 +219,13 @@ public final class SegmentReader implements StoredSegments {
             segments.add(
                 row.getBytes("frames") == null ? Optional.empty() : Optional.of(found.add(row)));
           }
+          likelySlot = row.getShort("bucket");
         },
         addresses.stream().mapToLong(Address::partitionId).toArray(),
         addresses.stream().mapToLong(Address::offset).toArray(),
         addresses.stream().mapToLong(Address::copyGroupId).toArray(),
-        bytesMax);
+        bytesMax,
+        likelySlot);
     return segments;
   }
 
