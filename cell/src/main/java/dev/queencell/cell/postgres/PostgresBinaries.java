@@ -79,7 +79,10 @@ public record PostgresBinaries(Path bin) {
       return Path.of("/var/cache/queencell");
     }
     var xdg = System.getenv().getOrDefault("XDG_CACHE_HOME", "");
-    return Path.of(xdg.isBlank() ? System.getProperty("user.home") + "/.cache" : xdg, "queencell");
+    var home = System.getProperty("user.home");
+    // An account such as nobody has no home of its own.
+    home = Files.isWritable(Path.of(home)) ? home : System.getenv().getOrDefault("HOME", home);
+    return Path.of(xdg.isBlank() ? home + "/.cache" : xdg, "queencell");
   }
 
   /** The packaged version, like {@code 18.6.0}. */
