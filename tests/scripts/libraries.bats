@@ -126,7 +126,11 @@ tutorial_worker() {
 
 @test "the calls of the Python library" { python python_calls.py; }
 @test "the Python library shows no event loop to other greenlets" { new_tenant && python greenlets.py; }
-@test "a CommonJS program tests its handler without a cell" { env -u QUEEN_URL -u QUEEN_KEY node unit-test.cjs; }
+@test "a CommonJS program tests its handler without a cell, also where require loads no ES module" {
+  env -u QUEEN_URL -u QUEEN_KEY node unit-test.cjs
+  if node --no-experimental-require-module -e ''; then node --no-experimental-require-module unit-test.cjs; fi
+}
+@test "the TypeScript library loads as plain ES modules" { node --experimental-vm-modules es-modules.mjs; }
 @test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
 
 @test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }

@@ -1,10 +1,9 @@
 // A worker's outgoing acknowledgements.
-"use strict";
 /** @import { Delivery } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
-const { PermanentFailure, RetryLater } = require("./errors.js");
-const { encode } = require("./messages.js");
-const { Backoff } = require("./transport.js");
+import { PermanentFailure, RetryLater } from "./errors.js";
+import { encode } from "./messages.js";
+import { Backoff } from "./transport.js";
 
 // How long an acknowledgement waits for a pop to carry it, and for others to share its request.
 const LINGER_MS = 50;
@@ -138,4 +137,4 @@ class Acks {
   }
 }
 
-module.exports = { Acks, completed, failed, givenBack };
+export { Acks, completed, failed, givenBack };

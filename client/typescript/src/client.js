@@ -1,13 +1,12 @@
 // The client's calls, which api.d.ts documents.
-"use strict";
 /** @import * as api from "./api.js" */
-const { completed } = require("./acks.js");
-const { LeaseLostError, errorOf } = require("./errors.js");
-const { Delivery } = require("./lease.js");
-const { checkNames, encode, pushItem } = require("./messages.js");
-const { Producer, uuid7 } = require("./producer.js");
-const { Backoff, Transport } = require("./transport.js");
-const { Worker } = require("./worker.js");
+import { completed } from "./acks.js";
+import { LeaseLostError, errorOf } from "./errors.js";
+import { Delivery } from "./lease.js";
+import { checkNames, encode, pushItem } from "./messages.js";
+import { Producer, uuid7 } from "./producer.js";
+import { Backoff, Transport } from "./transport.js";
+import { Worker } from "./worker.js";
 
 /**
  * A secret file ends in a newline, and Docker keeps the quotes of an environment file.
@@ -135,4 +134,4 @@ class Queen {
   }
 }
 
-module.exports = { Queen };
+export { Queen };

@@ -2,7 +2,6 @@
 //
 // It calls the undici dispatcher behind Node's `fetch`, so it has the same connections, and the
 // proxy and certificates of `setGlobalDispatcher`.
-"use strict";
 
 // The number is the version of the interface that all copies of undici share.
 const DISPATCHER = Symbol.for("undici.globalDispatcher.1");
@@ -63,4 +62,4 @@ function byName(fields) {
   return headers;
 }
 
-module.exports = { dispatch };
+export { dispatch };

@@ -1,5 +1,4 @@
 // The error classes, and which error code throws which.
-"use strict";
 /** @import * as api from "./api.js" */
 
 class PermanentFailure extends Error {
@@ -46,6 +45,32 @@ class QueueFullError extends QueenError {
 }
 class UnavailableError extends QueenError {
   temporary = true;
+}
+
+// Where `require` loads a second copy of this module, `instanceof` holds across both.
+for (const [name, Kind] of Object.entries({
+  ForbiddenError,
+  InvalidRequestError,
+  LeaseLostError,
+  NotFoundError,
+  PayloadTooLargeError,
+  PermanentFailure,
+  QueenError,
+  QueueFullError,
+  QuotaExceededError,
+  RateLimitedError,
+  RetryLater,
+  UnauthorizedError,
+  UnavailableError,
+})) {
+  const brand = Symbol.for(`queencell.${name}`);
+  Object.defineProperty(Kind.prototype, brand, { value: true });
+  Object.defineProperty(Kind, Symbol.hasInstance, {
+    /** @param {any} thrown */
+    value(thrown) {
+      return this === Kind ? thrown?.[brand] === true : this.prototype.isPrototypeOf(thrown);
+    },
+  });
 }
 
 /** @type {Record<string, typeof QueenError | undefined>} */
@@ -97,7 +122,7 @@ function copyOf(error) {
   return Object.assign(new Kind(error.message), error);
 }
 
-module.exports = {
+export {
   ForbiddenError,
   InvalidRequestError,
   LeaseLostError,

@@ -1,6 +1,5 @@
-"use strict";
-const { Queen } = require("./client.js");
-const {
+export { Queen } from "./client.js";
+export {
   ForbiddenError,
   InvalidRequestError,
   LeaseLostError,
@@ -14,24 +13,5 @@ const {
   RetryLater,
   UnauthorizedError,
   UnavailableError,
-} = require("./errors.js");
-const { RecordingQueen, makeJob } = require("./testing.js");
-
-module.exports = {
-  ForbiddenError,
-  InvalidRequestError,
-  LeaseLostError,
-  NotFoundError,
-  PayloadTooLargeError,
-  PermanentFailure,
-  Queen,
-  QueenError,
-  QueueFullError,
-  QuotaExceededError,
-  RateLimitedError,
-  RecordingQueen,
-  RetryLater,
-  UnauthorizedError,
-  UnavailableError,
-  makeJob,
-};
+} from "./errors.js";
+export { RecordingQueen, makeJob } from "./testing.js";

@@ -1,9 +1,8 @@
 // Delivered jobs, and the lease that holds them.
-"use strict";
 /** @import { Job } from "./api.js" */
 /** @import { Transport } from "./transport.js" */
-const { QueenError, errorOf } = require("./errors.js");
-const { Backoff, sleep, startTimer } = require("./transport.js");
+import { QueenError, errorOf } from "./errors.js";
+import { Backoff, sleep, startTimer } from "./transport.js";
 
 /**
  * @typedef {object} PoppedMessage
@@ -151,4 +150,4 @@ class Lease {
   }
 }
 
-module.exports = { Delivery, Lease };
+export { Delivery, Lease };

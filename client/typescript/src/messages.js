@@ -1,5 +1,4 @@
 // Outgoing messages and their JSON.
-"use strict";
 /** @import { Message } from "./api.js" */
 
 const FIELDS = ["queue", "data", "partition", "delaySeconds", "headers", "transactionId"];
@@ -36,4 +35,4 @@ function pushItem(message) {
 /** @param {unknown} value */
 const encode = (value) => new TextEncoder().encode(JSON.stringify(value ?? null));
 
-module.exports = { checkNames, encode, pushItem };
+export { checkNames, encode, pushItem };

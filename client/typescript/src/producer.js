@@ -1,11 +1,10 @@
 // Prepares a call's messages, and chooses their push queue.
-"use strict";
 /** @import { CallOptions, Message } from "./api.js" */
 /** @import { Entry } from "./push-queue.js" */
 /** @import { Transport } from "./transport.js" */
-const { checkNames, pushItem } = require("./messages.js");
-const { PushQueue } = require("./push-queue.js");
-const { WARNINGS_MAX } = require("./transport.js");
+import { checkNames, pushItem } from "./messages.js";
+import { PushQueue } from "./push-queue.js";
+import { WARNINGS_MAX } from "./transport.js";
 
 const SMALL_SEND_MESSAGES_MAX = 50;
 const SMALL_SEND_CHARS_MAX = 1 << 20;
@@ -111,4 +110,4 @@ function uuid7() {
   return `${time.slice(0, 8)}-${time.slice(8)}-7${crypto.randomUUID().slice(15)}`;
 }
 
-module.exports = { Producer, prepare, uuid7 };
+export { Producer, prepare, uuid7 };

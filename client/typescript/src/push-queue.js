@@ -1,16 +1,15 @@
 // Combines waiting sends into pushes that fit the plan.
-"use strict";
 /** @import { Message, Receipt } from "./api.js" */
 /** @import { Transport } from "./transport.js" */
-const {
+import {
   PayloadTooLargeError,
   QueenError,
   QueueFullError,
   RateLimitedError,
   copyOf,
   errorOf,
-} = require("./errors.js");
-const { Backoff, RESPONSE_MS, sleep, startTimer } = require("./transport.js");
+} from "./errors.js";
+import { Backoff, RESPONSE_MS, sleep, startTimer } from "./transport.js";
 
 const BATCH_MESSAGES_MAX = 1000;
 const BATCH_CHARS_MAX = 4 << 20;
@@ -305,4 +304,4 @@ class PushQueue {
   }
 }
 
-module.exports = { PushQueue };
+export { PushQueue };

@@ -1,6 +1,5 @@
 // SIGTERM and SIGINT stop all workers. The listeners are then removed, so that a second signal ends
 // the process at once.
-"use strict";
 
 const SIGNALS = ["SIGTERM", "SIGINT"];
 // A launcher such as `npm start` forwards a signal that its child has also received.
@@ -39,4 +38,4 @@ function unsubscribe(stop) {
   if (stops.size === 0) listen("off", stopAll);
 }
 
-module.exports = { subscribe, unsubscribe };
+export { subscribe, unsubscribe };

@@ -1,8 +1,7 @@
 // A job and a client for unit tests, which need no cell.
-"use strict";
 /** @import * as api from "./api.js" */
-const { Queen } = require("./client.js");
-const { prepare } = require("./producer.js");
+import { Queen } from "./client.js";
+import { prepare } from "./producer.js";
 
 /** @type {typeof api.makeJob} */
 const makeJob = (data, fields) => ({
@@ -59,4 +58,4 @@ class RecordingQueen extends Queen {
   }
 }
 
-module.exports = { RecordingQueen, makeJob };
+export { RecordingQueen, makeJob };

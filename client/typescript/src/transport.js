@@ -1,9 +1,8 @@
 // HTTP requests and their retries.
-"use strict";
 /** @import { Logger } from "./api.js" */
 /** @import { Reply, ReplyHeaders } from "./dispatch.js" */
-const { dispatch } = require("./dispatch.js");
-const { QueenError, RateLimitedError, errorOf } = require("./errors.js");
+import { dispatch } from "./dispatch.js";
+import { QueenError, RateLimitedError, errorOf } from "./errors.js";
 
 // A cell responds within 35 s, plus the time that a long poll asks for.
 const RESPONSE_MS = 65_000;
@@ -244,4 +243,4 @@ function read({ status, headers }, text) {
   throw error;
 }
 
-module.exports = { Backoff, RESPONSE_MS, Transport, WARNINGS_MAX, nextTurn, sleep, startTimer };
+export { Backoff, RESPONSE_MS, Transport, WARNINGS_MAX, nextTurn, sleep, startTimer };

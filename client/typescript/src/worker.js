@@ -4,17 +4,16 @@
 // concurrently: a lane is one job of a `shared` queue, or the jobs of one partition of any other
 // queue. A pop asks for no more lanes than can start at once, so no job waits here while another
 // worker could run it.
-"use strict";
 /** @import { Ack } from "./acks.js" */
 /** @import { Handler, WorkOptions } from "./api.js" */
 /** @import { PoppedMessage } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
-const { Acks, completed, failed, givenBack } = require("./acks.js");
-const { QueenError, UnauthorizedError } = require("./errors.js");
-const { Delivery, Lease } = require("./lease.js");
-const { checkNames, encode } = require("./messages.js");
-const { subscribe, unsubscribe } = require("./signals.js");
-const { Backoff, nextTurn, sleep, startTimer } = require("./transport.js");
+import { Acks, completed, failed, givenBack } from "./acks.js";
+import { QueenError, UnauthorizedError } from "./errors.js";
+import { Delivery, Lease } from "./lease.js";
+import { checkNames, encode } from "./messages.js";
+import { subscribe, unsubscribe } from "./signals.js";
+import { Backoff, nextTurn, sleep, startTimer } from "./transport.js";
 
 const LONG_POLL_MS = 20_000;
 // The cell holds a request's body for as long as the request waits, so a larger body goes with a
@@ -375,4 +374,4 @@ class Worker {
   }
 }
 
-module.exports = { Worker };
+export { Worker };

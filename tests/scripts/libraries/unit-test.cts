@@ -1,7 +1,7 @@
 // A user's unit test, compiled to CommonJS.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { QueenError, RecordingQueen, makeJob } from "queencell";
+import { PermanentFailure, QueenError, RecordingQueen, makeJob } from "queencell";
 
 test("a recording client keeps data as a handler would get it", async () => {
   const queen = new RecordingQueen();
@@ -15,6 +15,13 @@ test("a recording client keeps data as a handler would get it", async () => {
   assert.deepEqual(queen.completed, [job]);
 });
 
-test("import and require share their classes", async () => {
-  assert.equal((await import("queencell")).QueenError, QueenError);
+test("import and require have the same names, and recognise each other's errors", async () => {
+  const imported = await import("queencell");
+  class Declined extends imported.PermanentFailure {}
+  assert.deepEqual(Object.keys(require("queencell")).sort(), Object.keys(imported));
+  assert.ok(new imported.QueueFullError() instanceof QueenError);
+  assert.ok(new Declined() instanceof PermanentFailure);
+  assert.ok(new Declined() instanceof Declined);
+  assert.ok(!(new PermanentFailure() instanceof Declined));
+  assert.ok(!(new QueenError() instanceof imported.QueueFullError));
 });

@@ -35,9 +35,9 @@ final class LibraryPackages {
       """;
   private static final String NPM_FILES =
       """
-      package.json src/acks.js src/api.d.ts src/client.js src/dispatch.js src/errors.js
-      src/index.js src/index.mjs src/lease.js src/messages.js src/producer.js src/push-queue.js
-      src/signals.js src/testing.js src/transport.js src/worker.js
+      package.json src/acks.js src/api.d.cts src/api.d.ts src/client.js src/dispatch.js
+      src/errors.js src/index.cjs src/index.js src/lease.js src/messages.js src/producer.js
+      src/push-queue.js src/signals.js src/testing.js src/transport.js src/worker.js
       """;
   private static final LocalDateTime FILE_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
 
