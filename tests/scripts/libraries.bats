@@ -146,6 +146,7 @@ tutorial_worker() {
 @test "a transaction whose response is lost pushes its results once" { scenario lost_transaction_response shared span; }
 @test "a handler is told that its lease is lost" { scenario lost_lease shared span; }
 @test "a send on a silent connection ends at its deadline, or goes out on a new one" { scenario silent_connection; }
+@test "a slow response counts although its push has been repeated" { scenario slow_response; }
 @test "waiting sends share pushes in order, and a refused one fails alone" { scenario waiting_sends; }
 @test "a worker at the rate limit leaves requests for producers" { scenario spare_requests; }
 @test "a hung job fails at its time limit" { scenario time_limit; }

@@ -1,7 +1,6 @@
 """Prepares a call's messages, and chooses their push queue."""
 
 import asyncio
-import math
 import sys
 import time
 import uuid
@@ -13,12 +12,12 @@ from urllib.parse import quote
 from ._errors import QueenError
 from ._messages import Encoder, Message, Receipt, encode, push_item
 from ._push_queue import Entry, PushQueue
-from ._transport import WARNINGS_MAX, Transport
+from ._transport import SILENCE_SECONDS_MAX, WARNINGS_MAX, Transport
 
 SMALL_SEND_MESSAGES_MAX = 50
 SMALL_SEND_BYTES_MAX = 1 << 20
-# All small sends wait behind a push on a dead connection, so it is given up early.
-SMALL_FIRST_ATTEMPT_SECONDS = 10
+# All small sends wait behind a push on a dead connection, so it is repeated early.
+SMALL_SILENCE_SECONDS_MAX = 10
 MODE_LOOKUP_SECONDS = 5
 
 
@@ -42,8 +41,8 @@ class Producer:
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
-        self._small = PushQueue(transport, first_attempt_seconds=SMALL_FIRST_ATTEMPT_SECONDS, takes_turns=False)
-        self._large = PushQueue(transport, first_attempt_seconds=math.inf, takes_turns=True)
+        self._small = PushQueue(transport, silence_seconds_max=SMALL_SILENCE_SECONDS_MAX, takes_turns=False)
+        self._large = PushQueue(transport, silence_seconds_max=SILENCE_SECONDS_MAX, takes_turns=True)
         self._checked_queues: set[str] = set()
 
     async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:

@@ -7,10 +7,12 @@ import time
 from collections import deque
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from itertools import islice
 from typing import Any
 
 from ._errors import PayloadTooLarge, QueenError, QueueFull, RateLimited, error_of
+from ._hedging import hedged
 from ._messages import Message, Receipt
 from ._transport import BACKOFF_FIRST_SECONDS, RESPONSE_SECONDS, Backoff, Transport
 
@@ -91,9 +93,9 @@ Batch = dict[Send, list[Entry]]
 class PushQueue:
     """Has one push in flight, which keeps the order. The sends that arrive meanwhile share the next one."""
 
-    def __init__(self, transport: Transport, *, first_attempt_seconds: float, takes_turns: bool) -> None:
+    def __init__(self, transport: Transport, *, silence_seconds_max: float, takes_turns: bool) -> None:
         self._transport = transport
-        self._first_attempt_seconds = first_attempt_seconds
+        self._silence_seconds_max = silence_seconds_max
         self._takes_turns = takes_turns
         self._sends: dict[Send, None] = {}
         self._arrived = asyncio.Event()
@@ -168,7 +170,8 @@ class PushQueue:
 
     async def _push(self, batch: Batch) -> None:
         sent_at = time.monotonic()
-        results = iter(await self._attempt(batch))
+        batch, response = await self._hedged(batch)
+        results = iter(response)
         # A pause gathers nothing from a lone caller, who therefore gets a larger share of the rate than a worker.
         pause = self._transport.shortfall_seconds / (1 if len(batch) > 1 else 2)
         self._paced_until = sent_at + min(pause, PAUSE_SECONDS_MAX)
@@ -181,21 +184,30 @@ class PushQueue:
             if self._takes_turns and send in self._sends:
                 self._sends[send] = self._sends.pop(send)
 
-    async def _attempt(self, batch: Batch) -> list[dict[str, Any]]:
-        body = b'{"items":[%b]}' % b",".join(entry.json for entries in batch.values() for entry in entries)
-        seconds = max(send.backoff.attempt_seconds() for send in batch)
-        if not self._error and seconds < RESPONSE_SECONDS:
-            seconds = min(seconds, self._first_attempt_seconds)
+    async def _hedged(self, batch: Batch) -> tuple[Batch, list[dict[str, Any]]]:
+        size_bytes = sum(len(entry.json) for entries in batch.values() for entry in entries)
         for send in batch:
             send.in_flight = True
         try:
-            results: list[dict[str, Any]] = await self._transport.attempt("POST", "push", body, seconds)
+            return await hedged(
+                partial(self._attempt, batch),
+                lambda: max(send.backoff.silence_seconds(size_bytes, self._silence_seconds_max) for send in batch),
+            )
         finally:
             for send in batch:
                 send.in_flight = False
+
+    async def _attempt(self, batch: Batch, is_repeat: bool) -> tuple[Batch, list[dict[str, Any]]]:
+        """Pushes the sends that have not ended, and returns them with their results."""
+        batch = {send: entries for send, entries in batch.items() if send in self._sends}
+        entries = [entry for each in batch.values() for entry in each]
+        for entry in entries:
+            entry.in_doubt |= is_repeat
+        body = b'{"items":[%b]}' % b",".join(entry.json for entry in entries)
+        results = await self._transport.attempt("POST", "push", body) if entries else []
         for warning in {result["warning"] for result in results if "warning" in result}:
             self._transport.warn_once(warning)
-        return results
+        return batch, results
 
     def _hold(self, queue: str, error: QueenError, seconds: float) -> None:
         self._held[queue] = (time.monotonic() + seconds, error)

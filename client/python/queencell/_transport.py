@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import math
 import random
 import re
 import ssl
@@ -12,6 +13,7 @@ from typing import Any
 import httpx
 
 from ._errors import QueenError, RateLimited, error_of
+from ._hedging import hedged
 from ._messages import Encoder, encode
 
 log = logging.getLogger("queencell")
@@ -22,7 +24,7 @@ CONNECT_SECONDS = 10
 SLOW_UPLOAD_BYTES_PER_SECOND = 64_000
 ATTEMPT_SECONDS_MIN = 2
 # A busy cell may hold a response back for 28 s.
-ATTEMPT_SECONDS_MAX = 30
+SILENCE_SECONDS_MAX = 30
 # Pushes and pops slow down when less than this part of the plan's burst of requests is left.
 RESERVE_OF_BURST = 0.4
 RATE_LIMIT_WARNING = "the plan's rate limit is reached, so sends and jobs wait; batches and concurrency save requests"
@@ -41,9 +43,16 @@ class Backoff:
         self.in_doubt = False
 
     def attempt_seconds(self) -> float:
-        """How long an attempt waits for its response. Time remains for another, in case the connection is dead."""
+        """How long an attempt waits for its response."""
+        left = self._deadline - time.monotonic() if self._has_retries else math.inf
+        return min(max(left, ATTEMPT_SECONDS_MIN), RESPONSE_SECONDS)
+
+    def silence_seconds(self, size_bytes: int, seconds_max: float = SILENCE_SECONDS_MAX) -> float:
+        """How long an attempt may be silent before it is repeated, in case its connection is dead."""
+        if not self._has_retries:
+            return math.inf
         half = (self._deadline - time.monotonic()) / 2
-        return min(max(half, ATTEMPT_SECONDS_MIN), ATTEMPT_SECONDS_MAX) if self._has_retries else RESPONSE_SECONDS
+        return min(max(half, ATTEMPT_SECONDS_MIN), seconds_max) + size_bytes / SLOW_UPLOAD_BYTES_PER_SECOND
 
     def allows_retry(self, error: QueenError) -> bool:
         return error.temporary and time.monotonic() + error.retry_after < self._deadline
@@ -91,18 +100,25 @@ class Transport:
     ) -> Any:
         """Retries temporary errors. A request that may have been carried out is retried only if it is idempotent.
 
-        A request that `may_wait`, as a long poll does, gets the full time for each response.
+        A request that `may_wait`, as a long poll does, gets the full time for each response, and is not hedged.
         """
         backoff = backoff or Backoff(self.retry_seconds)
         while True:
             try:
-                return await self.attempt(
-                    method, path, body, RESPONSE_SECONDS if may_wait else backoff.attempt_seconds()
-                )
+                if may_wait or not idempotent:
+                    return await self.attempt(method, path, body)
+                return await self._hedged(method, path, encode(body, self.encoder), backoff)
             except QueenError as error:
                 if error.in_doubt and not idempotent:
                     raise
                 await backoff.wait_or_raise(error)
+
+    async def _hedged(self, method: str, path: str, body: bytes, backoff: Backoff) -> Any:
+        async def attempt(is_repeat: bool) -> Any:
+            backoff.in_doubt |= is_repeat
+            return await self.attempt(method, path, body, backoff.attempt_seconds())
+
+        return await hedged(attempt, lambda: backoff.silence_seconds(len(body)))
 
     async def attempt(
         self,

@@ -8,8 +8,8 @@ import { WARNINGS_MAX } from "./transport.js";
 
 const SMALL_SEND_MESSAGES_MAX = 50;
 const SMALL_SEND_CHARS_MAX = 1 << 20;
-// All small sends wait behind a push on a dead connection, so it is given up early.
-const SMALL_FIRST_ATTEMPT_MS = 10_000;
+// All small sends wait behind a push on a dead connection, so it is repeated early.
+const SMALL_SILENCE_MS_MAX = 10_000;
 const MODE_LOOKUP_MS = 5000;
 // All copies of @opentelemetry/api 1.x share their state under this name.
 const OPENTELEMETRY = Symbol.for("opentelemetry.js.api.1");
@@ -50,10 +50,10 @@ class Producer {
   constructor(transport) {
     this.#transport = transport;
     this.#small = new PushQueue(transport, {
-      firstAttemptMs: SMALL_FIRST_ATTEMPT_MS,
+      silenceMsMax: SMALL_SILENCE_MS_MAX,
       takesTurns: false,
     });
-    this.#large = new PushQueue(transport, { firstAttemptMs: Infinity, takesTurns: true });
+    this.#large = new PushQueue(transport, { takesTurns: true });
   }
 
   /**

@@ -9,6 +9,7 @@ import {
   copyOf,
   errorOf,
 } from "./errors.js";
+import { hedged } from "./hedging.js";
 import { Backoff, RESPONSE_MS, sleep, startTimer } from "./transport.js";
 
 const BATCH_MESSAGES_MAX = 1000;
@@ -127,7 +128,7 @@ class PushQueue {
 
   /**
    * @param {Transport} transport
-   * @param {{ firstAttemptMs: number, takesTurns: boolean }} options
+   * @param {{ silenceMsMax?: number, takesTurns: boolean }} options
    */
   constructor(transport, options) {
     this.#transport = transport;
@@ -223,14 +224,14 @@ class PushQueue {
    */
   async #push(batch, signal) {
     const sentAt = performance.now();
-    const results = await this.#attempt(batch, signal);
+    const { sent, results } = await this.#hedged(batch, signal);
     // A pause gathers nothing from a lone caller, who therefore gets a larger share of the rate
     // than a worker.
     const pauseMs = this.#transport.shortfallMs / (batch.size > 1 ? 1 : 2);
     this.#pacedUntil = sentAt + Math.min(pauseMs, PAUSE_MS_MAX);
     this.#size = Math.min(this.#batchMax, this.#size + Math.floor(this.#size / 4) + 1);
     this.#failure = undefined;
-    for (const [send, entries] of batch) {
+    for (const [send, entries] of sent) {
       for (const { queue, error } of send.record(results.splice(0, entries.length))) {
         if (error.temporary && !this.#held.has(queue))
           this.#hold(queue, error, send.backoff.delayMs(error));
@@ -243,19 +244,35 @@ class PushQueue {
    * @param {Batch} batch
    * @param {AbortSignal} signal
    */
-  async #attempt(batch, signal) {
+  async #hedged(batch, signal) {
     const sends = [...batch.keys()];
-    const items = [...batch.values()].flat().map((entry) => JSON.parse(entry.json));
-    let timeoutMs = Math.max(...sends.map((send) => send.backoff.attemptMs()));
-    if (!this.#failure && timeoutMs < RESPONSE_MS) {
-      timeoutMs = Math.min(timeoutMs, this.#options.firstAttemptMs);
-    }
+    const chars = [...batch.values()].flat().reduce((sum, entry) => sum + entry.json.length, 0);
+    const { silenceMsMax } = this.#options;
     for (const send of sends) send.inFlight = true;
     try {
-      return await this.#transport.attempt("POST", "push", { items }, { timeoutMs, signal });
+      return await hedged(
+        (isRepeat, ended) => this.#attempt(batch, isRepeat, ended),
+        () => Math.max(...sends.map((send) => send.backoff.silenceMs(chars, silenceMsMax))),
+        signal,
+      );
     } finally {
       for (const send of sends) send.inFlight = false;
     }
+  }
+
+  /**
+   * Pushes the sends that have not ended, and resolves to them and their results.
+   * @param {Batch} batch
+   * @param {boolean} isRepeat
+   * @param {AbortSignal} signal
+   */
+  async #attempt(batch, isRepeat, signal) {
+    const sent = [...batch].filter(([send]) => this.#sends.has(send));
+    if (sent.length === 0) return { sent, results: [] };
+    const entries = sent.flatMap(([, each]) => each);
+    for (const entry of entries) entry.inDoubt ||= isRepeat;
+    const items = entries.map((entry) => JSON.parse(entry.json));
+    return { sent, results: await this.#transport.attempt("POST", "push", { items }, { signal }) };
   }
 
   /**

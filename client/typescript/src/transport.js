@@ -3,13 +3,14 @@
 /** @import { Reply, ReplyHeaders } from "./dispatch.js" */
 import { dispatch } from "./dispatch.js";
 import { QueenError, RateLimitedError, errorOf } from "./errors.js";
+import { hedged } from "./hedging.js";
 
 // A cell responds within 35 s, plus the time that a long poll asks for.
 const RESPONSE_MS = 65_000;
 const SLOW_UPLOAD_BYTES_PER_MS = 64;
 const ATTEMPT_MS_MIN = 2000;
 // A busy cell may hold a response back for 28 s.
-const ATTEMPT_MS_MAX = 30_000;
+const SILENCE_MS_MAX = 30_000;
 // Pushes and pops slow down when less than this part of the plan's burst of requests is left.
 const RESERVE_OF_BURST = 0.4;
 const RATE_LIMIT_WARNING =
@@ -64,12 +65,20 @@ class Backoff {
     this.#hasRetries = seconds > 0;
   }
 
-  /** How long an attempt may take. Time remains for another, in case the connection is dead. */
+  /** How long an attempt may take. */
   attemptMs() {
+    const left = this.#hasRetries ? this.#deadline - performance.now() : Infinity;
+    return Math.min(Math.max(left, ATTEMPT_MS_MIN), RESPONSE_MS);
+  }
+
+  /**
+   * How long an attempt may be silent before it is repeated, in case its connection is dead.
+   * @param {number} bodyChars
+   */
+  silenceMs(bodyChars, msMax = SILENCE_MS_MAX) {
+    if (!this.#hasRetries) return Infinity;
     const half = (this.#deadline - performance.now()) / 2;
-    return this.#hasRetries
-      ? Math.min(Math.max(half, ATTEMPT_MS_MIN), ATTEMPT_MS_MAX)
-      : RESPONSE_MS;
+    return Math.min(Math.max(half, ATTEMPT_MS_MIN), msMax) + bodyChars / SLOW_UPLOAD_BYTES_PER_MS;
   }
 
   /** @param {QueenError} error */
@@ -118,7 +127,7 @@ class Transport {
 
   /**
    * Retries temporary errors. A request that may have been carried out must be idempotent for that.
-   * One that `mayWait`, as a long poll does, gets the full time for each response.
+   * One that `mayWait`, as a long poll does, gets the full time for each response, and no hedging.
    * @param {string} method
    * @param {string} path
    * @param {unknown} body
@@ -128,8 +137,16 @@ class Transport {
     const { idempotent = true, backoff = new Backoff(this), mayWait, signal } = options;
     for (;;) {
       try {
-        const timeoutMs = mayWait ? RESPONSE_MS : backoff.attemptMs();
-        return await this.attempt(method, path, body, { timeoutMs, signal });
+        if (mayWait || !idempotent) return await this.attempt(method, path, body, { signal });
+        return await hedged(
+          (isRepeat, ended) => {
+            backoff.inDoubt ||= isRepeat;
+            const timeoutMs = backoff.attemptMs();
+            return this.attempt(method, path, body, { timeoutMs, signal: ended });
+          },
+          () => backoff.silenceMs(JSON.stringify(body).length),
+          signal,
+        );
       } catch (error) {
         if (error instanceof QueenError && error.inDoubt && !idempotent) throw error;
         await backoff.waitOrThrow(error, signal);

@@ -79,6 +79,19 @@ class Relay(ThreadingHTTPServer):
         self.before_body = lambda _response: None
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
+    def respond_late(self):
+        """Only the first request gets its response, and only once it has been repeated."""
+        first, repeated = threading.Lock(), threading.Event()
+
+        def hold():
+            if first.acquire(blocking=False):
+                repeated.wait()
+            else:
+                repeated.set()
+                threading.Event().wait()
+
+        self.before_response = hold
+
 
 class Forwarder(BaseHTTPRequestHandler):
     def forward(self):

@@ -87,6 +87,12 @@ class Calls(unittest.TestCase):
         self.assertTrue(raised.exception.in_doubt)
         self.assertEqual(self.tenant.stored("jobs"), [1])
 
+    def test_a_slow_response_counts_although_its_call_has_been_repeated(self):
+        relay = Relay()
+        relay.respond_late()
+        with Queen(relay.url, self.tenant.key, retry_seconds=16) as queen:
+            self.assertEqual(queen.schedule("jobs", "k", "0 3 * * *", 1).hour, 3)
+
     def test_any_exception_fails_only_its_job(self):
         errors = [SystemExit(), StopIteration(), asyncio.CancelledError(), queencell.PermanentFailure("\0\ud800")]
 

@@ -276,6 +276,13 @@ def silent_connection(trial):
     equal(trial.stored("jobs").count("b"), 1)
 
 
+def slow_response(trial):
+    relay = Relay()
+    relay.respond_late()
+    trial.start("each", 60, "a", url=relay.url).prints("sent a")
+    equal(trial.stored("jobs"), ["a"])
+
+
 def waiting_sends(trial):
     relay, names = Relay(), numbers(60)
     sender = trial.start("each", 60, *names[:30], "huge", *names[30:], url=relay.url)

@@ -1,6 +1,9 @@
 // What the TypeScript library does beyond the shared scenarios. All tests share one tenant.
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { type ServerResponse, createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { context, propagation } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
@@ -88,6 +91,19 @@ test("errors have the type of their code", async () => {
   await assert.rejects(queen.schedule("e", "k", "never", 1), queencell.InvalidRequestError);
   await assert.rejects(queen.declare("e", { retentionSeconds: 1e9 }), queencell.QuotaExceededError);
   await assert.rejects(queen.request("GET", "resources/queues/none"), queencell.NotFoundError);
+});
+
+test("a slow response counts although a repeat of its call was refused", async (t) => {
+  const responses: ServerResponse[] = [];
+  const server = createServer((_, response) => {
+    const count = responses.push(response);
+    if (count === 2) response.writeHead(429).end("{}");
+    if (count === 3) responses[0].end("{}");
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await new queencell.Queen({ url, retrySeconds: 12 }).declare("p");
 });
 
 test("a raw call returns plain text", async () => {

@@ -25,18 +25,18 @@ final class BatchSender {
   private static final Set<String> TEMPORARY =
       Set.of(Codes.IN_DOUBT, Codes.NOT_COMMITTED, Codes.QUEUE_FULL, Codes.SPOOL_FULL);
 
-  /**
-   * A request gets half of its messages' time, so that a silent connection leaves time for another.
-   */
   private static final long REQUEST_MS_MIN = 2_000;
 
-  /** The bound of a first request for which a caller waits. */
-  private static final long FIRST_AWAITED_MS_MAX = 10_000;
+  /** A request for which callers wait is hedged after half of their time, or after this long. */
+  private static final long SILENCE_MS_MAX = 10_000;
 
   /** One request, which ends after so long a silence at the latest. */
   interface Push {
-    PushResult send(PushBatch batch, long timeoutMs);
+    PushResult send(PushBatch batch, long timeoutMs, boolean needsNewConnection);
   }
+
+  /** The result is null if no message was left to push. */
+  private record Pushed(List<Message> messages, PushResult result) {}
 
   private final Push push;
 
@@ -120,11 +120,8 @@ final class BatchSender {
       return true;
     }
     try {
-      requests.incrementAndGet();
-      long msMax =
-          attempt == 1 && batch.getFirst().isAwaited ? FIRST_AWAITED_MS_MAX : Long.MAX_VALUE;
-      var result = push.send(body(batch), Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, msMax));
-      boolean isWhole = settle(batch, result, backingOff);
+      var pushed = batch.getFirst().isAwaited ? hedged(batch) : request(batch, false);
+      boolean isWhole = settle(pushed.messages, pushed.result, backingOff);
       batch.forEach(Message::leaveRequest);
       return isWhole;
     } catch (QueenException e) {
@@ -139,6 +136,23 @@ final class BatchSender {
       pause(batch, attempt, 0);
       return true;
     }
+  }
+
+  private Pushed request(List<Message> batch, boolean isRepeat) {
+    requests.incrementAndGet();
+    long timeoutMs = Math.max(leftMs(batch), REQUEST_MS_MIN);
+    return new Pushed(batch, push.send(body(batch), timeoutMs, isRepeat));
+  }
+
+  private Pushed hedged(List<Message> batch) throws InterruptedException {
+    return Hedging.firstOutcome(
+        () -> request(batch, false),
+        () -> {
+          var wanted = batch.stream().filter(Message::enterRequest).toList();
+          wanted.forEach(message -> message.outcomeUnknown = true);
+          return () -> wanted.isEmpty() ? new Pushed(wanted, null) : request(wanted, true);
+        },
+        () -> Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, SILENCE_MS_MAX));
   }
 
   private boolean refused(

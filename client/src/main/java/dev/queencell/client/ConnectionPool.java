@@ -105,12 +105,16 @@ final class ConnectionPool {
       discard(connection);
     }
     if (connection.timedOut()) {
-      // A gateway that has forgotten one connection has most likely forgotten the older ones too.
-      for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
-        discard(kept);
-      }
+      discardIdle();
     }
     places.release();
+  }
+
+  /** A gateway that has forgotten one connection has most likely forgotten the older ones too. */
+  void discardIdle() {
+    for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
+      discard(kept);
+    }
   }
 
   private synchronized void watchMoreOften(long timeoutMs) {

@@ -205,6 +205,10 @@ final class HttpExchange implements AutoCloseable {
     return answer;
   }
 
+  void discardIdleConnections() {
+    pool.discardIdle();
+  }
+
   /** Gives a hangup its request's connection; returns what to run once the request is written. */
   private Runnable attach(Hangup hangup, Connection connection) throws InterruptedIOException {
     hangup.sending();

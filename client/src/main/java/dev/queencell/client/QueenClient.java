@@ -169,7 +169,10 @@ public final class QueenClient implements Sender {
   }
 
   /** A producer's request; the producer decides about retries. */
-  private PushResult pushOnce(PushBatch batch, long silenceMsMax) {
+  private PushResult pushOnce(PushBatch batch, long silenceMsMax, boolean needsNewConnection) {
+    if (needsNewConnection) {
+      exchange.discardIdleConnections();
+    }
     long silenceMs = Math.min(timeoutMs, silenceMsMax);
     Function<JsonBytes, byte[]> post =
         body ->

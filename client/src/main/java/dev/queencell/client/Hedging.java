@@ -1,0 +1,60 @@
+package dev.queencell.client;
+
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Hedged requests. A client can't tell a slow server from a dead connection, so it allows for both.
+ */
+final class Hedging {
+  private static final long PAUSE_MS = 1_000;
+
+  private Hedging() {}
+
+  /**
+   * Repeats an idempotent request after each silence, and keeps the earlier ones open. The first
+   * outcome counts. A repeat's temporary error is no outcome: the original may still succeed.
+   *
+   * @param repeats is called on the caller's thread
+   */
+  static <T> T firstOutcome(
+      Callable<T> request, Supplier<Callable<T>> repeats, LongSupplier silenceMs)
+      throws InterruptedException {
+    var threads = Executors.newVirtualThreadPerTaskExecutor();
+    try {
+      var attempts = new ExecutorCompletionService<T>(threads);
+      var original = attempts.submit(request);
+      for (long waitMs = silenceMs.getAsLong(); ; ) {
+        var done = attempts.poll(waitMs, TimeUnit.MILLISECONDS);
+        if (done == null) {
+          var ignored = attempts.submit(repeats.get());
+          waitMs = silenceMs.getAsLong();
+          continue;
+        }
+        try {
+          return done.get();
+        } catch (ExecutionException e) {
+          var failure =
+              e.getCause() instanceof RuntimeException thrown
+                  ? thrown
+                  : new IllegalStateException(e);
+          if (original.state() == Future.State.FAILED
+              || !(failure instanceof QueenException known && AckRetries.mayPass(known))) {
+            throw failure;
+          }
+          int seconds =
+              failure instanceof QueenStatusException refusal ? refusal.retryAfterSeconds() : 0;
+          waitMs = Math.max(0, seconds) * 1000L + PAUSE_MS;
+        }
+      }
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+}
