@@ -156,8 +156,13 @@ class PushQueue:
         self._held = {queue: hold for queue, hold in self._held.items() if hold[0] > time.monotonic()}
         batch: Batch = {}
         room, room_bytes = self._size, BATCH_BYTES_MAX
+        blocked = set(self._held)
         for send in self._sends:
-            if send.outcome.done() or self._held_by(send):
+            if send.outcome.done():
+                continue
+            if send.queues & blocked:
+                if not self._takes_turns:  # No later send may overtake its messages to other queues.
+                    blocked.update(entry.message.queue for entry in send.waiting)
                 continue
             if batch and len(send.waiting) > room:
                 break

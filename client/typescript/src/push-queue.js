@@ -205,8 +205,15 @@ class PushQueue {
     /** @type {Batch} */
     const batch = new Map();
     let [room, roomChars] = [this.#size, BATCH_CHARS_MAX];
+    const blocked = new Set(this.#held.keys());
     for (const send of this.#sends) {
-      if (this.#heldBy(send)) continue;
+      if (send.queues.some((queue) => blocked.has(queue))) {
+        // No later send may overtake its messages to other queues.
+        if (!this.#options.takesTurns) {
+          for (const { message } of send.waiting) blocked.add(message.queue);
+        }
+        continue;
+      }
       if (batch.size > 0 && (send.waiting.length > room || roomChars <= 0)) break;
       let count = 0;
       while (count < Math.min(room, send.waiting.length) && roomChars > 0) {

@@ -172,6 +172,21 @@ class Calls(unittest.TestCase):
         asyncio.run(main())
         self.assertEqual(self.tenant.stored("jobs"), ["first", "last"])
 
+    def test_a_send_that_waits_for_a_full_queue_is_not_overtaken_in_another(self):
+        async def main():
+            async with AsyncQueen(key=self.tenant.key) as queen:
+                blocked = asyncio.create_task(queen.send("jobs", 1))
+                await asyncio.create_task(queen.send("other", 1))
+                both = asyncio.create_task(queen.send_many([Message("jobs", 2), Message("other", 2)]))
+                await asyncio.create_task(queen.send("other", 3))
+                await queen.declare("jobs", max_size=9)
+                await asyncio.gather(blocked, both)
+
+        self.tenant.configure(maxSize=1, backPressure=True)
+        self.tenant.push(0)
+        asyncio.run(main())
+        self.assertEqual(self.tenant.stored("other"), [1, 2, 3])
+
     def test_sends_that_share_a_push_keep_their_own_traces(self):
         async def send(queen, parent):
             context.attach(propagate.extract({"traceparent": parent}))

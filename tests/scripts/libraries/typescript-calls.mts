@@ -146,6 +146,18 @@ test("a full queue holds back no other, and a cancelled send is withdrawn", asyn
   assert.deepEqual(await stored("l"), ["first", "last"]);
 });
 
+test("a send that waits for a full queue is not overtaken in another", async () => {
+  await queen.declare("q", { maxSize: 1, backPressure: true });
+  await queen.send("q", 0);
+  const blocked = queen.send("q", 1);
+  await queen.send("r", 1);
+  const both = queen.sendMany(["q", "r"].map((queue) => ({ queue, data: 2 })));
+  await queen.send("r", 3);
+  await queen.declare("q", { maxSize: 9 });
+  await Promise.all([blocked, both]);
+  assert.deepEqual(await stored("r"), [1, 2, 3]);
+});
+
 test("untilEmpty includes the jobs that handlers send", async () => {
   await queen.send("n", 2);
   await queen.work("n", ({ data }) => data && queen.send("n", data - 1), { untilEmpty: true });
