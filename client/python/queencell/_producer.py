@@ -9,7 +9,6 @@ from contextlib import suppress
 from dataclasses import replace
 from urllib.parse import quote
 
-from ._errors import QueenError
 from ._messages import Encoder, Message, Receipt, encode, push_item
 from ._push_queue import Entry, PushQueue
 from ._transport import SILENCE_SECONDS_MAX, WARNINGS_MAX, Transport
@@ -19,6 +18,8 @@ SMALL_SEND_BYTES_MAX = 1 << 20
 # All small sends wait behind a push on a dead connection, so it is repeated early.
 SMALL_SILENCE_SECONDS_MAX = 10
 MODE_LOOKUP_SECONDS = 5
+# A send waits this long for the lookup, so that a short script gets its warning too.
+MODE_WAIT_SECONDS = 0.25
 
 
 def prepare(messages: Iterable[Message], encoder: Encoder | None) -> list[Entry]:
@@ -44,6 +45,7 @@ class Producer:
         self._small = PushQueue(transport, silence_seconds_max=SMALL_SILENCE_SECONDS_MAX, takes_turns=False)
         self._large = PushQueue(transport, silence_seconds_max=SILENCE_SECONDS_MAX, takes_turns=True)
         self._checked_queues: set[str] = set()
+        self._lookups: list[asyncio.Task[None]] = []
 
     async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
         if not entries:
@@ -54,8 +56,10 @@ class Producer:
         is_small = len(entries) <= SMALL_SEND_MESSAGES_MAX and size_bytes <= SMALL_SEND_BYTES_MAX
         await (self._small if is_small else self._large).send(entries, seconds)
         delayed = (each.message for each in entries if each.message.delay_seconds and not each.message.partition)
-        if (message := next(delayed, None)) and (left := deadline - time.monotonic()) > 0:
-            await self._warn_if_delay_blocks(message.queue, min(left, MODE_LOOKUP_SECONDS))
+        if (message := next(delayed, None)) and self.mark_checked(message.queue):
+            lookup = asyncio.create_task(self._warn_if_delay_blocks(message.queue))
+            self._lookups.append(lookup)  # The event loop holds a task only weakly.
+            await asyncio.wait([lookup], timeout=min(deadline - time.monotonic(), MODE_WAIT_SECONDS))
         return [entry.receipt for entry in entries if entry.receipt]
 
     def mark_checked(self, queue: str) -> bool:
@@ -65,15 +69,11 @@ class Producer:
             self._checked_queues.add(queue)
         return is_new
 
-    async def _warn_if_delay_blocks(self, queue: str, seconds: float) -> None:
-        if not self.mark_checked(queue):
-            return
-        # The message is stored, so nothing here may fail its send. The key may lack the scope `read`.
-        with suppress(QueenError, TimeoutError, LookupError, RuntimeError):
-            async with asyncio.timeout(seconds):
-                found = await self._transport.attempt(
-                    "GET", f"resources/queues/{quote(queue, safe='')}?partitionLimit=1"
-                )
+    async def _warn_if_delay_blocks(self, queue: str) -> None:
+        path = f"resources/queues/{quote(queue, safe='')}?partitionLimit=1"
+        # The key may lack the scope `read`, and the client may be closed meanwhile.
+        with suppress(Exception):
+            found = await self._transport.attempt("GET", path, seconds=MODE_LOOKUP_SECONDS)
             if found["options"].get("delivery", "span") == "span":
                 self._transport.warn_once(
                     f'a delayed job holds back all later jobs of queue {queue}; declare it with delivery="shared"'

@@ -4,13 +4,15 @@
 /** @import { Transport } from "./transport.js" */
 import { checkNames, pushItem } from "./messages.js";
 import { PushQueue } from "./push-queue.js";
-import { WARNINGS_MAX } from "./transport.js";
+import { WARNINGS_MAX, sleep } from "./transport.js";
 
 const SMALL_SEND_MESSAGES_MAX = 50;
 const SMALL_SEND_CHARS_MAX = 1 << 20;
 // All small sends wait behind a push on a dead connection, so it is repeated early.
 const SMALL_SILENCE_MS_MAX = 10_000;
 const MODE_LOOKUP_MS = 5000;
+// A send waits this long for the lookup, so that a short script gets its warning too.
+const MODE_WAIT_MS = 250;
 // All copies of @opentelemetry/api 1.x share their state under this name.
 const OPENTELEMETRY = Symbol.for("opentelemetry.js.api.1");
 
@@ -70,9 +72,14 @@ class Producer {
     const isSmall = entries.length <= SMALL_SEND_MESSAGES_MAX && chars <= SMALL_SEND_CHARS_MAX;
     await (isSmall ? this.#small : this.#large).send(entries, seconds, options.signal);
     const delayed = entries.find(({ message }) => message.delaySeconds && !message.partition);
-    const lookupMs = Math.min(deadline - performance.now(), MODE_LOOKUP_MS);
-    if (delayed && lookupMs > 0) {
-      await this.#warnIfDelayBlocks(delayed.message.queue, lookupMs);
+    if (delayed) {
+      const ended = new AbortController();
+      const end = () => ended.abort();
+      // The lookup may fail, as when the key lacks the scope `read`.
+      this.#warnIfDelayBlocks(delayed.message.queue).then(end, end);
+      options.signal?.addEventListener("abort", end);
+      await sleep(Math.min(deadline - performance.now(), MODE_WAIT_MS), ended.signal);
+      options.signal?.removeEventListener("abort", end);
     }
     return entries.flatMap((entry) => entry.receipt ?? []);
   }
@@ -87,15 +94,11 @@ class Producer {
     return isNew;
   }
 
-  /**
-   * @param {string} queue
-   * @param {number} timeoutMs
-   */
-  async #warnIfDelayBlocks(queue, timeoutMs) {
+  /** @param {string} queue */
+  async #warnIfDelayBlocks(queue) {
     if (!this.markChecked(queue)) return;
     const path = `resources/queues/${encodeURIComponent(queue)}?partitionLimit=1`;
-    // The message is stored, so nothing here may fail its send. The key may lack the scope `read`.
-    const found = await this.#transport.attempt("GET", path, null, { timeoutMs }).catch(() => null);
+    const found = await this.#transport.attempt("GET", path, null, { timeoutMs: MODE_LOOKUP_MS });
     if (found?.options && (found.options.delivery ?? "span") === "span") {
       this.#transport.warnOnce(
         `a delayed job holds back all later jobs of queue ${queue}; declare it with delivery: "shared"`,

@@ -154,6 +154,7 @@ class Calls(unittest.TestCase):
                 self.queen.schedule("reports", "k", "*/120 * * * *", 1)
                 self.queen.work("jobs", id, concurrency=2, max_jobs=1)
                 self.queen.send("later", 1, delay_seconds=60)
+            eventually(lambda: "holds back" in str(logs.output), "the mode is looked up")
         for text in ("every hour", "no effect", "holds back"):
             self.assertEqual(sum(text in line for line in logs.output), 1, text)
 
