@@ -120,6 +120,16 @@ class ListenerBeansIT {
 
   static class Unused {}
 
+  static class Hanging {
+    final CountDownLatch calls = new CountDownLatch(2);
+
+    @QueenListener(queue = "q", timeoutSeconds = 1)
+    void send(String mail) throws InterruptedException {
+      calls.countDown();
+      calls.await();
+    }
+  }
+
   private static AnnotationConfigApplicationContext application(
       QueenClient queen, Class<?>... beans) {
     var application = new AnnotationConfigApplicationContext();
@@ -156,6 +166,15 @@ class ListenerBeansIT {
       if (beans == Declarations.class) {
         assertEquals(9, queen.queue("declared").options().get("retryLimit"));
       }
+    }
+  }
+
+  @Test
+  void aHungListenerIsRetriedAfterItsTimeLimit(QueenClient queen) throws InterruptedException {
+    try (var application = application(queen, Hanging.class)) {
+      application.refresh();
+      queen.send(NewMessage.of("q", "welcome"));
+      application.getBean(Hanging.class).calls.await();
     }
   }
 
