@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -333,9 +334,9 @@ public final class Consumption implements AutoCloseable {
         if (!popped.isEmpty()) {
           mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
           warnOfIdleThreads(popped.message(0));
-          if (dispatcher.isIsolating()
-              || popped.messages().stream().anyMatch(PoppedMessage::isSuspect)) {
-            workAlone(popped, sentNanos);
+          boolean hasSuspect = popped.messages().stream().anyMatch(PoppedMessage::isSuspect);
+          if (!popped.leaseId().isEmpty() && (hasSuspect || dispatcher.isIsolating())) {
+            jobs = isolated(popped, sentNanos);
           } else if (mode == DeliveryMode.SPAN) {
             jobs = wholePop(popped, sentNanos);
           } else {
@@ -428,29 +429,48 @@ public final class Consumption implements AutoCloseable {
   }
 
   /**
-   * Runs a pop's first suspect while the loop holds no other message, so that a crash counts
-   * against that one alone. The rest goes back, and so does all that arrives meanwhile.
+   * A job that runs a pop's first suspect while the loop holds no other message, so that a crash
+   * counts against that one alone. The rest goes back, and so does all that arrives meanwhile.
    */
-  private void workAlone(PopResult popped, long sentNanos) {
+  private List<Dispatcher.Job> isolated(PopResult popped, long sentNanos) {
     var suspect = popped.messages().stream().filter(PoppedMessage::isSuspect).findFirst();
     var parts =
         popped.messages().stream()
             .collect(
                 Collectors.partitioningBy(each -> suspect.filter(each::samePartition).isPresent()));
     long leaseNanos = TimeUnit.SECONDS.toNanos(settings.leaseSeconds());
-    try (var lease = renew(popped, sentNanos)) {
+    var lease = renew(popped, sentNanos);
+    boolean isAlone = false;
+    try {
       parts.get(false).forEach(other -> lease.messageJudged());
       handleAndAck(parts.get(false), () -> true);
-      if (suspect.isEmpty() || !dispatcher.isolate(leaseNanos)) {
+      isAlone = suspect.isPresent() && dispatcher.isolate(leaseNanos);
+      if (!isAlone) {
         handleAndAck(parts.get(true), () -> true);
-        return;
+        return List.of();
       }
-      try {
-        ackSender.awaitIdle(leaseNanos);
-        handleAndAck(parts.get(true), endOfWork(lease));
-      } finally {
-        dispatcher.endIsolation();
+      return List.of(new Dispatcher.Job(() -> workAlone(parts.get(true), lease)));
+    } finally {
+      if (!isAlone) {
+        lease.close();
       }
+    }
+  }
+
+  /** A long job ends its isolation early, so that a hung one does not stop the other threads. */
+  private Dispatcher.Pop workAlone(List<PoppedMessage> suspects, Renewal lease) {
+    long seconds = settings.leaseSeconds();
+    var isolation = new CompletableFuture<Void>();
+    var ignored =
+        isolation
+            .completeOnTimeout(null, LONG_JOB_LEASES * seconds, TimeUnit.SECONDS)
+            .thenRun(dispatcher::endIsolation);
+    try (lease) {
+      ackSender.awaitIdle(TimeUnit.SECONDS.toNanos(seconds));
+      handleAndAck(suspects, endOfWork(lease));
+      return null;
+    } finally {
+      isolation.complete(null);
     }
   }
 

@@ -149,14 +149,13 @@ final class Dispatcher {
     return isolating;
   }
 
-  /**
-   * Suspects come in a row, so one pop of one message follows, in the caller's {@link #next} turn.
-   */
+  /** Suspects come in a row, so one pop of one message follows. */
   void endIsolation() {
     lock.lock();
     try {
       isolating = false;
       mode = null;
+      turnReady.signal();
     } finally {
       lock.unlock();
     }

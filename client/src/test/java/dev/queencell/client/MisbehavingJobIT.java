@@ -104,6 +104,22 @@ class MisbehavingJobIT {
   }
 
   @Test
+  void aHungJobOfADeadWorkerDoesNotStopTheOtherThreadsForGood() {
+    queue(SHARED.retryLimit(100).with("retryLimitCounts", "deliveries"), "hang", "hang");
+    assertEquals(2, queen.pop(POP.leaseSeconds(1)).size());
+    Await.until("the lease has expired", () -> queen.depth("q", "").processing() == 0);
+    var shortLeases = new Consumption.Settings(POP, 2, 1, _ -> {});
+    try (var _ = queen.consume(shortLeases, Codec.TEXT, _ -> never.acquire())) {
+      try {
+        Await.until(
+            "both threads run a job", Duration.ofSeconds(60), () -> never.getQueueLength() == 2);
+      } finally {
+        never.release(9);
+      }
+    }
+  }
+
+  @Test
   void aHandlerChoosesItsRetryTimeAndItsDeadLetterSaysWhereItFailed() {
     queue(SHARED.retryLimit(1).retryDelayMs(3_600_000), "a");
     Message.Handler<String> busy =
