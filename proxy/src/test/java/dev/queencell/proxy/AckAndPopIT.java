@@ -16,9 +16,11 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -309,12 +311,15 @@ class AckAndPopIT {
 
   @Test
   void afterACrashARequestIsRepeatedOrWithoutItsBodyUnconfirmed() throws IOException {
-    try (var released = waitingWithLargeBody();
-        var waiting = ackAndPop("small?batch=1" + WAIT, firstOf("small", 1)).open()) {
-      awaitPending("small", 0);
+    var released = waitingWhileMemoryIsShort();
+    makeTenant();
+    try (released;
+        var kept = withLargeBody(firstOf("q", 1))) {
+      // This poll outlasts the time for which the proxy keeps any body.
+      assertEquals(204, call(tenant, "GET", POP + "empty?wait=true&timeout=500").send().status());
       broker.kill9();
       broker = startBroker();
-      var answer = answerOn(waiting);
+      var answer = answerOn(kept);
       assertEquals(200, answer.status(), answer::text);
       assertTrue(answer.json().at("/acknowledged/repeated").asBoolean(false), answer::text);
       assertEquals("in_doubt", answerOn(released).json().path("code").asString(""));
@@ -322,20 +327,46 @@ class AckAndPopIT {
     assertEquals(1, firstOf("q", 1).path("offset").asInt());
   }
 
-  /** Sends a long poll with a large body, and waits until the body's memory is free again. */
-  private Socket waitingWithLargeBody() throws IOException {
-    var acks = acks(firstOf("q", 1), "completed") + " ".repeat(50_000);
-    var gauge = "queencell_proxy_body_free_bytes";
-    double freeBytes = EdgeBench.metric(proxy, gauge);
+  private Socket withLargeBody(JsonNode message) {
+    var acks = acks(message, "completed") + " ".repeat(50_000);
     var waiting = call(tenant, "POST", POP + ONE + WAIT).body(acks).open();
     awaitPending("q", 0);
-    Await.until("the body is released", () -> EdgeBench.metric(proxy, gauge) >= freeBytes);
     return waiting;
   }
 
+  /** Sends a long poll beside stalled uploads, and waits until its body's memory is free again. */
+  private Socket waitingWhileMemoryIsShort() throws IOException {
+    var message = firstOf("q", 1);
+    var stalled = new ArrayList<Socket>();
+    double allBytes = freeBodyBytes();
+    int uploadBytes = 4 << 20;
+    BooleanSupplier holdsOnlyUploads =
+        () -> freeBodyBytes() == allBytes - (double) uploadBytes * stalled.size();
+    try {
+      while (stalled.size() < allBytes / 3 / uploadBytes) {
+        stalled.add(
+            call(tenant, "POST", "/api/v1/push").header("Content-Length", "" + uploadBytes).open());
+        stalled.getLast().getOutputStream().write(new byte[uploadBytes / 2]);
+      }
+      Await.until("the uploads hold their memory", holdsOnlyUploads);
+      var waiting = withLargeBody(message);
+      Await.until("the body is released", holdsOnlyUploads);
+      return waiting;
+    } finally {
+      for (var upload : stalled) {
+        upload.close();
+      }
+      Await.until("the uploads have ended", () -> freeBodyBytes() > allBytes - uploadBytes);
+    }
+  }
+
+  private static double freeBodyBytes() {
+    return EdgeBench.metric(proxy, "queencell_proxy_body_free_bytes");
+  }
+
   @Test
-  void aWaitingPopHoldsNoMemoryForItsAcknowledgements() throws IOException {
-    try (var waiting = waitingWithLargeBody()) {
+  void aWaitingPopGivesUpItsAcknowledgementsWhenMemoryIsShort() throws IOException {
+    try (var waiting = waitingWhileMemoryIsShort()) {
       push(tenant, "q", 1);
       var answer = answerOn(waiting);
       assertAcknowledged(answer);

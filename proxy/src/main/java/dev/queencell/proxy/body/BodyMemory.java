@@ -85,6 +85,11 @@ public final class BodyMemory {
       return bytes <= UNCOUNTED_BYTES_MAX || grant(this, bytes);
     }
 
+    /** Whether this body is in the overflow, or more than a quarter of the budget is taken. */
+    public boolean isShort() {
+      return overflows || budget.free() < budget.capacity() / 4 * 3;
+    }
+
     /** Lowers the time that all further waits for memory may take together. */
     public void waitAtMost(long leftMs) {
       waitLeftNs = Math.min(waitLeftNs, TimeUnit.MILLISECONDS.toNanos(leftMs));

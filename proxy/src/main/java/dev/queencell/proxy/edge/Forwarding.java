@@ -45,7 +45,10 @@ final class Forwarding implements AnswerReceiver {
   /** How long a stopping proxy waits for the broker's response to a long poll that it has ended. */
   private static final long LAST_ANSWER_MS = 3_000;
 
-  /** How long a long poll keeps a large body, for a retry after a broker's prompt refusal. */
+  /**
+   * How long a long poll keeps a large body in any case, for a retry after a broker's prompt
+   * refusal.
+   */
   private static final long BODY_KEPT_MS = 250;
 
   private final Edge edge;
@@ -171,7 +174,10 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  /** A long poll that kept its acknowledgements in memory would hold up its tenant's next ones. */
+  /**
+   * A long poll keeps its acknowledgements for a retry after a broker's crash, unless memory is
+   * short: then they would hold up other requests.
+   */
   private void releaseBodySoon(Call call) {
     if (attempts.waitsWithCountedBody()) {
       exchange.after(BODY_KEPT_MS, () -> releaseBody(call));
@@ -179,7 +185,7 @@ final class Forwarding implements AnswerReceiver {
   }
 
   private void releaseBody(Call call) {
-    if (state instanceof Sent sent && sent.call.equals(call)) {
+    if (state instanceof Sent sent && sent.call.equals(call) && exchange.share.isShort()) {
       if (call.releaseBody()) {
         attempts.releaseBody();
       } else {
