@@ -65,7 +65,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: state
-          image: localhost/queen-cell:0.5.0
+          image: localhost/queen-cell:0.6.0
           args: [state]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
@@ -108,7 +108,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: broker
-          image: localhost/queen-cell:0.5.0
+          image: localhost/queen-cell:0.6.0
           args: [broker]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
@@ -149,7 +149,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: proxy
-          image: localhost/queen-cell:0.5.0
+          image: localhost/queen-cell:0.6.0
           args: [proxy]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
