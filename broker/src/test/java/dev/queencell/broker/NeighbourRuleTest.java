@@ -27,6 +27,7 @@ class NeighbourRuleTest {
           "OldSnapshotIT", "counts the blocks that the journal's statements read",
           "TableCompactionIT", "moves the rows of one table, whoever has them",
           "StaleStatisticsIT", "explains statements on empty tables",
+          "SchemaHistoryIT", "compares migrations, which belong to no tenant",
           "StoredPayloadsIT", "searches generated values, and no table",
           "SilentClientIT", "parks pops at an engine without messages; nobody could see another's");
 
