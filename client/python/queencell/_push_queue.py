@@ -32,6 +32,10 @@ class Entry:
     receipt: Receipt | None = None
     in_doubt: bool = False
 
+    @property
+    def partition(self) -> tuple[str, str]:
+        return self.message.queue, self.message.partition or "Default"
+
 
 class Send:
     """One call. Its deadline starts again whenever some of its messages are stored."""
@@ -53,7 +57,7 @@ class Send:
         errors: dict[tuple[str, str], QueenError] = {}
         entries = [self.waiting.popleft() for _ in results]
         for entry, result in zip(entries, results, strict=True):
-            partition = (entry.message.queue, entry.message.partition or "Default")
+            partition = entry.partition
             if result["status"] == "failed":
                 error = error_of(201, result)
                 errors.setdefault(partition, error)
@@ -156,13 +160,13 @@ class PushQueue:
         self._held = {queue: hold for queue, hold in self._held.items() if hold[0] > time.monotonic()}
         batch: Batch = {}
         room, room_bytes = self._size, BATCH_BYTES_MAX
-        blocked = set(self._held)
+        blocked: set[tuple[str, str]] = set()
         for send in self._sends:
             if send.outcome.done():
                 continue
-            if send.queues & blocked:
-                if not self._takes_turns:  # No later send may overtake its messages to other queues.
-                    blocked.update(entry.message.queue for entry in send.waiting)
+            if self._held_by(send) or (blocked and any(entry.partition in blocked for entry in send.waiting)):
+                if not self._takes_turns:  # No later send may overtake its messages in their partitions.
+                    blocked.update(entry.partition for entry in send.waiting)
                 continue
             if batch and len(send.waiting) > room:
                 break

@@ -27,6 +27,9 @@ const STATUSES_OF_ONE_MESSAGE = [400, 403, 413];
  * @typedef {Map<Send, Entry[]>} Batch
  */
 
+/** @param {Entry} entry */
+const partitionOf = ({ message }) => `${message.queue}\n${message.partition || "Default"}`;
+
 /** One call. Its deadline starts again whenever some of its messages are stored. */
 class Send {
   inFlight = false;
@@ -68,8 +71,8 @@ class Send {
     const entries = this.waiting.splice(0, results.length);
     for (const [index, entry] of entries.entries()) {
       const result = results[index];
-      const { queue, partition } = entry.message;
-      const key = `${queue}\n${partition || "Default"}`;
+      const { queue } = entry.message;
+      const key = partitionOf(entry);
       const earlier = failures.get(key);
       if (result.status === "failed") {
         const error = errorOf(201, result);
@@ -205,12 +208,14 @@ class PushQueue {
     /** @type {Batch} */
     const batch = new Map();
     let [room, roomChars] = [this.#size, BATCH_CHARS_MAX];
-    const blocked = new Set(this.#held.keys());
+    const blocked = new Set();
     for (const send of this.#sends) {
-      if (send.queues.some((queue) => blocked.has(queue))) {
-        // No later send may overtake its messages to other queues.
+      const isBehind =
+        blocked.size > 0 && send.waiting.some((one) => blocked.has(partitionOf(one)));
+      if (isBehind || this.#heldBy(send)) {
+        // No later send may overtake its messages in their partitions.
         if (!this.#options.takesTurns) {
-          for (const { message } of send.waiting) blocked.add(message.queue);
+          for (const entry of send.waiting) blocked.add(partitionOf(entry));
         }
         continue;
       }
