@@ -13,7 +13,8 @@ CPUS, GIB = 1, 4
 CGROUPS = Path("/sys/fs/cgroup")
 USER = pwd.getpwnam("nobody")
 AS_USER = ["setpriv", f"--reuid={USER.pw_uid}", f"--regid={USER.pw_gid}", "--clear-groups", "--no-new-privs"]
-INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+# A background job ignores SIGQUIT. Without a handler here, so would the servers that it must end.
+INTERRUPTS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT)
 DEADLINE_S = 180
 
 
