@@ -85,46 +85,14 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
       int deliveries,
       long firstDeliveredMicros,
       boolean suspect) {
-    public Run(
-        long firstOffset,
-        long createdAtMicros,
-        byte[] frames,
-        int skip,
-        int count,
-        int deliveries,
-        long firstDeliveredMicros) {
-      this(
-          firstOffset,
-          createdAtMicros,
-          frames,
-          skip,
-          count,
-          deliveries,
-          firstDeliveredMicros,
-          false);
-    }
-
     public static Run of(Segment segment, int skip, int count) {
+      long first = segment.base() + skip;
+      return new Run(first, segment.createdAtMicros(), segment.frames(), skip, count, 1, 0, false);
+    }
+
+    public Run delivered(int times, long firstMicros, boolean isSuspect) {
       return new Run(
-          segment.base() + skip, segment.createdAtMicros(), segment.frames(), skip, count, 1, 0);
-    }
-
-    public Run delivered(int times, long firstMicros) {
-      return new Run(firstOffset, createdAtMicros, frames, skip, count, times, firstMicros);
-    }
-
-    public Run suspectIf(boolean isSuspect) {
-      return isSuspect == suspect
-          ? this
-          : new Run(
-              firstOffset,
-              createdAtMicros,
-              frames,
-              skip,
-              count,
-              deliveries,
-              firstDeliveredMicros,
-              isSuspect);
+          firstOffset, createdAtMicros, frames, skip, count, times, firstMicros, isSuspect);
     }
   }
 }

@@ -41,7 +41,7 @@ class PopAnswerTest {
     for (int i = 0; i < messages; i++) {
       frames.add(ID, null, null, null, Slice.utf8("1"), 0, null);
     }
-    var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0);
+    var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0, false);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
     var answer =
         PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
@@ -70,7 +70,7 @@ class PopAnswerTest {
     frames.add(ID, Slice.utf8("tx3"), null, null, Slice.utf8("\"\\ud800\""), 0, null);
     long micros =
         ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse("2026-01-02T03:04:05.000456Z"));
-    var run = new Run(41, micros, frames.toBytes(), 0, 3, 1, 0);
+    var run = new Run(41, micros, frames.toBytes(), 0, 3, 1, 0, false);
     var json = read(new PopResult(LEASE, List.of(claim("p\"1", 2, run))), "q\"", "g\\");
 
     assertEquals(true, json.get("success").booleanValue());
@@ -112,8 +112,11 @@ class PopAnswerTest {
                 null,
                 List.of(
                     claim(
-                        "a", 1, new Run(7, 0, bytes, 7, 2, 1, 0), new Run(9, 0, bytes, 9, 1, 1, 0)),
-                    claim("b", 1, new Run(0, 0, bytes, 0, 1, 1, 0)))),
+                        "a",
+                        1,
+                        new Run(7, 0, bytes, 7, 2, 1, 0, false),
+                        new Run(9, 0, bytes, 9, 1, 1, 0, false)),
+                    claim("b", 1, new Run(0, 0, bytes, 0, 1, 1, 0, false)))),
             "",
             "g");
     assertEquals("", json.get("leaseId").stringValue());
@@ -137,7 +140,8 @@ class PopAnswerTest {
     var frames = new Frames.Writer(16);
     frames.add(ID, Slice.utf8(transaction), null, null, Slice.utf8(payload), 0, null);
     var result =
-        new PopResult(LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0))));
+        new PopResult(
+            LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0, false))));
     var out =
         PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
     var text = new String(out.toBytes(), UTF_8);
@@ -169,7 +173,7 @@ class PopAnswerTest {
   }
 
   private static Claim claim(String partition, int attempt, Run... runs) {
-    var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0)).toList();
+    var delivered = Stream.of(runs).map(run -> run.delivered(attempt, 0, false)).toList();
     return new Claim("q", partition, PARTITION, null, delivered);
   }
 

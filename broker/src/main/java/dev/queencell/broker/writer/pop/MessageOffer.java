@@ -495,7 +495,6 @@ public final class MessageOffer implements PopClaims.Offer {
             : 0;
     runs.add(
         Run.of(segment, skip - before, before + 1)
-            .delivered(message.deliveries, message.firstDeliveredMicros)
-            .suspectIf(message.alone));
+            .delivered(message.deliveries, message.firstDeliveredMicros, message.alone));
   }
 }

@@ -267,6 +267,6 @@ final class SpanOffer implements PopClaims.Offer {
             || (attempt > 1 && cursor.options().countsDeliveries());
     return attempt == 1 && !suspect
         ? runs
-        : runs.stream().map(run -> run.delivered(attempt, 0).suspectIf(suspect)).toList();
+        : runs.stream().map(run -> run.delivered(attempt, 0, suspect)).toList();
   }
 }

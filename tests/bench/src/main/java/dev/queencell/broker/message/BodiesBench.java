@@ -56,7 +56,7 @@ public class BodiesBench {
       frames.add(id, null, null, null, Slice.utf8(payload), 0, null);
     }
     push = body.append("]}").toString().getBytes(StandardCharsets.UTF_8);
-    var run = new PopResult.Run(0, CREATED_AT_MICROS, frames.toBytes(), 0, messages, 1, 0);
+    var run = new PopResult.Run(0, CREATED_AT_MICROS, frames.toBytes(), 0, messages, 1, 0, false);
     var claim = new PopResult.Claim("orders", "p1", new UUID(1, 2), null, List.of(run));
     popped = new PopResult(new UUID(3, 4), List.of(claim));
   }
