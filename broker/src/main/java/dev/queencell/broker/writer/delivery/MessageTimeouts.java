@@ -71,9 +71,9 @@ public final class MessageTimeouts {
     return clock.at(clock.alarmNanos(micros), cursor.partition.id, ring);
   }
 
-  /** The same for an alarm whose order does not matter. */
-  Alarms.Alarm<Runnable> alarmAt(long micros, Runnable task) {
-    return clock.atMicros(micros, task);
+  /** Runs a task after a pause, in no particular order among other alarms. */
+  void alarmIn(long micros, Runnable task) {
+    var _ = clock.atMicros(commit.nowMicros() + micros, task);
   }
 
   /** When a cursor's next timeout is due; {@link Long#MAX_VALUE} for never. */
@@ -340,9 +340,5 @@ public final class MessageTimeouts {
         && deadLetters.redrive(cursor, redrive, alone, message.offset)) {
       cursor.close(message);
     }
-  }
-
-  void alarmIn(long micros, Runnable task) {
-    var _ = clock.atMicros(commit.nowMicros() + micros, task);
   }
 }
