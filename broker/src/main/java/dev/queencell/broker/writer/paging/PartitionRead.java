@@ -59,10 +59,8 @@ final class PartitionRead {
   private record CursorId(long partitionId, long groupId) {}
 
   PartitionRead(Queue queue, boolean withCursors) {
-
     this.queue = queue;
     paged = PagedQueue.of(queue);
-
     groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
@@ -238,8 +236,7 @@ final class PartitionRead {
     if (cursor instanceof SpanCursor span && retries.containsKey(id)) {
       span.load(retries.get(id));
       span.singlyUpTo = isMoved ? -1 : span.singlyUpTo;
-      if (span.awaitsRetry()
-          && (isMoved || partition.pagedRow.epoch() < PagedQueue.of(queue).resumedEpoch)) {
+      if (span.awaitsRetry() && (isMoved || partition.pagedRow.epoch() < paged.resumedEpoch)) {
         span.endSuspension();
         span.dirty = true;
       }
@@ -255,7 +252,6 @@ final class PartitionRead {
           partition.pagedRow.wakeMicros());
     }
     if (isMoved) {
-
       cursor.pass(next - 1);
       cursor.dirty = true;
     }
