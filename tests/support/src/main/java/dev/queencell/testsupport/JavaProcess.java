@@ -92,11 +92,6 @@ public final class JavaProcess implements AutoCloseable {
     return String.join(File.pathSeparator, path);
   }
 
-  /** A program given by its jar. */
-  public static Launch ofJar(Path jar) {
-    return new Launch(List.of("-jar", jar.toString()));
-  }
-
   /** What a process is started with. */
   public static final class Launch {
     private final List<String> program;
