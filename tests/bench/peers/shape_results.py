@@ -83,7 +83,7 @@ def counted(runs: list[Run], shape: str, server: str) -> list[Run]:
     passed = select(runs, kind="top", shape=shape, server=server, verdict="PASS")
     if not passed:
         return []
-    best = max(passed, key=lambda run: (-run["round"], run["held"], run["rate"]))
+    best = max(passed, key=lambda run: (-run["round"], run["rate"]))
     return select(passed, pool=best["pool"])
 
 
@@ -92,11 +92,10 @@ def ratios(runs: list[Run], rival: str) -> Iterator[tuple[str, float, str]]:
     for shape, title in TITLES.items():
         ours, theirs = counted(runs, shape, CELL), counted(runs, shape, rival)
         if ours and theirs and median(theirs, "rate"):
-            key, what = ("held", "rate held") if median(theirs, "held") else ("rate", "most delivered")
-            ratio = median(ours, key) / median(theirs, key)
+            ratio = median(ours, "rate") / median(theirs, "rate")
             low, high = (any(run["limit"] != "server" for run in side) for side in (ours, theirs))
             mark = "≈ " if low and high else "≥ " if low else "≤ " if high else ""
-            yield f"{title} ({shape}): {what}", ratio, f"{mark}{ratio:.2f}"
+            yield f"{title} ({shape}): most delivered", ratio, f"{mark}{ratio:.2f}"
     for pair in grouped(select(runs, kind="soak", verdict="PASS"), "began").values():
         ours, theirs = select(pair, server=CELL), select(pair, server=rival)
         if ours and theirs:

@@ -53,6 +53,9 @@ class Results(unittest.TestCase):
         best = [search("peer", rate, pool=24, round=i + 1) for i, rate in enumerate((1000, 2500, 1500))]
         self.assertEqual(["2.00"], ratios(search(CELL, 3000), *others, *best))
 
+    def test_a_server_that_holds_little_does_not_inflate_the_ratio(self) -> None:
+        self.assertEqual(["3.00"], ratios(search(CELL, 3000), search("peer", 1000, held=10)))
+
     def test_a_soak_compares_cpu_and_shows_growth(self) -> None:
         key = {"kind": "soak", "shape": "s3", "began": 1, "seconds": 99, "offered": 1, "pool": None, "verdict": "PASS"}
         sides = {CELL: 0.2, "peer": 0.6}

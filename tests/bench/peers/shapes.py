@@ -33,6 +33,8 @@ from shape_results import CELL, Run, Sample
 FIRST_GUESSES = {"s3": 60_000, "s4": 60_000, "s5": 500, "s6": 50_000}
 RAMP_TIMES_GUESS = 8
 DRAIN_S = 120
+# A long poll for each partition and group takes all of Queen MQ's CPU before the load begins.
+QUEUE_WIDE_POPS = ["-final-targeted=false", "-intermediate-targeted=false"]
 
 
 @dataclass
@@ -74,6 +76,7 @@ class Load:
         script = 'source tools/lib/shapes.sh; shape "$0"; echo "${SHAPE_OPTIONS[@]}"'
         flags = host.run("bash", "-c", script, key["shape"], cwd=servers.ROOT).split()
         flags += ["-pop-wait"] if key.get("longPolls") else []
+        flags += QUEUE_WIDE_POPS if "cm" in flags and not key["byName"] else []
         flags += ["-rate-events", rate] if "cm" in flags else ["-rate", rate, "-queue", self.folder.name]
         flags += ["-url", target.url, "-ramp-sec", ramp, "-duration", seconds, "-drain", DRAIN_S, "-report", 1]
         flags += ["-out", self.folder, "-run-id", "load", "-while-locked", self.lock.name]
@@ -160,16 +163,17 @@ class Comparison:
                     for pool in self.pools(server, earlier):
                         key = {"kind": "top", "round": turn, "shape": shape, "server": server, "pool": pool}
                         if not results.select(self.runs, **key):
+                            key["byName"] = self.options.by_name
                             self.search(key, self.options.rate or guess or FIRST_GUESSES[shape])
 
     def soak(self, shape: str) -> None:
         tops = {server: results.counted(self.runs, shape, server) for server in (CELL, self.rival)}
-        rate = self.options.rate or min(results.median(runs, "held") if runs else 0 for runs in tops.values()) // 2
+        rate = self.options.rate or min(results.median(runs, "rate") if runs else 0 for runs in tops.values()) // 2
         if not rate:
-            raise host.Failure(f"{self.options.out} lacks a held rate of {shape}; run `top` first, or pass --rate")
+            raise host.Failure(f"{self.options.out} lacks the highest rates of {shape}; run `top` first, or pass --rate")
         seconds = self.options.seconds or 1800
         key = {"kind": "soak", "shape": shape, "began": time.time(), "offered": rate, "seconds": seconds}
-        key["longPolls"] = self.options.long_polls
+        key |= {"longPolls": self.options.long_polls, "byName": self.options.by_name}
         pools = {server: self.pools(server, runs)[-1] for server, runs in tops.items()}
         with contextlib.ExitStack() as stack:
             targets = [stack.enter_context(self.running(server, pool)) for server, pool in pools.items()]
@@ -190,10 +194,11 @@ def parse_options() -> argparse.Namespace:
     add("--chart", metavar="FILE", type=Path, help="SVG file for the ratios")
     add("--shapes", nargs="+", choices=results.TITLES, help="default: all for top, s3 for soak")
     add("--rounds", type=whole(1, 99), default=3, help="rounds of top (default: 3)")
-    add("--pools", nargs="+", type=whole(2, 200), default=[8, 24, 64], help="Queen MQ's pool sizes (default: 8 24 64)")
+    add("--pools", nargs="+", type=whole(2, 200), default=[16, 64], help="Queen MQ's pool sizes (default: 16 64)")
     add("--rate", type=whole(1, 10**7), help="top: the expected rate; soak: the rate (default: from --out)")
     add("--seconds", type=whole(1, 86_400), help="top: time to the expected rate (default: 20); soak: length (1800)")
     add("--long-polls", action="store_true", help="soak: consumers wait at the server, instead of polling every 2 ms")
+    add("--by-name", action="store_true", help="s5: a consumer for each partition and group, instead of 64 per group")
     add("--against", metavar="LABEL=DIR", type=peers.checkout, help="a built checkout in place of Queen MQ")
     add("--work", metavar="DIR", type=Path, default=peers.WORK, help="programs and data (default: %(default)s)")
     add("--port-base", type=whole(1024, 65520), default=27000, help=f"first of {2 * peers.PORTS} ports (%(default)s)")
@@ -210,7 +215,7 @@ def main(options: argparse.Namespace) -> int:
     if options.command != "report":
         peers.take(options.work)
         options.out.touch()
-        # s5 has 12,000 connections, and only a JVM raises this limit by itself.
+        # s5 has up to 12,000 connections, and only a JVM raises this limit by itself.
         _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     with contextlib.ExitStack() as stack:
