@@ -184,9 +184,9 @@ public final class SelectorConnector extends ServerConnector {
     return getConnectedEndPoints().stream().anyMatch(ClientEndPoint.class::isInstance);
   }
 
-  /** True while a client is accepted whose first request has not arrived. */
-  public boolean hasClientsWithoutRequest() {
-    return opening.get() > 0 || clients().anyMatch(client -> client.getMessagesIn() == 0);
+  /** The number of accepted clients whose first request has not arrived. */
+  public long clientsWithoutRequest() {
+    return opening.get() + clients().filter(client -> client.getMessagesIn() == 0).count();
   }
 
   /** The clients' connections, above TLS where they have it. */

@@ -69,6 +69,9 @@ public final class HttpServer implements AutoCloseable {
   private static final long HAND_OVER_MS = 1_200;
   private static final long HAND_OVER_POLL_MS = 20;
 
+  /** With more new connections than this unserved, a stopping server leaves further ones alone. */
+  private static final int HAND_OVER_BACKLOG_MAX = 32;
+
   private static final Set<String> METHODS = Set.of("GET", "POST", "PUT", "PATCH", "DELETE");
 
   static {
@@ -244,6 +247,9 @@ public final class HttpServer implements AutoCloseable {
    * second every answer closes its connection, so that busy clients keep none. From then on new
    * connections wait for the next process, and those that were just accepted get another second to
    * send their request. {@link #drain} then refuses no request.
+   *
+   * <p>Accepting ends sooner if new connections pile up. A TLS handshake for each request of a
+   * crowd would only delay the next process.
    */
   public void handOver() {
     var connector = connector();
@@ -252,10 +258,17 @@ public final class HttpServer implements AutoCloseable {
     }
     isHandedOver = true;
     connector.endKeepAlive();
+    long endNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(HAND_OVER_MS);
+    BooleanSupplier mayBeBusy = () -> connector.hasClients() && System.nanoTime() - endNanos < 0;
     try {
-      waitWhile(connector::hasClients, HAND_OVER_MS);
+      waitWhile(
+          () ->
+              mayBeBusy.getAsBoolean()
+                  && connector.clientsWithoutRequest() <= HAND_OVER_BACKLOG_MAX,
+          HAND_OVER_MS);
       connector.handOver();
-      waitWhile(connector::hasClientsWithoutRequest, HAND_OVER_MS);
+      waitWhile(
+          () -> mayBeBusy.getAsBoolean() || connector.clientsWithoutRequest() > 0, HAND_OVER_MS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
