@@ -46,9 +46,9 @@ public final class SkippingBroker implements Host, Clock, AutoCloseable {
     return "http://127.0.0.1:" + broker.port();
   }
 
-  /** Lets time pass until the wall clock reads at least this. */
-  public void skipTo(Instant time) {
-    skippedNanos.addAndGet(Math.max(0, Duration.between(instant(), time).toNanos()));
+  /** Lets this much time pass, on top of the time that really passes. */
+  public void skip(Duration duration) {
+    skippedNanos.addAndGet(duration.toNanos());
   }
 
   /** Steps the wall clock alone. */

@@ -79,10 +79,8 @@ class IncidentNoticesIT {
       workers.add(worker("t" + workers.size(), habit));
     }
     var rejecting = worker("rejecting", Habit.KEEPS_UP);
-    for (int minute = 0; minute <= 2 * DAY_MINUTES + 60; minute += minute < 60 ? 1 : 6 * 60) {
-      var now = start.plus(Duration.ofMinutes(minute));
-      broker.skipTo(now);
-      clock.set(now);
+    for (int minute = 0; minute <= 2 * DAY_MINUTES + 60; minute += minutesAfter(minute)) {
+      clock.set(start.plus(Duration.ofMinutes(minute)));
       for (var worker : workers) {
         worker.act(minute);
       }
@@ -90,6 +88,9 @@ class IncidentNoticesIT {
         rejectJobs(rejecting, minute == 60 ? 20 : 1);
       }
       watch.run();
+      // However long a round takes, two checks must be no closer on the broker's clock than on the
+      // database's: a dead worker would seem alive at both.
+      broker.skip(Duration.ofMinutes(minutesAfter(minute)));
     }
 
     for (int i = 0; i < workers.size(); i++) {
@@ -99,6 +100,10 @@ class IncidentNoticesIT {
         List.of(0, 60, DAY_MINUTES + 60, 2 * DAY_MINUTES + 60),
         notices("rejecting").stream().map(Notice::minute).toList(),
         "dead letters are mailed at first, at a burst, and daily");
+  }
+
+  private static int minutesAfter(int minute) {
+    return minute < 60 ? 1 : 6 * 60;
   }
 
   private static void rejectJobs(DrawnWorker worker, int count) {
