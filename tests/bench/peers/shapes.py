@@ -170,7 +170,7 @@ class Comparison:
         tops = {server: results.counted(self.runs, shape, server) for server in (CELL, self.rival)}
         rate = self.options.rate or min(results.median(runs, "rate") if runs else 0 for runs in tops.values()) // 2
         if not rate:
-            raise host.Failure(f"{self.options.out} lacks the highest rates of {shape}; run `top` first, or pass --rate")
+            raise host.Failure(f"{self.options.out} lacks the top rates of {shape}; run `top` first, or pass --rate")
         seconds = self.options.seconds or 1800
         key = {"kind": "soak", "shape": shape, "began": time.time(), "offered": rate, "seconds": seconds}
         key |= {"longPolls": self.options.long_polls, "byName": self.options.by_name}
