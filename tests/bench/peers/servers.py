@@ -168,13 +168,18 @@ class OnPostgres(Peer):
     """A peer on the cell's PostgreSQL. `configure_postgres(port)` returns the command of that server."""
 
     end_with = signal.SIGQUIT  # ends at once, and frees the shared memory
+    snapshot = None  # a folder from `save` to start with, instead of an empty database
 
     def install(self):
         self.programs = Path(host.run(java(), "-jar", ROOT / "cell/target/cell.jar", "pg", "install"))
 
     def configure_postgres(self, port):
-        self.run(self.programs / "initdb", "-D", "data", "-U", "peers", "-A", "scram-sha-256", "-E", "UTF8",
-                 "--locale=C", "--pwfile", self.write("password", PASSWORD))
+        if self.snapshot:
+            host.run("cp", "-a", self.snapshot / "data", self.snapshot / "password", self.folder)
+            os.sync()
+        else:
+            self.run(self.programs / "initdb", "-D", "data", "-U", "peers", "-A", "scram-sha-256", "-E", "UTF8",
+                     "--locale=C", "--pwfile", self.write("password", PASSWORD))
         self.write(
             "data/postgresql.conf", "listen_addresses = '127.0.0.1'", f"port = {port}", "unix_socket_directories = ''",
             # As in a cell of this size.
@@ -184,6 +189,12 @@ class OnPostgres(Peer):
             # Every message leaves two dead rows.
             "autovacuum_naptime = 5s", "autovacuum_vacuum_cost_delay = 0")
         return self.programs / "postgres", "-D", "data"
+
+    def save(self, snapshot):
+        """Shuts PostgreSQL down, and moves its files to the new folder `snapshot`."""
+        self.run(self.programs / "pg_ctl", "stop", "-D", "data", "--timeout", host.DEADLINE_S)
+        self.folder.rename(snapshot)
+        self.folder.mkdir()
 
 
 class Pgmq(OnPostgres):
@@ -213,10 +224,11 @@ class QueenMq(OnPostgres):
     def configure(self):
         postgres = self.configure_postgres(self.port + 1)
         self.write("data/postgresql.conf", f"max_connections = {self.pool + 56}")
+        password = (self.folder / "password").read_text().strip()
         # Without the first two settings it listens on all addresses.
         self.env |= {
             "QUEEN_BIND_ADDR": "127.0.0.1", "QUEEN_SYNC_ENABLED": "false", "PORT": str(self.port),
-            "PG_HOST": "127.0.0.1", "PG_PORT": str(self.port + 1), "PG_USER": "peers", "PG_PASSWORD": PASSWORD,
+            "PG_HOST": "127.0.0.1", "PG_PORT": str(self.port + 1), "PG_USER": "peers", "PG_PASSWORD": password,
             "PG_DATABASE": "postgres", "DB_POOL_SIZE": str(self.pool), "FILE_BUFFER_DIR": f"{self.folder}/buffer",
         }
         if self.tenants:

@@ -21,7 +21,7 @@ TITLES = {
     "s3": "batches, acknowledged",
     "s4": "batches, auto-ack",
     "s5": "ordered pipeline",
-    "s6": "a new partition for each batch",
+    "s6": "a million partitions",
 }
 P99_MS_MAX = 1000
 WINDOW_SAMPLES = 5

@@ -24,6 +24,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import host
+import partitions
 import peers
 import servers
 import shape_results as results
@@ -35,6 +36,10 @@ RAMP_TIMES_GUESS = 8
 DRAIN_S = 120
 # A long poll for each partition and group takes all of Queen MQ's CPU before the load begins.
 QUEUE_WIDE_POPS = ["-final-targeted=false", "-intermediate-targeted=false"]
+# By default, Queen MQ reads all partitions every 10 s for its statistics, which takes seconds with a million.
+HOURLY_SCANS = dict.fromkeys(
+    ["STATS_INTERVAL_MS", "RETAINED_BYTES_INTERVAL_MS", "QUEEN_HOTLIST_RESEED_FULL_MS"], "3600000"
+)
 
 
 @dataclass
@@ -44,6 +49,7 @@ class Target:
     url: str
     group: str
     folder: Path
+    has_partitions: bool = False
 
     def usage(self) -> Sample:
         """Memory leaves out the page cache and PostgreSQL's shared buffers, and disk leaves out the WAL."""
@@ -59,6 +65,11 @@ class Target:
                 with contextlib.suppress(FileNotFoundError):
                     disk += file.stat().st_size
         return {"cpuSeconds": cpu, "memoryMib": memory / 2**20, "diskMib": disk / 2**20}
+
+    def is_idle(self) -> bool:
+        before = self.usage()["cpuSeconds"]
+        time.sleep(2)
+        return self.usage()["cpuSeconds"] - before < 0.4
 
 
 class Load:
@@ -77,7 +88,11 @@ class Load:
         flags = host.run("bash", "-c", script, key["shape"], cwd=servers.ROOT).split()
         flags += ["-pop-wait"] if key.get("longPolls") else []
         flags += QUEUE_WIDE_POPS if "cm" in flags and not key["byName"] else []
-        flags += ["-rate-events", rate] if "cm" in flags else ["-rate", rate, "-queue", self.folder.name]
+        if key["shape"] == "s6":
+            # Retention would spend the search on the messages that created the partitions.
+            flags += ["-rate", rate, "-queue", partitions.QUEUE, "-completed-retention", 0]
+        else:
+            flags += ["-rate-events", rate] if "cm" in flags else ["-rate", rate, "-queue", self.folder.name]
         flags += ["-url", target.url, "-ramp-sec", ramp, "-duration", seconds, "-drain", DRAIN_S, "-report", 1]
         flags += ["-out", self.folder, "-run-id", "load", "-while-locked", self.lock.name]
         log = stack.enter_context((self.folder / "load.stdout").open("w"))
@@ -105,7 +120,7 @@ class Load:
 
 
 class Comparison:
-    """Both servers, and the file of results. A cell stays up and warm; Queen MQ starts empty for each load."""
+    """Both servers, and the file of results. A cell stays up and warm; Queen MQ starts anew for each load."""
 
     def __init__(self, options: argparse.Namespace, stack: contextlib.ExitStack) -> None:
         self.options, self.stack = options, stack
@@ -114,22 +129,39 @@ class Comparison:
         self.runs: list[Run] = [json.loads(line) for line in options.out.read_text().splitlines()]
 
     @contextlib.contextmanager
-    def running(self, server: str, pool: int | None) -> Iterator[Target]:
+    def running(self, server: str, pool: int | None, shape: str) -> Iterator[Target]:
         port = self.options.port_base + (0 if server == CELL else peers.PORTS)
         place = argparse.Namespace(work=self.options.work, port_base=port, rows=[], overloads=[])
         if pool:
             peer = servers.QueenMq(place, pool, tenants=False)
             peer.install()
+            if shape == "s6":
+                peer.env |= HOURLY_SCANS
+                snapshot = self.options.work / f"{peer.prefix.name}-{partitions.COUNT}-partitions"
+                if not snapshot.exists():
+                    with peers.start(place, peer):
+                        partitions.create(f"http://{peer.address}")
+                        peer.save(snapshot)
+                peer.snapshot = snapshot
             with peers.start(place, peer) as group:
-                yield Target(f"http://{peer.address}", group, peer.folder)
+                target = Target(f"http://{peer.address}", group, peer.folder)
+                if shape == "s6":
+                    partitions.pop(target.url)
+                    host.wait_for("the scans that follow a start and a first pop", target.is_idle)
+                yield target
             return
         if server not in self.cells:
             cell = servers.Cell(place, *(("current", servers.ROOT) if server == CELL else self.options.against))
             group = self.stack.enter_context(peers.start(place, cell))
             [url] = re.findall("QUEENCELL_BROKER_URL='(.*)'", (cell.home / "cell.env").read_text())
             self.cells[server] = Target(url, group, cell.home)
+        target = self.cells[server]
+        if shape == "s6" and not target.has_partitions:
+            partitions.create(target.url)
+            host.wait_for("the cell to become idle", target.is_idle)
+            target.has_partitions = True
         os.sync()
-        yield self.cells[server]
+        yield target
 
     def pools(self, server: str, earlier: list[Run]) -> list[int | None]:
         """The pool sizes to try: the best of the earlier searches, or else all. A cell has none."""
@@ -147,7 +179,7 @@ class Comparison:
     def search(self, key: Run, guess: float) -> None:
         """Raises the rate evenly, past `guess` after --seconds, until the server falls behind."""
         rate, ramp = round(RAMP_TIMES_GUESS * guess), RAMP_TIMES_GUESS * (self.options.seconds or 20)
-        with self.running(key["server"], key["pool"]) as target, contextlib.ExitStack() as stack:
+        with self.running(key["server"], key["pool"], key["shape"]) as target, contextlib.ExitStack() as stack:
             load = Load(stack, self.options.work, target, key, rate, ramp, ramp + 1)
             while load.follow() and not results.is_overrun(load.samples):
                 pass
@@ -176,7 +208,7 @@ class Comparison:
         key |= {"longPolls": self.options.long_polls, "byName": self.options.by_name}
         pools = {server: self.pools(server, runs)[-1] for server, runs in tops.items()}
         with contextlib.ExitStack() as stack:
-            targets = [stack.enter_context(self.running(server, pool)) for server, pool in pools.items()]
+            targets = [stack.enter_context(self.running(server, pool, shape)) for server, pool in pools.items()]
             ramp = min(10, seconds // 4)
             loads = [Load(stack, self.options.work, target, key, rate, ramp, seconds) for target in targets]
             while sum(load.follow() for load in loads):
