@@ -37,8 +37,9 @@ DRAIN_S = 120
 # A long poll for each partition and group takes all of Queen MQ's CPU before the load begins.
 QUEUE_WIDE_POPS = ["-final-targeted=false", "-intermediate-targeted=false"]
 # By default, Queen MQ reads all partitions every 10 s for its statistics, which takes seconds with a million.
+# Even with retention off, its retention sweeps would spend the search on the transaction ids of the first messages.
 HOURLY_SCANS = dict.fromkeys(
-    ["STATS_INTERVAL_MS", "RETAINED_BYTES_INTERVAL_MS", "QUEEN_HOTLIST_RESEED_FULL_MS"], "3600000"
+    ["STATS_INTERVAL_MS", "RETAINED_BYTES_INTERVAL_MS", "QUEEN_HOTLIST_RESEED_FULL_MS", "RETENTION_INTERVAL"], "3600000"
 )
 
 
@@ -160,6 +161,8 @@ class Comparison:
             partitions.create(target.url)
             host.wait_for("the cell to become idle", target.is_idle)
             target.has_partitions = True
+        while shape == "s6" and partitions.pop(target.url):
+            pass  # a failed search can leave messages behind
         os.sync()
         yield target
 
@@ -187,8 +190,8 @@ class Comparison:
             self.record(run | (results.top(load.samples) if run["verdict"] else {}))
 
     def top(self) -> None:
-        for turn in range(1, self.options.rounds + 1):
-            for shape in self.options.shapes or results.TITLES:
+        for shape in self.options.shapes or results.TITLES:
+            for turn in range(1, self.options.rounds + 1):
                 for server in (CELL, self.rival) if turn % 2 else (self.rival, CELL):
                     earlier = [run for run in results.counted(self.runs, shape, server) if run["round"] < turn]
                     guess = results.median(earlier, "rate") if earlier else 0
