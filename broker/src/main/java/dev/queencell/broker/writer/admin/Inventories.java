@@ -168,6 +168,8 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
           queue.id * MIX
               + queue.bytesBesidePartitions()
               - MIX * queue.pagedOut.totals().backlog().bytes();
+      // A partition has work from the append on, but its bytes count only from the commit.
+      print = print * MIX + queue.idle.withWork();
       for (var partition : queue.partitions.values()) {
         print = print * MIX + partition.id;
         print = print * MIX + partition.storedBytes();
