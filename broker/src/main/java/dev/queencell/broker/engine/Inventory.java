@@ -8,11 +8,13 @@ import java.util.UUID;
 /**
  * What a tenant stores, for the proxy's limits.
  *
+ * @param fingerprint a hash of this state, by which the broker detects changes; 0 for no data
  * @param queues null for a tenant that moves or has moved: another cell reports its inventory
  * @param otherBytes stored beside the messages: dead letters, traces and entries
  * @param holdings all stored bytes by what holds them; null without {@code queues}
  */
-public record Inventory(UUID tenant, List<QueueRow> queues, long otherBytes, Holdings holdings) {
+public record Inventory(
+    UUID tenant, long fingerprint, List<QueueRow> queues, long otherBytes, Holdings holdings) {
   /**
    * One queue, as a row of the answer to a proxy.
    *

@@ -1,5 +1,6 @@
 package dev.queencell.broker.queues;
 
+import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
@@ -27,7 +28,7 @@ final class InventoryChanges {
    */
   record Changes(String next, boolean reset, List<UUID> tenants) {}
 
-  /** A tenant's fingerprint, and the round that first saw it. */
+  /** A tenant's fingerprint, and the number of the poll that first lists it. */
   private record Seen(long fingerprint, long round) {}
 
   private static final int STEP_TENANTS = 500;
@@ -51,6 +52,19 @@ final class InventoryChanges {
   /** The changes since a cursor of an earlier answer; null or any other text gives a reset. */
   synchronized Changes since(String cursor) {
     return calls.inOneTerm(term -> compare(term, cursor));
+  }
+
+  /**
+   * Marks each tenant as changed whose inventory a proxy has read in a state that the last poll did
+   * not see. If it changed back before the next poll, the proxy would otherwise keep that state.
+   */
+  synchronized void noteRead(List<Inventory> inventories) {
+    for (var read : inventories) {
+      var before = seen.get(read.tenant());
+      if (read.fingerprint() != (before == null ? 0 : before.fingerprint())) {
+        seen.put(read.tenant(), new Seen(read.fingerprint(), round + 1));
+      }
+    }
   }
 
   private Changes compare(Term term, String cursor) {

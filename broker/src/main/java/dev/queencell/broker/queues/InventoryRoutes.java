@@ -65,6 +65,7 @@ public final class InventoryRoutes {
     int namesMax = body.flagOr(false, "partitionNames") ? NAMES_MAX : -1;
     var plans = body.texts("plans", TENANTS_MAX, PlanHeaders.CODE_CHARS_MAX);
     var found = new QueueCalls(calls).inventories(tenants, namesMax, ROWS_MAX);
+    changes.noteRead(found);
     notePlans(found, plans);
     var listed = found.stream().map(Inventory::tenant).toList();
     var runs = schedules.reconcile(listed, body.has("blocked") ? blocked : null);

@@ -28,8 +28,7 @@ class InventoryFingerprintTest {
         writer -> {
           var inventory = writer.inventories.list(List.of(TENANT), -1, 1).getFirst();
           return new Reading(
-              inventory.queues().getFirst().emptyPartitions(),
-              writer.inventories.fingerprint(TENANT));
+              inventory.queues().getFirst().emptyPartitions(), inventory.fingerprint());
         });
   }
 

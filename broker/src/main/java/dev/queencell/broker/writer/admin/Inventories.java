@@ -63,12 +63,13 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       var tenant = ids.get(listed.size());
       var summary = tenants.summary(tenant);
       if (summary != null || tenants.moveRefusal(tenant) != null) {
-        listed.add(new Inventory(tenant, null, 0, null));
+        listed.add(new Inventory(tenant, fingerprint(tenant), null, 0, null));
         rows += summary == null ? 0 : summary.queues();
       } else {
         listed.add(
             inventory(
                 tenant,
+                fingerprint(tenant),
                 sizes(tenant),
                 size -> size.partitions <= namesMax ? names(tenant, size) : null));
         rows += rowsOf(listed.getLast().queues());
@@ -92,12 +93,14 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     return queue.pagedOut.count() > 0 ? null : List.copyOf(queue.partitions.keySet());
   }
 
-  /** An absent tenant's inventory, from the JSON in its summary's row. For any thread. */
-  public Inventory ofAbsent(UUID tenant, String json) {
-    return inventory(tenant, List.of(Json.mapper().readValue(json, Size[].class)), _ -> null);
+  /** Completes an absent tenant's inventory from the JSON in its summary's row. For any thread. */
+  public Inventory ofAbsent(Inventory listed, String json) {
+    var sizes = List.of(Json.mapper().readValue(json, Size[].class));
+    return inventory(listed.tenant(), listed.fingerprint(), sizes, _ -> null);
   }
 
-  private Inventory inventory(UUID tenant, List<Size> sizes, Function<Size, List<String>> names) {
+  private Inventory inventory(
+      UUID tenant, long fingerprint, List<Size> sizes, Function<Size, List<String>> names) {
     var rows =
         sizes.stream()
             .map(
@@ -110,7 +113,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
                         names.apply(size)))
             .toList();
     var holdings = holdings(tenant, sizes.stream().map(Size::holding).toList());
-    return new Inventory(tenant, rows, bytesBesideQueues(tenant), holdings);
+    return new Inventory(tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings);
   }
 
   private Holdings holdings(UUID tenant, List<Holdings.Queue> queues) {
@@ -168,7 +171,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
           queue.id * MIX
               + queue.bytesBesidePartitions()
               - MIX * queue.pagedOut.totals().backlog().bytes();
-      // A partition has work from the append on, but its bytes count only from the commit.
+      // Covers emptyPartitions, which changes at an append; the bytes change only at its commit.
       print = print * MIX + queue.idle.withWork();
       for (var partition : queue.partitions.values()) {
         print = print * MIX + partition.id;

@@ -153,8 +153,7 @@ public record QueueCalls(WriterCalls calls) {
               listed.stream()
                   .filter(
                       one -> one.queues() == null && term.tenants.moveRefusal(one.tenant()) == null)
-                  .map(Inventory::tenant)
-                  .toList();
+                  .collect(toMap(Inventory::tenant, one -> one, (first, _) -> first));
           var stored = absent.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, absent);
           return listed.stream().map(one -> stored.getOrDefault(one.tenant(), one)).toList();
         });
@@ -176,9 +175,12 @@ public record QueueCalls(WriterCalls calls) {
     }
   }
 
-  private Map<UUID, Inventory> stored(Term term, List<UUID> tenants) {
+  private Map<UUID, Inventory> stored(Term term, Map<UUID, Inventory> absent) {
+    var tenants = List.copyOf(absent.keySet());
     Tx.Row<Inventory> inventory =
-        row -> term.parts.inventories.ofAbsent(row.getObject(1, UUID.class), row.getString(2));
+        row ->
+            term.parts.inventories.ofAbsent(
+                absent.get(row.getObject(1, UUID.class)), row.getString(2));
     return calls.read(SQL, tx -> tx.list("unloaded_inventories", inventory, tenants)).stream()
         .collect(toMap(Inventory::tenant, one -> one));
   }

@@ -1,0 +1,95 @@
+package dev.queencell.broker;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.writer.WriterMemory;
+import dev.queencell.platform.Json;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.databind.JsonNode;
+
+/** A proxy learns of each tenant whose inventory differs from the one that it has read. */
+@Timeout(120)
+class InventoryChangesIT {
+  private static final String PATH = "/internal/api/inventory";
+
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  private static StateFixture cell;
+
+  private final WireClient client = new WireClient(cell.api, UUID.randomUUID());
+  private String cursor = cell.api.get(PATH + "/changes").json().get("next").asString();
+
+  @BeforeAll
+  static void open() {
+    cell = new StateFixture(DATABASE);
+  }
+
+  @AfterAll
+  static void close() {
+    cell.close();
+  }
+
+  /** Polls for changes, and advances the cursor. */
+  private boolean isListed() {
+    var changes = cell.api.get(PATH + "/changes?since=" + cursor).json();
+    cursor = changes.get("next").asString();
+    return changes.get("tenants").toString().contains(client.tenant().toString());
+  }
+
+  private JsonNode readQueues() {
+    var body = "{\"tenants\":[\"%s\"]}".formatted(client.tenant());
+    return cell.api.post(PATH, body).json().at("/tenants/0/queues");
+  }
+
+  private void purge() {
+    assertEquals(200, client.post("/api/v1/purge", Json.object().put("queue", "q")).status());
+  }
+
+  @Test
+  void aBacklogThatCameAndWentBetweenTwoPollsIsAChangeIfItWasRead() {
+    client.push("q", "p", "first");
+    purge();
+    assertTrue(isListed());
+
+    client.push("q", "p", "second");
+    assertTrue(readQueues().at("/0/retainedBytes").asLong() > 0);
+    purge();
+
+    assertTrue(isListed());
+    assertEquals(0, readQueues().at("/0/retainedBytes").asLong());
+    assertFalse(isListed());
+  }
+
+  @Test
+  void aFirstQueueThatCameAndWentBetweenTwoPollsIsAChangeIfItWasRead() {
+    client.configure("q", "{}");
+    assertEquals(1, readQueues().size());
+    assertEquals(200, client.delete("/api/v1/resources/queues/q").status());
+
+    assertTrue(isListed());
+  }
+
+  @Test
+  void readingAnUnknownLoadedOrUnloadedTenantIsNoChange() {
+    assertEquals(0, readQueues().size());
+    assertFalse(isListed());
+
+    client.push("q", "p", "first");
+    assertTrue(isListed());
+    assertEquals(1, readQueues().size());
+    assertFalse(isListed());
+
+    Await.until("it is unloaded", () -> WriterMemory.unload(cell.engine.calls(), client.tenant()));
+    assertEquals(1, readQueues().size());
+    assertFalse(isListed());
+  }
+}
