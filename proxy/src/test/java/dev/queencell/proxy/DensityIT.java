@@ -128,7 +128,8 @@ class DensityIT {
     Await.until("its bytes are reported", DEADLINE, () -> bench.number(bytes) > 0);
     sql(
         "UPDATE clusters SET limit_overrides = '{\"max_retained_bytes\": 1}' WHERE slug = 'store1'");
-    var blocked = "SELECT count(*) FROM queen_proxy.storage_states WHERE over_quota";
+    var own = " WHERE cluster_id IN (SELECT id FROM queen_proxy.clusters WHERE slug LIKE 'store%')";
+    var blocked = "SELECT count(*) FROM queen_proxy.storage_states" + own + " AND over_quota";
     Await.until("the lower cap blocks", DEADLINE, () -> bench.number(blocked) == 1);
     Await.until("its quota is shown", DEADLINE, () -> page("").contains("cluster=\"store1\""));
     assertTrue(page("?tenants=all").contains("cluster=\"store2\""));
@@ -140,7 +141,23 @@ class DensityIT {
     awaitRounds(2);
     assertEquals(200, call("store1", "DELETE", "/api/v1/resources/queues/q").send().status());
     Await.until("the block ends", DEADLINE, () -> bench.number(blocked) == 0);
-    assertEquals(1, bench.number("SELECT count(deleted_at) FROM queen_proxy.queues"));
+    assertEquals(1, bench.number("SELECT count(deleted_at) FROM queen_proxy.queues" + own));
+  }
+
+  /** Repeats the cycle, since a round that sees the full queue would hide the fault. */
+  @Test
+  void aQueueThatWasFilledAndDeletedBetweenTwoRoundsUsesNoQuota() throws Exception {
+    provision("brief", 1);
+    sql("UPDATE plans SET max_retained_bytes = 1000 WHERE code = 'brief'");
+    proxy = bench.proxy(QUICK);
+    var body = "{\"items\":[{\"queue\":\"q\",\"payload\":\"%s\"}]}".formatted("x".repeat(1000));
+    for (int cycle = 0; cycle < 4; cycle++) {
+      awaitRounds(2);
+      Await.until(
+          "there is room",
+          () -> call("brief1", "POST", "/api/v1/push").body(body).send().status() == 201);
+      assertEquals(200, call("brief1", "DELETE", "/api/v1/resources/queues/q").send().status());
+    }
   }
 
   @Test

@@ -334,7 +334,7 @@ public final class ClusterUse {
 
   /** True while the broker's inventory is needed even if it has not changed. */
   public boolean holdsEstimate() {
-    return storage.countsState();
+    return storage.holdsEstimate();
   }
 
   /**
@@ -343,9 +343,13 @@ public final class ClusterUse {
    * @param current may be newer than the limits of the cluster's last request
    */
   public void take(Inventory.Queues found, ClusterLimits current) {
-
     if (found.retainedBytes() != StorageUse.UNKNOWN) {
-      storage.measured(found.retainedBytes(), current.get(PlanLimit.MAX_RETAINED_BYTES));
+      long capBytes = current.get(PlanLimit.MAX_RETAINED_BYTES);
+      if (found.isLive()) {
+        storage.measuredLive(found.retainedBytes(), capBytes);
+      } else {
+        storage.measured(found.retainedBytes(), capBytes);
+      }
       holdings = !current.has(PlanLimit.MAX_RETAINED_BYTES) ? null : found.holdings();
     }
   }

@@ -24,6 +24,11 @@ public interface Inventory {
       Map<String, Long> emptyByQueue,
       Holdings holdings,
       ScheduledRuns scheduledRuns) {
+    /** False if the figures may be cached: only a broker's live inventory has holdings. */
+    boolean isLive() {
+      return holdings != null;
+    }
+
     /** The partitions of a queue that count against the plan. */
     public long countedPartitions(String queue) {
       return partitionsByQueue.get(queue) - emptyByQueue.getOrDefault(queue, 0L);

@@ -27,7 +27,13 @@ public final class StorageUse {
    */
   private long stateBytes;
 
-  /** Takes in the bytes that the broker reports for the cluster. */
+  /** Takes in the cluster's current total, which replaces the whole estimate. */
+  synchronized void measuredLive(long bytes, long capBytes) {
+    inFlightBytes = 0;
+    measured(bytes, capBytes);
+  }
+
+  /** Takes in a total that may come from a cache, so pushes keep counting until it changes. */
   public synchronized void measured(long bytes, long capBytes) {
     stateBytes = 0;
     if (bytes != measuredBytes) {
@@ -67,9 +73,9 @@ public final class StorageUse {
     return measuredBytes != UNKNOWN;
   }
 
-  /** True while written state is counted that only a measurement takes away again. */
-  synchronized boolean countsState() {
-    return stateBytes > 0;
+  /** True while bytes are counted that only a measurement takes away again. */
+  synchronized boolean holdsEstimate() {
+    return inFlightBytes + stateBytes > 0;
   }
 
   /** Releases the storage quota of messages that were not stored. */

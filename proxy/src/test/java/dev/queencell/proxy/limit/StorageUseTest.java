@@ -57,6 +57,16 @@ class StorageUseTest {
   }
 
   @Test
+  void aLiveTotalReplacesTheEstimateAlsoWhenItStaysTheSame() {
+    storage.measuredLive(10, 100);
+    assertTrue(storage.take(95, 100));
+    assertTrue(storage.holdsEstimate());
+    storage.measuredLive(10, 100);
+    assertFalse(storage.isBlocked(100));
+    assertFalse(storage.holdsEstimate());
+  }
+
+  @Test
   void whatWasNotStoredIsGivenBack() {
     assertTrue(storage.take(100, 100));
     assertFalse(storage.take(1, 100));
