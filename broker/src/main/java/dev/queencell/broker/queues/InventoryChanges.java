@@ -28,7 +28,7 @@ final class InventoryChanges {
    */
   record Changes(String next, boolean reset, List<UUID> tenants) {}
 
-  /** A tenant's fingerprint, and the number of the poll that first lists it. */
+  /** A tenant's fingerprint, and the round of polling that first lists it. */
   private record Seen(long fingerprint, long round) {}
 
   private static final int STEP_TENANTS = 500;

@@ -44,7 +44,8 @@ public final class StorageUse {
   }
 
   /**
-   * Reserves storage quota for a push; false when it is used up. At most one push crosses the cap.
+   * Reserves storage quota for a push; false when it is used up. Between two measurements, at most
+   * one push crosses the cap.
    */
   public synchronized boolean take(long bytes, long capBytes) {
     if (isBlocked(capBytes)) {
@@ -73,7 +74,7 @@ public final class StorageUse {
     return measuredBytes != UNKNOWN;
   }
 
-  /** True while bytes are counted that only a measurement takes away again. */
+  /** True while the estimate includes unmeasured bytes. */
   synchronized boolean holdsEstimate() {
     return inFlightBytes + stateBytes > 0;
   }

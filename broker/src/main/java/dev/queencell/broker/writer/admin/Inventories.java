@@ -171,7 +171,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
           queue.id * MIX
               + queue.bytesBesidePartitions()
               - MIX * queue.pagedOut.totals().backlog().bytes();
-      // Covers emptyPartitions, which changes at an append; the bytes change only at its commit.
+      // emptyPartitions derives from withWork, which changes at an append, before the bytes do.
       print = print * MIX + queue.idle.withWork();
       for (var partition : queue.partitions.values()) {
         print = print * MIX + partition.id;
