@@ -152,6 +152,11 @@ public record QueueOptions(
     return Math.clamp((long) retryDelay << doublings, 0, retryDelayMax);
   }
 
+  /** Whether failed messages wait as long as under other options. */
+  public boolean hasBackoffOf(QueueOptions other) {
+    return retryDelayMs(1) == other.retryDelayMs(1) && retryDelayMax == other.retryDelayMax;
+  }
+
   /** A broker time as the queue's first cell would count it, so that no move changes it. */
   public long unshiftedMicros(long micros) {
     return timeShift == null ? micros : micros - timeShift.totalMicros;

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -209,6 +210,25 @@ class PagedBacklogTest {
     queue.configure("'retryDelay':0");
     simulation.kill();
 
+    drain();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"'retryDelay':3600000", "'leaseTime':77"})
+  void backoffsOutlastOptionsThatLeaveTheRetryDelayAsItIs(String options) {
+    start(1, "span", "'retryDelay':3600000");
+    simulation.restartWith(new PagingSizes(0, 2, true, 2, 4, 2, 4, 2, 300));
+    for (int entity = 0; entity < ENTITIES; entity++) {
+      push(entity, 0);
+      queue.ack(pop(1), AckStatus.FAILED);
+    }
+    simulation.pass(Duration.ofMinutes(3));
+    checkPagedOut();
+
+    queue.configure(options);
+
+    assertEquals(List.of(), pop(1));
+    simulation.pass(Duration.ofHours(1));
     drain();
   }
 

@@ -68,10 +68,12 @@ public record QueueAdmin(
     growth.requireRoom(tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
   }
 
-  /** Gives a queue that exists other options. */
+  /** Gives a queue other options. Applications send the same ones at every start. */
   public void change(Queue queue, String namespace, String task, QueueOptions options) {
     var before = queue.options;
-
+    if (options.equals(before) && namespace.equals(queue.namespace) && task.equals(queue.task)) {
+      return;
+    }
     queue.change(namespace, task, options);
     PagedChanges.of(queue).optionsChanged(before);
     directory.write(queue);
@@ -80,6 +82,9 @@ public record QueueAdmin(
       retention.watchAnew(partition);
       for (var cursor : partition.cursors()) {
         if (cursor.awaitsRetry()) {
+          if (options.hasBackoffOf(before)) {
+            continue;
+          }
           cursor.markDirty();
         }
         cursor.endSuspension();

@@ -170,7 +170,8 @@ public record PagedChanges(PagedQueue paged) {
         paged.groups.values().forEach(PagedGroup::forgetDueTimes);
         // A cursor defers only the jobs whose own delay is longer than the queue's.
         paged.searchJobsToDefer();
-        paged.resumedEpoch = paged.beginEpoch();
+        long epoch = paged.beginEpoch();
+        paged.resumedEpoch = options.hasBackoffOf(before) ? paged.resumedEpoch : epoch;
       }
       if (paged.queue.retention.allSeconds() != RetentionPolicy.of(before).allSeconds()) {
         searchOutdatedRows();
