@@ -85,7 +85,7 @@ class Queen(_Client):
         return run_blocking(self._calls.send(prepare(messages, self._encoder), timeout_seconds))
 
     def declare(self, queue: str, **options: Unpack[QueueOptions]) -> None:
-        """Creates the queue if it is missing, and changes only the named options. Needs the scope `admin`."""
+        """Creates a missing queue, and changes only the named options. A change needs the scope `admin`."""
         run_blocking(self._calls.declare(queue, options))
 
     def schedule(self, queue: str, key: str, cron: str, data: Any, **options: Unpack[ScheduleOptions]) -> datetime:

@@ -30,7 +30,7 @@ export class Queen {
   /** Sends messages in order, in batches that fit the plan. Not atomic: see {@link QueenError.unsent}. */
   sendMany(messages: Iterable<Message>, options?: CallOptions): Promise<Receipt[]>;
 
-  /** Creates the queue if it is missing, and changes only the named options. Needs the scope `admin`. */
+  /** Creates a missing queue, and changes only the named options. A change needs the scope `admin`. */
   declare(queue: string, options?: QueueOptions): Promise<void>;
 
   /** Creates or updates the schedule that queue and key name, and resolves to its next run. */

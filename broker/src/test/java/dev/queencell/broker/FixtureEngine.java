@@ -190,6 +190,19 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
+  public Optional<QueueView> declare(
+      UUID tenant,
+      String queue,
+      String ns,
+      String task,
+      ObjectNode options,
+      boolean replace,
+      QueueCaps caps) {
+    ask(tenant, "declare " + queue + " " + ns + " " + task + " " + replace, options);
+    return Optional.of(view(queue));
+  }
+
+  @Override
   public QueueView configure(
       UUID tenant,
       String queue,

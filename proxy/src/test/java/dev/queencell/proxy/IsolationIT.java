@@ -24,6 +24,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -111,6 +112,36 @@ class IsolationIT {
     var answer = send(who, method, path, body);
     assertTrue(answer.status() < SUCCESS_END, () -> method + " " + path + ": " + answer.text());
     return Json.mapper().readTree(answer.text());
+  }
+
+  @Test
+  void aKeyThatProducesAndConsumesDeclaresOnlyANewOrUnchangedQueueOfItsOwn() {
+    var path = "/api/v1/configure";
+    var jobs = "{\"queue\":\"jobs\",%s}";
+    var declared = jobs.formatted("\"options\":{\"delivery\":\"shared\",\"retryDelay\":500}");
+    done(victim, "POST", path, jobs.formatted("\"retryLimit\":9"));
+    var key = bench.state.key(attacker, "produce", "consume");
+    Function<String, EdgeClient.Answer> declare =
+        body -> client.post(path).host(attacker.host()).key(key).body(body).send();
+    var created = declare.apply(declared);
+    assertEquals(500, created.json().at("/options/retryDelay").asInt(), created.text());
+    for (var change :
+        List.of(
+            "\"retryDelay\":501",
+            "\"retryDelay\":null",
+            "\"mode\":\"replace\"",
+            "\"namespace\":\"other\"",
+            "\"task\":\"other\"",
+            "\"paused\":{\"pops\":true}")) {
+      var refused = declare.apply(jobs.formatted(change));
+      assertEquals(403, refused.status(), change);
+      assertEquals("missing_scope", refused.json().path("reason").asString());
+    }
+    assertEquals(created.json(), declare.apply(declared).json());
+    done(attacker, "POST", path, jobs.formatted("\"paused\":{\"pops\":true}"));
+    assertTrue(declare.apply(declared).json().at("/options/paused/pops").asBoolean());
+    var unchanged = done(victim, "POST", path, "{\"queue\":\"jobs\"}");
+    assertEquals(9, unchanged.at("/options/retryLimit").asInt());
   }
 
   /** A queue with a dead letter, a message under a lease with a trace, and one that waits. */

@@ -21,6 +21,8 @@ public enum InternalHeader {
   LEASE("x-queen-lease", Use.REQUEST),
   /** Set by a standby, so that two standbys don't forward a request in a loop. */
   FORWARDED("x-queen-forwarded", Use.REQUEST),
+  /** With a configure call whose key may create a queue, but not change one. */
+  DECLARE_ONLY("x-queen-declare-only", Use.REQUEST),
   PLAN(PlanHeaders.CODE, Use.REQUEST),
 
   DEFAULT_RETENTION(

@@ -133,6 +133,20 @@ public interface Engine extends AutoCloseable {
     return configure(tenant, queue, namespace, task, options, replace, QueueCaps.NONE);
   }
 
+  /**
+   * Like {@link #configure}, but never changes a queue that exists.
+   *
+   * @return empty when the call would change the queue
+   */
+  Optional<QueueView> declare(
+      UUID tenant,
+      String queue,
+      String namespace,
+      String task,
+      ObjectNode options,
+      boolean replace,
+      QueueCaps caps);
+
   /** Counts what {@link #configure} with these options would discard. Changes nothing. */
   ExpiringMessages expiringUnder(UUID tenant, String queue, ObjectNode options, boolean replace);
 

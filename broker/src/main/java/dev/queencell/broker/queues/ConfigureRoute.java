@@ -1,5 +1,6 @@
 package dev.queencell.broker.queues;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.http.ApiRequest;
@@ -53,6 +54,14 @@ public record ConfigureRoute(Engine engine) {
       options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));
     }
     try {
+      if (request.ctx.header(InternalHeader.DECLARE_ONLY.field) != null) {
+        var declared =
+            engine
+                .declare(tenant, queue, namespace, task, options, replace, request.exchange.caps())
+                .orElseThrow(ConfigureRoute::changeRefusal);
+        return IgnoredFields.addOptions(
+            new QueueDocuments(declared).configured(), ignored.stream());
+      }
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
       var view =
           engine.configure(
@@ -62,6 +71,11 @@ public record ConfigureRoute(Engine engine) {
     } catch (IllegalArgumentException e) {
       throw HttpProblem.badRequest(e.getMessage());
     }
+  }
+
+  private static HttpProblem changeRefusal() {
+    var text = "the queue exists with other options; changing them requires the scope admin";
+    return new HttpProblem(403, text, "forbidden").because("missing_scope");
   }
 
   private static Document withWarning(Document answer, ExpiringMessages expiring) {

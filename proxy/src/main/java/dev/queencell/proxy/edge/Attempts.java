@@ -196,6 +196,9 @@ final class Attempts {
       var name = exchange.callerName;
       head.header(InternalHeader.CALLER.field, name.isEmpty() ? address : address + " " + name);
     }
+    if (Gatekeeper.onlyDeclares(exchange.key, exchange.route)) {
+      head.header(InternalHeader.DECLARE_ONLY.field, "true");
+    }
     if (uploads()) {
       upload.announce(head::header);
     } else if (body.length > 0 || !exchange.reads()) {

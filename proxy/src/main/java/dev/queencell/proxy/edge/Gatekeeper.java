@@ -2,6 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
+import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteClass;
 import dev.queencell.http.Headers;
@@ -207,7 +208,9 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
     } else if (sharing) {
       refuseByStatus(cluster, exchange.route, () -> true);
     }
-    authorize(principal, exchange.route.routeClass());
+    if (!onlyDeclares(principal.key(), exchange.route)) {
+      authorize(principal, exchange.route.routeClass());
+    }
     if (principal.key() != null) {
       noteKey(exchange, principal.key());
       // The host's view is the one that the change feed keeps fresh by its slug.
@@ -215,6 +218,15 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
     }
     exchange.callerName = principal.session().encodedName();
     return cluster;
+  }
+
+  /**
+   * Whether the broker decides about a configure call: it refuses a change of an existing queue.
+   *
+   * @param key null for a session
+   */
+  static boolean onlyDeclares(KeyView key, Route route) {
+    return route.is(Operation.CONFIGURE) && key != null && Scope.onlyDeclare(key.scopes());
   }
 
   /** The cluster of a key that its wire has authenticated. Its checks are still to come. */

@@ -35,6 +35,11 @@ public enum Scope {
     };
   }
 
+  /** True when these scopes allow a configure call only for a new or unchanged queue. */
+  public static boolean onlyDeclare(Set<Scope> held) {
+    return held.contains(PRODUCE) && held.contains(CONSUME) && !held.contains(ADMIN);
+  }
+
   /** The name in a key's row. */
   public String wireName() {
     return name().toLowerCase(Locale.ROOT);

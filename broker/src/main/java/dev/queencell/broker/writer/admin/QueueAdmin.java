@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -52,6 +53,25 @@ public record QueueAdmin(
       change(queue, newNamespace, newTask, options);
     }
     return QueueViews.of(queue, directory.timeline());
+  }
+
+  /** Creates a missing queue, or finds one as the call describes it; else empty. */
+  public Optional<QueueView> declare(
+      UUID tenant,
+      String name,
+      String namespace,
+      String task,
+      ObjectNode changes,
+      boolean replace) {
+    var queue = directory.find(tenant, name);
+    if (queue == null) {
+      return Optional.of(configure(tenant, name, namespace, task, changes, replace));
+    }
+    boolean isUnchanged =
+        OptionsJson.apply(queue.options, changes, replace).equals(queue.options)
+            && sentOr(namespace, replace ? "" : queue.namespace).equals(queue.namespace)
+            && sentOr(task, replace ? "" : queue.task).equals(queue.task);
+    return isUnchanged ? Optional.of(QueueViews.of(queue, directory.timeline())) : Optional.empty();
   }
 
   public Queue create(

@@ -307,6 +307,25 @@ public abstract class EngineCalls implements Engine {
   }
 
   @Override
+  public Optional<QueueView> declare(
+      UUID tenant,
+      String queue,
+      String namespace,
+      String task,
+      ObjectNode options,
+      boolean replace,
+      QueueCaps caps) {
+    return calls.inSteps(
+        tenant,
+        (writer, work) -> {
+          if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))) {
+            work.finish(
+                writer.queueAdmin.declare(tenant, queue, namespace, task, options, replace));
+          }
+        });
+  }
+
+  @Override
   public ExpiringMessages expiringUnder(
       UUID tenant, String queue, ObjectNode options, boolean replace) {
     if (!replace && ExpiryForecast.OPTIONS.stream().noneMatch(options::has)) {
