@@ -8,15 +8,16 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Sends a consume loop's acks until they are answered, the loop stops, or their lease is over for
- * certain. Sending an ack again is harmless: its lease is either still there or has been settled.
- * Thread-safe.
+ * Sends a consume loop's acks until they are answered, or their lease is over for certain. After a
+ * stop they get 10 s more at most. Sending an ack again is harmless: its lease is either still
+ * there or has been settled. Thread-safe.
  */
 record AckRetries(
     Function<AckBatch, AckResult> request,
     int leaseSeconds,
     CountDownLatch stopped,
     Consumer<Throwable> onFailure) {
+  private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
    * Sends acks, and reports a failure; never throws.
@@ -49,11 +50,15 @@ record AckRetries(
 
   private AckResult sendUntilAnswered(AckBatch acks) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(leaseSeconds);
-    for (var backoff = new Backoff(stopped); ; backoff.await()) {
+    for (var backoff = new Backoff(new CountDownLatch(1)); ; backoff.await()) {
       try {
         return request.apply(acks);
       } catch (QueenException e) {
-        if (stopped.getCount() == 0 || !mayPass(e) || System.nanoTime() - deadline > 0) {
+        long now = System.nanoTime();
+        if (stopped.getCount() == 0) {
+          deadline = now + Math.min(deadline - now, STOP_NANOS);
+        }
+        if (!mayPass(e) || now - deadline > 0) {
           throw e;
         }
         onFailure.accept(e);

@@ -8,18 +8,25 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
- * Sends the acks of a work queue's messages, one request at a time and in the order of their
- * verdicts. A lone ack leaves at once, and those that arrive during a request share the next one.
- * Near the rate limit, acks are gathered first. The sender's thread starts with the first ack.
- * Thread-safe.
+ * Sends the acks of a consume loop, one request at a time and in the order of their verdicts. A
+ * lone ack leaves at once, and those that arrive during a request share the next one. Near the rate
+ * limit, acks are gathered first, and a pop may take them along. The sender's thread starts with
+ * the first ack. Thread-safe.
  */
 final class AckSender {
   /** Handlers wait at this bound, and so stop taking messages that they can't ack. */
   private static final int WAITING_MAX = 500;
 
-  private record Waiting(Delivery.Verdict verdict, Renewal lease) {}
+  /**
+   * Verdicts that leave in one request.
+   *
+   * @param settles how many messages of the lease need no renewal after that request
+   * @param isIndependent whether they may overtake, and be overtaken by, all other acks
+   */
+  record Acks(List<Verdict> verdicts, Renewal lease, int settles, boolean isIndependent) {}
 
   private final String group;
   private final AckRetries retries;
@@ -27,7 +34,7 @@ final class AckSender {
   private final LongSupplier gatherMs;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  private List<Waiting> waiting = new ArrayList<>();
+  private List<Acks> waiting = new ArrayList<>();
   private boolean running;
   private boolean sending;
   private boolean finishing;
@@ -39,19 +46,59 @@ final class AckSender {
     this.threads = threads;
   }
 
-  /** Queues an ack; its lease is told once its request has ended, well or not. */
-  void add(Delivery.Verdict verdict, Renewal lease) {
+  /** Like {@link #add}, after a wait for room. */
+  void put(Acks acks) {
+    lock.lock();
+    try {
+      while (waiting.size() >= WAITING_MAX) {
+        changed.awaitUninterruptibly();
+      }
+      add(acks);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Queues acks; their lease is told once their request has ended, well or not. */
+  void add(Acks acks) {
     lock.lock();
     try {
       if (!running) {
         threads.newThread(this::run).start();
         running = true;
       }
-      while (waiting.size() >= WAITING_MAX) {
-        changed.awaitUninterruptibly();
-      }
-      waiting.add(new Waiting(verdict, lease));
+      waiting.add(acks);
       changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Hands the independent acks that wait to a pop, if all of them fit.
+   *
+   * @param own the acks that the pop has; null for none
+   * @return the acks that the pop has now
+   */
+  AckBatch joinedWith(AckBatch own, Predicate<AckBatch> fits) {
+    lock.lock();
+    try {
+      var taken = waiting.stream().filter(Acks::isIndependent).toList();
+      if (taken.isEmpty()) {
+        return own;
+      }
+      var all = new AckBatch(group);
+      if (own != null) {
+        all.addAll(own);
+      }
+      taken.forEach(each -> each.verdicts.forEach(verdict -> verdict.addTo(all)));
+      if (!fits.test(all)) {
+        return own;
+      }
+      waiting.removeIf(Acks::isIndependent);
+      taken.forEach(each -> each.lease.settled(each.settles));
+      changed.signalAll();
+      return all;
     } finally {
       lock.unlock();
     }
@@ -108,24 +155,32 @@ final class AckSender {
     }
   }
 
-  private void send(List<Waiting> taken, AckBatch acks) {
-    taken.forEach(each -> each.verdict().addTo(acks));
-    retries.send(acks, false, index -> taken.get(index).lease().ackRefused());
-    taken.forEach(each -> each.lease().messageAcked());
+  private void send(List<Acks> taken, AckBatch acks) {
+    var leases = new ArrayList<Renewal>();
+    for (var each : taken) {
+      for (var verdict : each.verdicts) {
+        verdict.addTo(acks);
+        leases.add(each.lease);
+      }
+    }
+    retries.send(acks, false, index -> leases.get(index).ackRefused());
+    taken.forEach(each -> each.lease.settled(each.settles));
   }
 
   /** Waits for acks; empty when the sender is finished. */
-  private List<Waiting> take() {
+  private List<Acks> take() {
     lock.lock();
     try {
       sending = false;
       changed.signalAll();
-      while (waiting.isEmpty() && !finishing) {
-        changed.awaitUninterruptibly();
-      }
-      awaitWhile(
-          () -> !finishing && waiting.size() < WAITING_MAX,
-          TimeUnit.MILLISECONDS.toNanos(gatherMs.getAsLong()));
+      do {
+        while (waiting.isEmpty() && !finishing) {
+          changed.awaitUninterruptibly();
+        }
+        awaitWhile(
+            () -> !finishing && !waiting.isEmpty() && waiting.size() < WAITING_MAX,
+            TimeUnit.MILLISECONDS.toNanos(gatherMs.getAsLong()));
+      } while (waiting.isEmpty() && !finishing);
       var taken = waiting;
       waiting = new ArrayList<>();
       running = !taken.isEmpty();

@@ -44,6 +44,15 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     return json;
   }
 
+  /** Adds the items of another batch of the same kind. */
+  final void addAll(Batch other) {
+    if (other.size > 0) {
+      int from = other.opening.length;
+      next().raw(other.json.buffer(), from, other.json.length() - from);
+      size += other.size - 1;
+    }
+  }
+
   /** Ends a pushed item whose queue and partition have been written. */
   final void endMessage(String transactionId, byte[] payload, int offset, int length) {
     if (transactionId != null) {

@@ -24,9 +24,10 @@ import org.slf4j.LoggerFactory;
  * handler as a {@link Delivery} decides, and acks them. Meanwhile their lease is renewed every
  * third of its length, so that slow work keeps its messages and a dead process loses them.
  *
- * <p>On a work queue, one whose {@link DeliveryMode} is {@code shared} or {@code ordered}, a
- * handler of single messages gets the messages of a pop side by side: the {@link Dispatcher}
- * spreads them over the threads, and the {@link AckSender} acks each as soon as it is done.
+ * <p>A handler of single messages gets the messages of a pop side by side: the {@link Dispatcher}
+ * spreads them over the threads. On a work queue, one whose {@link DeliveryMode} is {@code shared}
+ * or {@code ordered}, each is acked as soon as it is done. On a {@code span} queue a thread's acks
+ * leave together, or at a stop.
  *
  * <p>A thread whose next step is a pop sends its acks in that pop's request, where they share the
  * pop's commit. They are sent again alone if the request fails. Only near the rate limit do acks
@@ -40,10 +41,13 @@ import org.slf4j.LoggerFactory;
  * done. No exception or error ends the loop; only {@link #close()} does.
  *
  * <p>A handler or codec that throws, even an {@code Error}, fails its message; the error text has
- * five stack frames. A message that may have killed its last worker runs alone, after a wait of up
- * to one lease time for running handlers. When an ack or a renewal is refused, or the lease
- * expires, the pop's unstarted messages are given back. Without a time limit, a job is logged after
- * five lease times.
+ * five stack frames, and the root cause. A message that may have killed its last worker runs alone,
+ * after a wait of up to one lease time for running handlers. When an ack or a renewal is refused,
+ * or the lease expires, the pop's unstarted messages are given back. Without a time limit, a job is
+ * logged after five lease times.
+ *
+ * <p>A handler that ignores its time limit keeps its thread, and this loop begins no other message
+ * of its partition meanwhile, unless the queue is {@code shared}. Another process may.
  */
 public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
@@ -51,6 +55,7 @@ public final class Consumption implements AutoCloseable {
   private static final int LEASE_SECONDS = 60;
   private static final long POP_PAUSE_MS_MAX = 4_000;
   private static final long ACK_PAUSE_MS = 1_000;
+  private static final long GIVE_BACK_DELAY_MS = 5_000;
   private static final long LONG_JOB_LEASES = 5;
 
   /** How long interrupted handlers get to end, and their messages to go back. */
@@ -126,6 +131,9 @@ public final class Consumption implements AutoCloseable {
   private final Dispatcher dispatcher;
   private final AckRetries acks;
   private final AckSender ackSender;
+  private final HeldAcks heldAcks;
+  private final OverdueCalls overdue;
+  private final QuickDeaths quickDeaths;
   private final List<Worker> workers;
   private final AtomicInteger looping;
   private final ScheduledThreadPoolExecutor renewals;
@@ -150,13 +158,21 @@ public final class Consumption implements AutoCloseable {
     this.settings = settings;
     this.group = settings.request().groupName();
     this.handler = new TimedHandler(handler, timeLimit, task -> new LoopThread(task, "queen-job"));
+    overdue = this.handler.overdue;
     this.oneByOne = oneByOne;
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
     dispatcher = new Dispatcher(request, splitsPops);
-    acks = new AckRetries(client::ack, settings.leaseSeconds(), stopped, this::report);
+    quickDeaths = new QuickDeaths(client.warnings);
+    acks =
+        new AckRetries(
+            batch -> quickDeaths.acked(client.ack(batch)),
+            settings.leaseSeconds(),
+            stopped,
+            this::report);
     ackSender =
         new AckSender(group, acks, task -> new LoopThread(task, "queen-acks"), this::ackPauseMs);
+    heldAcks = new HeldAcks(ackSender);
     looping = new AtomicInteger(settings.threads());
     renewals =
         new ScheduledThreadPoolExecutor(
@@ -175,9 +191,12 @@ public final class Consumption implements AutoCloseable {
     return working.getCount() > 0;
   }
 
-  /** Why the last pop failed; empty again once a pop is answered. */
+  /**
+   * Why the loop takes no messages, for a health check: its last pop has failed, or all handlers
+   * hang beyond their time limit. Empty again once a pop is answered, or a handler ends.
+   */
   public Optional<RuntimeException> pollFailure() {
-    return Optional.ofNullable(pollFailure);
+    return overdue.standstill(settings.threads()).or(() -> Optional.ofNullable(pollFailure));
   }
 
   /** Waits until the loop has been closed and has ended. */
@@ -228,12 +247,14 @@ public final class Consumption implements AutoCloseable {
   }
 
   /**
-   * Begins to close, and returns at once. Polls end, running handlers finish, and the messages that
-   * no handler has begun go back to the broker.
+   * Begins to close, and returns at once. Polls end, finished messages are acked, running handlers
+   * finish, and the messages that no handler has begun go back to the broker.
    */
   public void stop() {
     stopped.countDown();
+    heldAcks.flush();
     dispatcher.close();
+    overdue.stop();
     workers.forEach(worker -> worker.hangup.request());
   }
 
@@ -302,6 +323,10 @@ public final class Consumption implements AutoCloseable {
       try {
         for (var turn = dispatcher.next(); turn != null; turn = dispatcher.next()) {
           take(turn);
+          if (overdue.holdsCallingThread()) {
+            overdue.standstill(settings.threads()).ifPresent(e -> LOG.error("{}", e.getMessage()));
+          }
+          overdue.awaitEnd();
         }
       } finally {
         if (looping.decrementAndGet() == 0) {
@@ -316,7 +341,7 @@ public final class Consumption implements AutoCloseable {
       try {
         var pop = turn instanceof Dispatcher.Job job ? dispatcher.run(job) : (Dispatcher.Pop) turn;
         if (pop != null) {
-          popJobs(paced(pop));
+          popJobs(withWaitingAcks(paced(pop)));
         }
       } catch (RuntimeException | Error e) {
         report(e);
@@ -334,14 +359,7 @@ public final class Consumption implements AutoCloseable {
         if (!popped.isEmpty()) {
           mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
           warnOfIdleThreads(popped.message(0));
-          boolean hasSuspect = popped.messages().stream().anyMatch(PoppedMessage::isSuspect);
-          if (!popped.leaseId().isEmpty() && (hasSuspect || dispatcher.isIsolating())) {
-            jobs = isolated(popped, sentNanos);
-          } else if (mode == DeliveryMode.SPAN) {
-            jobs = wholePop(popped, sentNanos);
-          } else {
-            jobs = sideBySide(popped, sentNanos);
-          }
+          jobs = jobsOf(popped, mode, renew(popped, sentNanos));
         }
       } catch (RuntimeException | Error e) {
         if (!isStopped()) {
@@ -381,6 +399,7 @@ public final class Consumption implements AutoCloseable {
         hangup.end();
       }
       if (result != null) {
+        quickDeaths.acked(result.acked());
         if (!result.repeated()) {
           acks.reportRefusal(result.acked());
         }
@@ -408,6 +427,11 @@ public final class Consumption implements AutoCloseable {
     return dispatcher.resized(pop);
   }
 
+  private Dispatcher.Pop withWaitingAcks(Dispatcher.Pop pop) {
+    var all = ackSender.joinedWith(pop.acks(), batch -> client.combines(batch, pop.request()));
+    return new Dispatcher.Pop(pop.request(), pop.forAllIdle(), all);
+  }
+
   private long ackPauseMs() {
     return client.pace.shortfallMs() == 0 ? 0 : withinLease(ACK_PAUSE_MS);
   }
@@ -428,21 +452,72 @@ public final class Consumption implements AutoCloseable {
     hasPopped = true;
   }
 
+  private List<Dispatcher.Job> jobsOf(PopResult popped, DeliveryMode mode, Renewal lease) {
+    boolean isLeased = !popped.leaseId().isEmpty();
+    var messages = isLeased ? withoutOverduePartitions(popped, lease) : popped.messages();
+    if (messages.isEmpty()) {
+      return List.of();
+    }
+    boolean hasSuspect = messages.stream().anyMatch(PoppedMessage::isSuspect);
+    if (isLeased && (hasSuspect || dispatcher.isIsolating())) {
+      return isolated(messages, lease);
+    }
+    if (mode == DeliveryMode.SPAN) {
+      return dispatcher.deal(messages).stream()
+          .map(part -> new Dispatcher.Job(() -> workAndAckTogether(part, lease)))
+          .toList();
+    }
+    return Dispatcher.independentParts(messages).stream()
+        .map(part -> new Dispatcher.Job(() -> workAndAckEach(part, lease)))
+        .toList();
+  }
+
+  private List<PoppedMessage> withoutOverduePartitions(PopResult popped, Renewal lease) {
+    var free = new ArrayList<PoppedMessage>(popped.size());
+    for (var part : Dispatcher.independentParts(popped.messages())) {
+      var end = overdue.endBefore(part.getFirst());
+      if (end == null) {
+        free.addAll(part);
+      } else {
+        giveBackLater(part, lease, end);
+      }
+    }
+    return free.size() == popped.size() ? popped.messages() : free;
+  }
+
+  /**
+   * Keeps messages leased until an overdue call ends, or for a few seconds. Given back at once,
+   * they would come again with every pop.
+   */
+  private void giveBackLater(List<PoppedMessage> part, Renewal lease, CompletableFuture<Void> end) {
+    var hold = heldAcks.begin(lease);
+    delivery(part, hold::add).oneByOne(() -> true);
+    lease.judged(part);
+    lease.settled(part.size());
+    if (isStopped()) {
+      hold.release();
+      return;
+    }
+    var limit =
+        new CompletableFuture<Void>()
+            .completeOnTimeout(null, withinLease(GIVE_BACK_DELAY_MS), TimeUnit.MILLISECONDS);
+    var ignored = CompletableFuture.anyOf(end, limit).thenRun(hold::release);
+  }
+
   /**
    * A job that runs a pop's first suspect while the loop holds no other message, so that a crash
    * counts against that one alone. The rest goes back, and so does all that arrives meanwhile.
    */
-  private List<Dispatcher.Job> isolated(PopResult popped, long sentNanos) {
-    var suspect = popped.messages().stream().filter(PoppedMessage::isSuspect).findFirst();
+  private List<Dispatcher.Job> isolated(List<PoppedMessage> messages, Renewal lease) {
+    var suspect = messages.stream().filter(PoppedMessage::isSuspect).findFirst();
     var parts =
-        popped.messages().stream()
+        messages.stream()
             .collect(
                 Collectors.partitioningBy(each -> suspect.filter(each::samePartition).isPresent()));
     long leaseNanos = TimeUnit.SECONDS.toNanos(settings.leaseSeconds());
-    var lease = renew(popped, sentNanos);
     boolean isAlone = false;
     try {
-      parts.get(false).forEach(other -> lease.messageJudged());
+      lease.judged(parts.get(false));
       handleAndAck(parts.get(false), () -> true);
       isAlone = suspect.isPresent() && dispatcher.isolate(leaseNanos);
       if (!isAlone) {
@@ -459,6 +534,10 @@ public final class Consumption implements AutoCloseable {
 
   /** A long job ends its isolation early, so that a hung one does not stop the other threads. */
   private Dispatcher.Pop workAlone(List<PoppedMessage> suspects, Renewal lease) {
+    LOG.warn(
+        "job {} of queue {} runs alone, because it may have crashed a worker",
+        suspects.getFirst().transactionId(),
+        suspects.getFirst().queue());
     long seconds = settings.leaseSeconds();
     var isolation = new CompletableFuture<Void>();
     var ignored =
@@ -477,7 +556,7 @@ public final class Consumption implements AutoCloseable {
   private void handleAndAck(List<PoppedMessage> messages, BooleanSupplier givesBack) {
     var batch = new AckBatch(group);
     if (!messages.isEmpty()) {
-      new Delivery(messages, handler, this::report, each -> each.addTo(batch)).oneByOne(givesBack);
+      delivery(messages, each -> each.addTo(batch)).oneByOne(givesBack);
     }
     if (batch.size() > 0) {
       acks.send(batch, false);
@@ -490,55 +569,44 @@ public final class Consumption implements AutoCloseable {
     return modes.size() == 1 ? modes.getFirst() : DeliveryMode.SPAN;
   }
 
-  /** One job for all messages of a pop, whose acks leave together. */
-  private List<Dispatcher.Job> wholePop(PopResult popped, long sentNanos) {
-    Supplier<Dispatcher.Pop> work =
-        () -> {
-          var verdicts = new ArrayList<Delivery.Verdict>(popped.size());
-          var delivery = new Delivery(popped.messages(), handler, this::report, verdicts::add);
-          try (var lease = renew(popped, sentNanos)) {
-            if (oneByOne) {
-              delivery.oneByOne(endOfWork(lease));
-            } else {
-              delivery.together(endOfWork(lease));
-            }
-          }
-          return popped.leaseId().isEmpty() ? null : settle(popped, verdicts);
-        };
-    return List.of(new Dispatcher.Job(work));
-  }
-
   /**
-   * Acks a whole pop; returns the pop that carries the acks, or null when they have been sent. Acks
-   * that go alone name every message, because earlier servers count only those as processed.
+   * Handles whole partitions of a pop; returns the pop that carries their acks, or null. Acks that
+   * go alone name every message, because earlier servers count only those as processed.
    */
-  private Dispatcher.Pop settle(PopResult popped, List<Delivery.Verdict> verdicts) {
-    boolean allCompleted = verdicts.stream().allMatch(each -> each.status() == AckStatus.COMPLETED);
-    var next = allCompleted ? popWith(new AckBatch(group).complete(popped.messages())) : null;
-    if (next != null) {
-      return next;
+  private Dispatcher.Pop workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
+    var hold = heldAcks.begin(lease);
+    if (oneByOne) {
+      delivery(part, hold::add).oneByOne(endOfWork(lease));
+    } else {
+      delivery(part, hold::add).together(endOfWork(lease));
+    }
+    var verdicts = hold.end();
+    lease.judged(part);
+    lease.settled(part.size());
+    if (verdicts.isEmpty() || part.getFirst().leaseId().isEmpty()) {
+      return null;
     }
     var batch = new AckBatch(group);
-    verdicts.forEach(each -> each.addTo(batch));
-    next = popWith(batch);
+    boolean allCompleted = verdicts.stream().allMatch(each -> each.status() == AckStatus.COMPLETED);
+    var next = allCompleted ? popWith(batch.complete(part)) : null;
     if (next == null) {
+      batch.clear();
+      verdicts.forEach(each -> each.addTo(batch));
+      next = popWith(batch);
+    }
+    if (next == null && (splitsPops || isStopped())) {
+      // At a stop, earlier acks of this part may be under way.
+      ackSender.put(new AckSender.Acks(verdicts, lease, 0, !isStopped()));
+    } else if (next == null) {
       acks.send(batch, false);
     }
     return next;
   }
 
-  /** A job for each independent part of a pop; the lease is renewed until the last ack. */
-  private List<Dispatcher.Job> sideBySide(PopResult popped, long sentNanos) {
-    var lease = renew(popped, sentNanos);
-    return Dispatcher.independentParts(popped.messages()).stream()
-        .map(part -> new Dispatcher.Job(() -> workOn(part, lease)))
-        .toList();
-  }
-
   /** Handles a part of a pop; returns the pop that carries the last message's ack, or null. */
-  private Dispatcher.Pop workOn(List<PoppedMessage> part, Renewal lease) {
+  private Dispatcher.Pop workAndAckEach(List<PoppedMessage> part, Renewal lease) {
     var next = new AtomicReference<Dispatcher.Pop>();
-    Consumer<Delivery.Verdict> ack =
+    Consumer<Verdict> ack =
         verdict -> {
           lease.messageJudged();
           if (verdict.message().equals(part.getLast())) {
@@ -547,18 +615,26 @@ public final class Consumption implements AutoCloseable {
             next.set(popWith(batch));
           }
           if (next.get() == null) {
-            ackSender.add(verdict, lease);
+            ackSender.put(new AckSender.Acks(List.of(verdict), lease, 1, part.size() == 1));
           } else {
-            lease.messageAcked();
+            lease.settled(1);
           }
         };
-    new Delivery(part, handler, this::report, ack).oneByOne(endOfWork(lease));
+    delivery(part, ack).oneByOne(endOfWork(lease));
     return next.get();
+  }
+
+  private Delivery delivery(List<PoppedMessage> messages, Consumer<Verdict> verdicts) {
+    Consumer<Verdict> watched = quickDeaths::judged;
+    return new Delivery(messages, handler, this::report, watched.andThen(verdicts));
   }
 
   /** The calling thread's next pop with these acks; null when they have to go by themselves. */
   private Dispatcher.Pop popWith(AckBatch batch) {
-    boolean mayCombine = client.combines(batch, settings.request()) && ackSender.isIdle();
+    boolean mayCombine =
+        client.combines(batch, settings.request())
+            && ackSender.isIdle()
+            && !overdue.holdsCallingThread();
     return mayCombine ? dispatcher.popWith(batch) : null;
   }
 
@@ -570,7 +646,7 @@ public final class Consumption implements AutoCloseable {
   }
 
   private BooleanSupplier endOfWork(Renewal lease) {
-    return () -> isStopped() || lease.isLost();
+    return () -> isStopped() || lease.isLost() || overdue.holdsCallingThread();
   }
 
   /** A listener that fails ends nothing. */

@@ -1,12 +1,11 @@
 package dev.queencell.client;
 
 import java.io.Serial;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /**
  * Gives messages of one pop to a handler, and tells their verdicts, so that only a message on which
@@ -14,25 +13,9 @@ import java.util.stream.Collectors;
  * partition, whose later messages come again; other partitions go on. Used by one thread.
  */
 final class Delivery {
-  private static final int FRAMES_MAX = 5;
-
   /** The loop has ended a handler's call, which is not the message's fault. */
   static final class CancelledException extends Exception {
     @Serial private static final long serialVersionUID = 1;
-  }
-
-  /** The ack that a message is due; {@code error} is null unless it failed. */
-  record Verdict(PoppedMessage message, AckStatus status, Throwable error) {
-    void addTo(AckBatch acks) {
-      if (status == AckStatus.COMPLETED) {
-        acks.add(message, status);
-      } else if (status == AckStatus.RETRY) {
-        acks.giveBack(message);
-      } else {
-        var delay = error instanceof RetryLaterException later ? later.delay() : null;
-        acks.addAlone(message, status, describe(error), delay);
-      }
-    }
   }
 
   private final List<PoppedMessage> messages;
@@ -59,10 +42,25 @@ final class Delivery {
     boolean suspect = messages.stream().anyMatch(message -> message.deliveryAttempt() > 1);
     if (leased && (suspect || messages.size() == 1 || stopped.getAsBoolean())) {
       oneByOne(stopped);
-    } else if (failureOf(messages) == null) {
+      return;
+    }
+    var failure = failureOf(messages);
+    if (failure == null) {
       messages.forEach(message -> tell(message, AckStatus.COMPLETED, null));
+    } else if (leased && failure instanceof TimeoutException && stopped.getAsBoolean()) {
+      retryAll(failure);
     } else if (leased) {
       oneByOne(stopped);
+    }
+  }
+
+  /** Counts the delivery, so that a batch whose handler hangs comes again one by one. */
+  private void retryAll(Throwable failure) {
+    var partitions = new HashSet<String>();
+    for (var message : messages) {
+      if (partitions.add(message.partitionId()) || message.delivery() != DeliveryMode.SPAN) {
+        tell(message, AckStatus.RETRY, failure);
+      }
     }
   }
 
@@ -91,6 +89,8 @@ final class Delivery {
     var failure = failureOf(List.of(message));
     if (failure instanceof CancelledException) {
       tell(message, AckStatus.RETRY, null);
+    } else if (failure instanceof PermanentFailureException) {
+      tell(message, AckStatus.DEAD_LETTER, PermanentFailureException.unwrapped(failure));
     } else {
       tell(message, failure == null ? AckStatus.COMPLETED : AckStatus.FAILED, failure);
     }
@@ -101,15 +101,6 @@ final class Delivery {
     verdicts.accept(new Verdict(message, status, error));
   }
 
-  /** The error and its innermost frames outside the JDK, for the dead letter. */
-  private static String describe(Throwable error) {
-    return Arrays.stream(error.getStackTrace())
-        .filter(frame -> !"java.base".equals(frame.getModuleName()))
-        .limit(FRAMES_MAX)
-        .map(frame -> "\n  at " + frame)
-        .collect(Collectors.joining("", error.toString(), ""));
-  }
-
   /** Calls the handler; returns what it threw, or null. */
   private Throwable failureOf(List<PoppedMessage> some) {
     try {
@@ -118,7 +109,8 @@ final class Delivery {
     } catch (CancelledException e) {
       return e;
     } catch (Throwable e) {
-      onFailure.accept(new IllegalStateException("handler failed: " + e, e));
+      var named = PermanentFailureException.unwrapped(e);
+      onFailure.accept(new IllegalStateException("handler failed: " + named, named));
       return e;
     } finally {
       // An interrupt that the handler left behind would fail the next handler, and the ack.

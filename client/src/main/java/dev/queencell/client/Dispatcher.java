@@ -12,10 +12,10 @@ import java.util.function.Supplier;
 /**
  * Tells each thread of a consume loop what to do next: run a job, or pop.
  *
- * <p>On a {@code span} queue every thread pops for itself. On a work queue one thread pops for all
- * that are idle, and takes no more jobs than these can begin at once, so that no message waits here
- * while another process is free. Only a pop's answer tells the queue's mode; until then, one pop
- * takes one message. While a suspect is {@linkplain #isolate isolated}, no pop begins. Thread-safe.
+ * <p>One thread pops for all that are idle, and takes no more jobs than these can begin at once, so
+ * that no message waits here while another process is free. Only a pop's answer tells the queue's
+ * mode; until then, one pop takes one message. While a suspect is {@linkplain #isolate isolated},
+ * no pop begins. Thread-safe.
  */
 final class Dispatcher {
   /** What a thread does next. */
@@ -37,6 +37,7 @@ final class Dispatcher {
   record Job(Supplier<Pop> work) implements Turn {}
 
   private final PopRequest request;
+  private final boolean splitsPops;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition turnReady = lock.newCondition();
   private final Condition jobEnded = lock.newCondition();
@@ -56,10 +57,11 @@ final class Dispatcher {
   /**
    * Makes a dispatcher.
    *
-   * @param splitsPops false where each thread pops for itself in every mode
+   * @param splitsPops false where each thread pops for itself, as for a handler of batches
    */
   Dispatcher(PopRequest request, boolean splitsPops) {
     this.request = request;
+    this.splitsPops = splitsPops;
     this.mode = splitsPops ? null : DeliveryMode.SPAN;
   }
 
@@ -74,6 +76,29 @@ final class Dispatcher {
       parts.computeIfAbsent(key, first -> new ArrayList<>()).add(message);
     }
     return parts.values();
+  }
+
+  /**
+   * Deals the partitions of a {@code span} queue's pop to the idle threads and the calling one. A
+   * thread gets several only if the request has named more partitions than that.
+   */
+  Collection<List<PoppedMessage>> deal(List<PoppedMessage> messages) {
+    int threads;
+    lock.lock();
+    try {
+      threads = splitsPops ? idleThreads + 1 : 1;
+    } finally {
+      lock.unlock();
+    }
+    if (threads == 1) {
+      return List.of(messages);
+    }
+    var hands = new LinkedHashMap<Integer, List<PoppedMessage>>();
+    int dealt = 0;
+    for (var part : independentParts(messages)) {
+      hands.computeIfAbsent(dealt++ % threads, first -> new ArrayList<>()).addAll(part);
+    }
+    return hands.values();
   }
 
   /** Waits for a turn; null once the dispatcher is closed and has no job left. */
@@ -116,7 +141,7 @@ final class Dispatcher {
   Pop resized(Pop pop) {
     lock.lock();
     try {
-      boolean isSized = pop.forAllIdle() && mode != DeliveryMode.SPAN;
+      boolean isSized = pop.forAllIdle() && (splitsPops || mode == null);
       return isSized ? pop(Math.max(1, idleThreads + 1 - jobs.size()), pop.acks()) : pop;
     } finally {
       lock.unlock();
@@ -177,12 +202,15 @@ final class Dispatcher {
   }
 
   private Pop pop(int threads, AckBatch acks) {
-    if (mode == DeliveryMode.SPAN) {
+    if (!splitsPops && mode != null) {
       return new Pop(request, false, acks);
     }
     poppingForAllIdle = true;
     if (mode == null) {
       return new Pop(request.atMost("batch", 1), true, acks);
+    }
+    if (mode == DeliveryMode.SPAN) {
+      return new Pop(request.atLeast("partitions", threads), true, acks);
     }
     var narrowed = request.atMost("partitions", threads);
     return new Pop(

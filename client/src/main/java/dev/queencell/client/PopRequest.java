@@ -110,6 +110,12 @@ public final class PopRequest {
     return own > 0 && own <= bound ? this : with(name, Integer.toString(bound));
   }
 
+  /** The same pop with a number raised to a bound, where a pop without the number has 1. */
+  PopRequest atLeast(String name, int bound) {
+    int own = value(name) == null ? 1 : Integer.parseInt(value(name));
+    return own >= bound ? this : with(name, Integer.toString(bound));
+  }
+
   /** A parameter's last value, which is the one that the broker takes; null when it has none. */
   private String value(String name) {
     int at = Math.max(target.lastIndexOf("?" + name + "="), target.lastIndexOf("&" + name + "="));

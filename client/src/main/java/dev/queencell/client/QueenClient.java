@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -425,14 +426,18 @@ public final class QueenClient implements Sender {
 
   /**
    * The same with a time limit for each call of the handler, or null for none. At the limit the
-   * handler is interrupted and counts as failed; the loop goes on even if the handler does not end.
+   * handler is interrupted and counts as failed; one that does not end keeps its thread of the
+   * loop.
    */
   public Consumption consume(
       Consumption.Settings settings, Duration timeLimit, Consumption.Handler handler) {
     return new Consumption(this, settings, timeLimit, watched(settings, handler), false);
   }
 
-  /** The same message by message. A payload that the codec can't read fails like its handler. */
+  /**
+   * The same message by message. A payload that the codec can't read becomes a dead letter at once,
+   * unless the codec throws a {@link RetryLaterException}.
+   */
   public <T> Consumption consume(
       Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
     return consume(settings, null, codec, handler);
@@ -469,7 +474,17 @@ public final class QueenClient implements Sender {
   }
 
   private static <T> Consumption.Handler decoding(Codec<T> codec, Message.Handler<T> handler) {
-    return one -> handler.handle(new Message<>(one.getFirst().decode(codec), one.getFirst()));
+    return one -> handler.handle(new Message<>(decoded(one.getFirst(), codec), one.getFirst()));
+  }
+
+  private static <T> T decoded(PoppedMessage message, Codec<T> codec) {
+    try {
+      return message.decode(codec);
+    } catch (RetryLaterException | PermanentFailureException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      throw new PermanentFailureException(e);
+    }
   }
 
   private Consumption.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {

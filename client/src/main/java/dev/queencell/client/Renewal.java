@@ -1,5 +1,6 @@
 package dev.queencell.client;
 
+import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +16,7 @@ import java.util.function.Supplier;
 final class Renewal implements AutoCloseable {
   private final AtomicInteger unacked;
 
-  /** Messages of a work queue whose acks may have left, so that a renewal need not find them. */
+  /** The {@link #parts} whose acks may have left, so that a renewal need not find them. */
   private final AtomicInteger judged = new AtomicInteger();
 
   /** Null for a pop that acked itself, and so has no lease. */
@@ -54,7 +55,7 @@ final class Renewal implements AutoCloseable {
             int renewed = lost ? 0 : extend.get().renewed();
             if (renewed == 0) {
               lost = true;
-            } else if (renewed < parts(popped) - judged.get()) {
+            } else if (renewed < parts(popped.messages()) - judged.get()) {
               broken = true;
             } else {
               confirmedNanos = sentNanos;
@@ -74,8 +75,8 @@ final class Renewal implements AutoCloseable {
   }
 
   /** The broker counts the partitions of a {@code span} queue, and the messages of a work queue. */
-  private static long parts(PopResult popped) {
-    return popped.messages().stream()
+  private static long parts(List<PoppedMessage> messages) {
+    return messages.stream()
         .map(message -> message.delivery() == DeliveryMode.SPAN ? message.partitionId() : message)
         .distinct()
         .count();
@@ -94,13 +95,18 @@ final class Renewal implements AutoCloseable {
     judged.incrementAndGet();
   }
 
+  /** The same for whole partitions of a {@code span} queue, or any messages of another. */
+  void judged(List<PoppedMessage> messages) {
+    judged.addAndGet((int) parts(messages));
+  }
+
   void ackRefused() {
     broken = true;
   }
 
-  /** Counts the ack of one message; the last one closes the renewal. */
-  void messageAcked() {
-    if (unacked.decrementAndGet() == 0) {
+  /** Counts messages that need no further renewal; the last one closes the renewal. */
+  void settled(int messages) {
+    if (unacked.addAndGet(-messages) == 0) {
       close();
     }
   }

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -14,10 +15,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Times the calls of a consume loop's handler. With a time limit each call has a thread of its own,
- * so that the loop can leave behind a handler that ignores its interrupt. Thread-safe.
+ * so that the loop can fail the job of a handler that ignores its interrupt. Thread-safe.
  */
 final class TimedHandler implements Consumption.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
+
+  /** A handler that takes longer to heed its interrupt is overdue. */
+  private static final Duration INTERRUPT_TIME = Duration.ofSeconds(1);
+
+  final OverdueCalls overdue = new OverdueCalls();
 
   private final Consumption.Handler handler;
   private final Duration limit;
@@ -42,6 +48,8 @@ final class TimedHandler implements Consumption.Handler {
 
   @Override
   public void handle(List<PoppedMessage> batch) throws Exception {
+    // Messages without a lease can't be given back, so they wait here.
+    overdue.awaitEnd();
     running.put(Thread.currentThread(), new Call(batch.getFirst(), System.nanoTime(), false));
     try {
       if (cancelled) {
@@ -65,14 +73,25 @@ final class TimedHandler implements Consumption.Handler {
               handler.handle(batch);
               return null;
             });
-    var thread = threads.newThread(call);
+    var end = new CompletableFuture<Void>();
+    var thread =
+        threads.newThread(
+            () -> {
+              call.run();
+              end.complete(null);
+            });
     thread.start();
     try {
       call.get(TimeUnit.NANOSECONDS.convert(limit), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof Exception thrown ? thrown : e;
     } catch (TimeoutException e) {
-      throw at(thread, "the job exceeded its time limit of " + limit.toMillis() + " ms");
+      var late = at(thread, "the job exceeded its time limit of " + limit.toMillis() + " ms");
+      call.cancel(true);
+      if (!thread.join(INTERRUPT_TIME)) {
+        overdue.add(batch, end);
+      }
+      throw late;
     } finally {
       call.cancel(true);
     }

@@ -17,9 +17,11 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -183,6 +185,38 @@ class ConsumerIT {
       assertEquals(2_000 - handled.size(), queen.depth("q", "").pending());
     }
     assertEquals(List.of(), failures);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void onePopServesAllIdleThreads(DeliveryMode mode) throws InterruptedException {
+    configure(mode);
+    var batch = new PushBatch();
+    for (int i = 0; i < 8; i++) {
+      batch.add(NewMessage.of("q", NUMBERS, i).partition("p" + i));
+    }
+    var leases = new CopyOnWriteArrayList<String>();
+    var begun = new CountDownLatch(8);
+    Message.Handler<Integer> handler =
+        message -> {
+          leases.add(message.popped().leaseId());
+          begun.countDown();
+          begun.await();
+        };
+    try (var _ =
+        queen.consume(Consumption.Settings.of("q", "g").withThreads(8), NUMBERS, handler)) {
+      Await.until("all threads but the popping one are idle", () -> idleThreads() == 7);
+      queen.push(batch);
+      begun.await();
+    }
+    // The first pop takes one message, and finds the mode.
+    assertEquals(2, Set.copyOf(leases).size());
+  }
+
+  private static long idleThreads() {
+    return Thread.getAllStackTraces().values().stream()
+        .filter(stack -> Arrays.toString(stack).contains("Dispatcher.next("))
+        .count();
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.client.ScriptedServer.Reply;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -125,6 +126,24 @@ class ConsumptionTest {
       }
     }
     assertEquals(3, refusals.get());
+  }
+
+  @Test
+  void anAckThatMeetsTheRateLimitAtAStopIsSentAgain() throws Exception {
+    var attempts = new AtomicInteger();
+    ScriptedServer.Script script =
+        request ->
+            request.target().endsWith("/ack/batch") && attempts.getAndIncrement() == 0
+                ? Reply.json(429, "{\"code\":\"rate_limited\"}")
+                : serve(request);
+    try (var server = new ScriptedServer(script);
+        var transport = new QueenTransport(server.url())) {
+      var own = new CompletableFuture<Consumption>();
+      var settings = Consumption.Settings.of("q", "g");
+      own.complete(transport.client(Caller.ANONYMOUS).consume(settings, _ -> own.get().stop()));
+      own.get().await();
+      assertEquals(2, attempts.get());
+    }
   }
 
   @ParameterizedTest

@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,6 +31,7 @@ class MisbehavingJobIT {
 
   private static final PopRequest POP = PopRequest.fromQueue("q").partitions(9).waitUpTo(20_000);
   private static final QueueOptions SHARED = QueueOptions.UNCHANGED.delivery(DeliveryMode.SHARED);
+  private static final Duration SHORT = Duration.ofSeconds(1);
   private static final Duration LONG = Duration.ofHours(1);
 
   private final QueenTransport transport = new QueenTransport(BROKER.get().awaitReady());
@@ -55,13 +59,128 @@ class MisbehavingJobIT {
   }
 
   @Test
-  void aHandlerThatIgnoresItsInterruptFailsAtItsTimeLimitAndFreesItsThread() {
+  void aHandlerThatIgnoresItsInterruptFailsAtItsTimeLimitAndKeepsItsThread() {
     queue(SHARED.retryLimit(0), "a", "b");
-    try (var _ =
-        queen.consume(
-            settings, Duration.ofMillis(100), Codec.TEXT, _ -> never.acquireUninterruptibly())) {
-      assertEquals(
-          2, errorsAtTheEnd().stream().filter(text -> text.contains("time limit")).count());
+    try (var log = new LibraryLog();
+        var loop =
+            queen.consume(settings, SHORT, Codec.TEXT, _ -> never.acquireUninterruptibly())) {
+      Await.until("the first job has failed", () -> queen.depth("q", "").pending() == 1);
+      assertTrue(loop.pollFailure().orElseThrow().getMessage().contains("hang"));
+      Await.until("it is logged", () -> log.count("all 1 handlers of queue q hang") == 1);
+      assertEquals(0, queen.depth("q", "").processing());
+      never.release(2);
+      assertTrue(errorsAtTheEnd().getLast().contains("time limit"));
+      assertTrue(loop.pollFailure().isEmpty());
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SPAN", "ORDERED"})
+  void noJobOvertakesTheOverdueHandlerOfItsPartition(DeliveryMode mode) {
+    queue(QueueOptions.UNCHANGED.delivery(mode).retryLimit(0));
+    List.of("a", "b").forEach(job -> queen.send(NewMessage.of("q", job).partition("p")));
+    var ended = new CopyOnWriteArrayList<String>();
+    Message.Handler<String> handler =
+        job -> {
+          if (job.payload().equals("a")) {
+            never.acquireUninterruptibly();
+          }
+          ended.add(job.payload());
+        };
+    try (var loop = queen.consume(settings.withThreads(2), SHORT, Codec.TEXT, handler)) {
+      Await.until(
+          "the next job is leased",
+          () -> queen.depth("q", "").equals(new QueueDepth(1, 1, Map.of("p", 1L))));
+      queen.send(NewMessage.of("q", "other").partition("other"));
+      Await.until("another partition goes on", () -> ended.contains("other"));
+      assertTrue(loop.pollFailure().isEmpty());
+      never.release();
+      Await.until("the partition goes on", () -> ended.contains("b"));
+    }
+    assertEquals(List.of("other", "a", "b"), ended);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aBatchWhoseHandlerHangsComesAgainOneByOne(DeliveryMode mode) {
+    queue(QueueOptions.UNCHANGED.delivery(mode).retryLimit(0), "a", "b");
+    var handled = ConcurrentHashMap.<String>newKeySet();
+    Consumption.Handler handler =
+        batch -> {
+          if (batch.size() > 1) {
+            never.acquireUninterruptibly();
+          } else {
+            handled.add(batch.getFirst().partition());
+          }
+        };
+    try (var loop = queen.consume(settings, SHORT, handler)) {
+      Await.until("the batch is overdue", () -> loop.pollFailure().isPresent());
+      never.release();
+      Await.until("both are handled", () -> handled.size() == 2);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aStopAcksTheFinishedJobsWhileAnotherHangs(DeliveryMode mode) {
+    queue(QueueOptions.UNCHANGED.delivery(mode));
+    List.of("a", "b", "c", "hang", "d").forEach(job -> queen.send(NewMessage.of("q", job)));
+    Message.Handler<String> handler = job -> never.acquire(job.payload().equals("hang") ? 1 : 0);
+    try (var loop = queen.consume(settings, Codec.TEXT, handler)) {
+      Await.until("the handler hangs", never::hasQueuedThreads);
+      loop.stop();
+      Await.until("three are acked", () -> queen.depth("q", "").pending() == 2);
+      never.release();
+    }
+    var rest = queen.pop(POP);
+    assertEquals(List.of(1, 1), List.of(rest.size(), rest.message(0).deliveryAttempt()));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aPermanentFailureAndAnUnreadablePayloadGetNoRetry(DeliveryMode mode) {
+    queue(QueueOptions.UNCHANGED.delivery(mode).retryDelayMs(3_600_000));
+    for (var json : List.of("1", "{}", "2", "3")) {
+      queen.send(NewMessage.of("q", Codec.JSON_TEXT, json));
+    }
+    var handled = new CopyOnWriteArrayList<Integer>();
+    Message.Handler<Integer> handler =
+        job -> {
+          handled.add(job.payload());
+          if (job.payload() == 2) {
+            var cause = new IllegalStateException("wrapped", new IOException("disk full"));
+            throw new PermanentFailureException("no such customer", cause);
+          }
+        };
+    try (var _ = queen.consume(settings, Codec.json(Integer.class), handler)) {
+      var errors = errorsAtTheEnd().stream().sorted().toList();
+      assertEquals(2, errors.size());
+      assertTrue(errors.getFirst().startsWith("com.fasterxml.jackson"), errors.getFirst());
+      assertTrue(
+          errors.getLast().matches("(?s).*no such customer\n  at .*\nCaused by: .*disk full\n.*"),
+          errors.getLast());
+    }
+    assertEquals(List.of(1, 2, 3), handled);
+  }
+
+  @Test
+  void aJobThatDiesWithoutABackoffIsLoggedOnce() {
+    queue(SHARED);
+    Message.Handler<String> failing =
+        _ -> {
+          throw new IllegalStateException("the database is down");
+        };
+    try (var log = new LibraryLog();
+        var _ = queen.consume(settings, Codec.TEXT, failing)) {
+      // On a busy machine, a retry may take as long as a backoff.
+      Await.until(
+          "a job dies quickly",
+          () -> {
+            queue(SHARED, "a", "b");
+            errorsAtTheEnd();
+            return log.count("declare a backoff") > 0;
+          });
+      assertEquals(1, log.count("declare a backoff"));
     }
   }
 

@@ -1,0 +1,70 @@
+package dev.queencell.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Verdicts that a consume loop keeps for later, such as those of a {@code span} batch until its
+ * last message is handled. A stop sends them at once, because the process may not live to see the
+ * running handlers end. Thread-safe.
+ */
+final class HeldAcks {
+  private final AckSender sender;
+  private final Set<Hold> open = ConcurrentHashMap.newKeySet();
+
+  HeldAcks(AckSender sender) {
+    this.sender = sender;
+  }
+
+  /** Begins to hold verdicts of one lease, until {@link Hold#end} or {@link Hold#release}. */
+  Hold begin(Renewal lease) {
+    var hold = new Hold(lease);
+    open.add(hold);
+    return hold;
+  }
+
+  /** Sends all that is held by now. */
+  void flush() {
+    open.forEach(Hold::flush);
+  }
+
+  /** The verdicts of some messages of one pop. */
+  final class Hold {
+    private final Renewal lease;
+    private List<Verdict> verdicts = new ArrayList<>();
+
+    private Hold(Renewal lease) {
+      this.lease = lease;
+    }
+
+    synchronized void add(Verdict verdict) {
+      verdicts.add(verdict);
+    }
+
+    /** Ends the hold, and returns the verdicts that have not been sent. */
+    List<Verdict> end() {
+      open.remove(this);
+      return take();
+    }
+
+    /** Ends the hold, and sends its verdicts. */
+    void release() {
+      flush();
+      open.remove(this);
+    }
+
+    private synchronized void flush() {
+      if (!verdicts.isEmpty()) {
+        sender.add(new AckSender.Acks(take(), lease, 0, false));
+      }
+    }
+
+    private synchronized List<Verdict> take() {
+      var taken = verdicts;
+      verdicts = new ArrayList<>();
+      return taken;
+    }
+  }
+}

@@ -1,0 +1,30 @@
+package dev.queencell.client;
+
+import java.io.Serial;
+
+/** Thrown by a handler to make its message a dead letter at once, without a retry. */
+public final class PermanentFailureException extends RuntimeException {
+  @Serial private static final long serialVersionUID = 1;
+
+  public PermanentFailureException(String reason) {
+    super(reason);
+  }
+
+  public PermanentFailureException(String reason, Throwable cause) {
+    super(reason, cause);
+  }
+
+  /** Marks another exception as permanent. Logs and the dead letter name that exception. */
+  public PermanentFailureException(Throwable cause) {
+    super(null, cause);
+  }
+
+  /** The exception that {@code thrown} only marks as permanent, or else {@code thrown}. */
+  static Throwable unwrapped(Throwable thrown) {
+    boolean onlyMarks =
+        thrown instanceof PermanentFailureException
+            && thrown.getMessage() == null
+            && thrown.getCause() != null;
+    return onlyMarks ? thrown.getCause() : thrown;
+  }
+}

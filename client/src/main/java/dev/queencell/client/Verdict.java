@@ -1,0 +1,46 @@
+package dev.queencell.client;
+
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * The ack that a message is due.
+ *
+ * @param error null for a message that was completed, or is given back without having run
+ */
+record Verdict(PoppedMessage message, AckStatus status, Throwable error) {
+  private static final int FRAMES_MAX = 5;
+
+  void addTo(AckBatch acks) {
+    if (status == AckStatus.RETRY && error == null) {
+      acks.giveBack(message);
+    } else if (status == AckStatus.COMPLETED || status == AckStatus.RETRY) {
+      acks.add(message, status);
+    } else {
+      var delay = error instanceof RetryLaterException later ? later.delay() : null;
+      acks.addAlone(message, status, errorText(), delay);
+    }
+  }
+
+  /** The root cause comes last, since the text before the first frame is the signature. */
+  private String errorText() {
+    Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    var root = error;
+    while (root.getCause() != null && seen.add(root)) {
+      root = root.getCause();
+    }
+    return withFrames(error) + (seen.isEmpty() ? "" : "\nCaused by: " + withFrames(root));
+  }
+
+  /** An error and its innermost frames outside the JDK. */
+  private static String withFrames(Throwable error) {
+    return Arrays.stream(error.getStackTrace())
+        .filter(frame -> !"java.base".equals(frame.getModuleName()))
+        .limit(FRAMES_MAX)
+        .map(frame -> "\n  at " + frame)
+        .collect(Collectors.joining("", error.toString(), ""));
+  }
+}
