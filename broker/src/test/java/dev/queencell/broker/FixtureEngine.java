@@ -123,6 +123,9 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
+  public void requireStorage(UUID tenant, QueueCaps caps) {}
+
+  @Override
   public KnownQueues knownQueues(UUID tenant) {
     return KnownQueues.NONE;
   }

@@ -71,9 +71,4 @@ public record TraceContext(String parent, String state) {
   public TraceContext withoutState() {
     return new TraceContext(parent, "");
   }
-
-  /** The bytes that a request's state adds to its items, at most. */
-  public long stateBytes(long items) {
-    return Math.min(items, ITEMS_WITH_STATE_MAX) * state.length();
-  }
 }

@@ -133,9 +133,9 @@ class DensityIT {
     Await.until("the lower cap blocks", DEADLINE, () -> bench.number(blocked) == 1);
     Await.until("its quota is shown", DEADLINE, () -> page("").contains("cluster=\"store1\""));
     assertTrue(page("?tenants=all").contains("cluster=\"store2\""));
-    assertEquals(403, push("store1", "q", "p"));
+    Await.until("the broker refuses", DEADLINE, () -> push("store1", "q", "p") == 403);
     assertEquals(201, push("store2", "q", "p"));
-    // A new proxy has no estimate for the tenant: only the broker can tell it of the deletion.
+    // The tenant is not in use at a new proxy: only the broker can tell it of the deletion.
     bench.closeProxies();
     proxy = bench.proxy(QUICK);
     awaitRounds(2);
@@ -144,20 +144,14 @@ class DensityIT {
     assertEquals(1, bench.number("SELECT count(deleted_at) FROM queen_proxy.queues" + own));
   }
 
-  /** Repeats the cycle, since a round that sees the full queue would hide the fault. */
   @Test
-  void aQueueThatWasFilledAndDeletedBetweenTwoRoundsUsesNoQuota() throws Exception {
+  void aRefusalBeginsAndEndsWithoutAnInventory() throws Exception {
     provision("brief", 1);
-    sql("UPDATE plans SET max_retained_bytes = 1000 WHERE code = 'brief'");
-    proxy = bench.proxy(QUICK);
-    var body = "{\"items\":[{\"queue\":\"q\",\"payload\":\"%s\"}]}".formatted("x".repeat(1000));
-    for (int cycle = 0; cycle < 4; cycle++) {
-      awaitRounds(2);
-      Await.until(
-          "there is room",
-          () -> call("brief1", "POST", "/api/v1/push").body(body).send().status() == 201);
-      assertEquals(200, call("brief1", "DELETE", "/api/v1/resources/queues/q").send().status());
-    }
+    sql("UPDATE plans SET max_retained_bytes = 100 WHERE code = 'brief'");
+    proxy = bench.proxy(Map.of("QUEEN_PROXY_RECONCILE_MS", "3600000"));
+    Await.until("the quota is used up", DEADLINE, () -> push("brief1", "q", "p") == 403);
+    assertEquals(200, call("brief1", "DELETE", "/api/v1/resources/queues/q").send().status());
+    Await.until("there is room", DEADLINE, () -> push("brief1", "q", "p") == 201);
   }
 
   @Test

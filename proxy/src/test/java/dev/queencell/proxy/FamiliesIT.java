@@ -145,6 +145,11 @@ class FamiliesIT extends EdgeFixture {
             riders(PUT, CANCEL),
             riders(GET, SCHEDULE),
             batch("timers", SCHEDULE),
+            call("PUT", "/api/v1/kv/n/k").body("{\"value\":1,\"forever\":true}").send(),
+            post("locks", "[{'op':'acquire','name':'l','ttlSeconds':9}]"),
+            post(
+                "traces",
+                "{'transactionId':'t','partitionId':'%s','data':1}".formatted(UUID.randomUUID())),
             push(tenant, ONE))) {
       assertRefused(403, "storage_quota_exceeded", answer);
     }
@@ -267,6 +272,7 @@ class FamiliesIT extends EdgeFixture {
     var sizes = holdings.valueStream().filter(JsonNode::isNumber).mapToLong(JsonNode::longValue);
     assertEquals(account().at("/usage/retained_bytes").longValue(), sizes.sum());
     assertEquals(2, holdings.get("queues").size());
+    Await.until("the broker tells", () -> pushTo("orders", "p").error().contains("completed"));
     var told = pushTo("orders", "p").error();
     for (var part : List.of("completed messages ", "backlog ", "state ", "timers ", "'mails' ")) {
       assertTrue(told.contains(part), told);

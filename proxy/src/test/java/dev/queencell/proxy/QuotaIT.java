@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,21 +29,10 @@ class QuotaIT extends EdgeFixture {
 
   @TempDir private Path folder;
 
-  private volatile String queues = "";
-
   @BeforeEach
   void prepare() {
     bench.broker.reset();
-    queues = "";
-    bench.broker.answerWith(
-        (ctx, seen) -> {
-          if (seen.pathAndQuery().startsWith("/api/v1/resources/queues?")) {
-            boolean mine = seen.header("x-queen-tenant").contains(tenant.brokerTenantUuid());
-            RecordingBroker.json(ctx, 200, "{\"queues\":[" + (mine ? queues : "") + "]}");
-          } else {
-            usual(ctx, seen);
-          }
-        });
+    bench.broker.answerWith(QuotaIT::usual);
   }
 
   private static void usual(io.javalin.http.Context ctx, RecordingBroker.Seen seen)
@@ -52,11 +42,6 @@ class QuotaIT extends EdgeFixture {
     } else {
       RecordingBroker.json(ctx, 200, "{\"messages\":[]}");
     }
-  }
-
-  private static String queue(String name, int partitions, Long retainedBytes) {
-    return "{\"name\":\"%s\",\"partitions\":%d,\"retainedBytes\":%s}"
-        .formatted(name, partitions, retainedBytes);
   }
 
   private EdgeClient.Answer push() {
@@ -75,97 +60,36 @@ class QuotaIT extends EdgeFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void overTheStorageCapPushesStopAndTheRestGoesOnUntilNineTenths(boolean enforce) {
+  void theBrokerIsToldTheStorageQuotaAndItsRefusalIsCounted(boolean enforce) {
     tenant = state.tenant("bench");
     state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
-    queues = queue("q", 1, 1001L);
+    bench.broker.answerWith(
+        (ctx, seen) -> {
+          ctx.header(PlanHeaders.LIMITED, "max_retained_bytes");
+          var told = seen.header(PlanHeaders.RETAINED_BYTES_MAX);
+          RecordingBroker.json(ctx, 403, "{\"error\":\"full at %s\"}".formatted(told));
+        });
     var settings = new java.util.TreeMap<>(QUICK);
     settings.put("QUEEN_PROXY_ENFORCE", Boolean.toString(enforce));
     proxy = bench.proxy(settings);
-    awaitPush(403, "storage_quota_exceeded");
-    assertEquals(200, call("GET", "/api/v1/pop/queue/q").send().status());
-    assertEquals(200, call("DELETE", "/api/v1/resources/queues/x").send().status());
-    assertEquals(403, call("POST", "/api/v1/messages/p/t/retry").send().status());
-    queues = queue("q", 1, 950L);
-    double rounds = rounds();
-    Await.until("it was looked at again", () -> rounds() > rounds + 2);
-    assertEquals("storage_quota_exceeded", push().code(), "95 % is still blocked");
-    queues = queue("q", 1, null);
-    double unsaid = rounds();
-    Await.until("it was looked at again", () -> rounds() > unsaid + 2);
-    assertEquals("storage_quota_exceeded", push().code(), "no number changes nothing");
-    queues = queue("q", 1, 900L);
-    awaitPush(201, null);
-  }
 
-  private double rounds() {
-    return EdgeBench.metric(proxy, "queencell_proxy_reconcile_rounds");
-  }
-
-  @Test
-  void whatIsOnItsWayCountsBeforeTheBrokerSaysSo() {
-    tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"max_retained_bytes\": 10}");
-    proxy = bench.proxy(Map.of());
-    for (int i = 0; i < 10; i++) {
-      assertEquals(201, push().status(), "byte " + (i + 1));
-    }
     var refused = push();
-    assertEquals(403, refused.status());
+
     assertEquals("storage_quota_exceeded", refused.code());
-  }
-
-  @Test
-  void theTraceStateOfARequestTakesRoom() {
-    tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"max_retained_bytes\": 10}");
-    proxy = bench.proxy(Map.of());
-    var traced =
-        call("POST", "/api/v1/push")
-            .header("traceparent", "00-" + "1".repeat(32) + "-" + "2".repeat(16) + "-01")
-            .header("tracestate", "vendor=12");
-    assertEquals(201, traced.body(ONE_FOR_Q).send().status());
-    assertEquals("storage_quota_exceeded", push().code());
-  }
-
-  @Test
-  void duplicatesTakeNoRoom() {
-    tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"max_retained_bytes\": 2}");
-    bench.broker.answerWith(
-        (ctx, seen) -> RecordingBroker.json(ctx, 201, "[{\"status\":\"duplicate\"}]"));
-    proxy = bench.proxy(Map.of());
-    for (int i = 0; i < 20; i++) {
-      assertEquals(201, push().status());
-    }
-  }
-
-  /** A refused push gives the new proxy nothing to remember the cluster by. */
-  @Test
-  void aBlockThatAProxyFoundEndsThoughNothingButPushesCome() {
-    tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
-    queues = queue("q", 1, 5000L);
-    proxy = bench.proxy(QUICK);
-    awaitPush(403, "storage_quota_exceeded");
-    bench.closeProxies();
-    proxy = bench.proxy(QUICK);
-    assertEquals("storage_quota_exceeded", push().code());
-    queues = queue("q", 1, 100L);
-    awaitPush(201, null);
+    assertEquals("full at [1000]", refused.error());
+    Await.until("it is counted", () -> bench.refusals(tenant, "storage") == 1);
   }
 
   @Test
   void aBlockOutlivesTheProxyAndTheAbsenceOfTheTenantState() throws Exception {
     tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
-    queues = queue("q", 1, 5000L);
+    state.overrides(tenant, "{\"monthly_msgs_quota\": 1}");
     proxy = bench.proxy(QUICK);
-    awaitPush(403, "storage_quota_exceeded");
+    awaitPush(403, "quota_exceeded");
     bench.closeProxies();
     var spool = Map.of("QUEEN_PROXY_SPOOL_DIR", folder.resolve("spool").toString());
     proxy = bench.proxy(spool);
-    assertEquals("storage_quota_exceeded", push().code());
+    assertEquals("quota_exceeded", push().code());
     assertEquals(200, call("GET", "/api/v1/pop/queue/q").send().status());
     var suspended = state.tenant("bench");
     assertEquals(200, get(suspended).status());
@@ -177,7 +101,7 @@ class QuotaIT extends EdgeFixture {
     state.process().pause();
     try {
       proxy = bench.proxy(spool);
-      assertEquals("storage_quota_exceeded", push().code());
+      assertEquals("quota_exceeded", push().code());
       assertEquals(200, call("GET", "/api/v1/pop/queue/q").send().status(), "known keys work");
       assertEquals("cluster_suspended", get(suspended).code());
       assertEquals(502, get(new TenantState.Tenant("other", "", "", "", "qk_x_y")).status());
@@ -193,7 +117,7 @@ class QuotaIT extends EdgeFixture {
   @Test
   void theMonthIsUsedUpByWhatTheBrokerTook() {
     tenant = state.tenant("bench");
-    state.overrides(tenant, "{\"monthly_msgs_quota\": 10, \"max_retained_bytes\": 1000}");
+    state.overrides(tenant, "{\"monthly_msgs_quota\": 10}");
     proxy = bench.proxy(QUICK);
     for (int i = 0; i < 9; i++) {
       assertEquals(201, push().status());
@@ -205,11 +129,7 @@ class QuotaIT extends EdgeFixture {
     assertTrue(refused.contains("monthly_msgs_quota"), refused);
     assertTrue(refused.contains(YearMonth.now(ZoneOffset.UTC).plusMonths(1).toString()), refused);
     assertEquals(200, call("GET", "/api/v1/pop/queue/q").send().status());
-    queues = queue("q", 1, 2000L);
-    awaitPush(403, "storage_quota_exceeded");
-    queues = queue("q", 1, 1L);
-    awaitPush(403, "quota_exceeded");
-    state.overrides(tenant, "{\"monthly_msgs_quota\": 10000, \"max_retained_bytes\": 1000}");
+    state.overrides(tenant, "{\"monthly_msgs_quota\": 10000}");
     awaitPush(201, null);
   }
 

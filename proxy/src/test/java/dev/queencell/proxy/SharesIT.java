@@ -179,15 +179,6 @@ class SharesIT extends EdgeFixture {
     assertRefused(401, "unauthorized", answer(pop));
   }
 
-  @Test
-  void aStorageBlockRefusesTraces() {
-    state.overrides(tenant, "{\"max_retained_bytes\": 10}");
-    var trace = "{\"data\":\"more than ten bytes\"}";
-
-    assertTrue(post("traces", trace).status() < 300);
-    assertRefused(403, "storage_quota_exceeded", post("traces", trace));
-  }
-
   private static String operations(String list) {
     return "{\"operations\":[" + list + "]}";
   }

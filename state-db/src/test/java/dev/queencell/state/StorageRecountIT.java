@@ -1,6 +1,7 @@
 package dev.queencell.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.Holdings;
@@ -61,6 +62,15 @@ class StorageRecountIT {
     blocksAt(cluster, 200);
     migrate();
     assertTrue(blocksAt(cluster, 1001));
+  }
+
+  @Test
+  void proxiesAreToldUntilTheFirstMeasurement() throws Exception {
+    var cluster = upgraded("waiting", 10L);
+    var path = "/api/edge/clusters/by-id/" + cluster;
+    assertTrue(state.edge("GET", path, null).body().path("awaits_recount").asBoolean(false));
+    blocksAt(cluster, 20);
+    assertFalse(state.edge("GET", path, null).body().has("awaits_recount"));
   }
 
   @Test

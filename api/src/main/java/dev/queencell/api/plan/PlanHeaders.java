@@ -37,10 +37,7 @@ public final class PlanHeaders {
   /** {@link PlanLimit#MAX_OPEN_MESSAGES}, with a pop. */
   public static final String OPEN_MESSAGES_MAX = "x-queen-max-open-messages";
 
-  /**
-   * {@link PlanLimit#MAX_RETAINED_BYTES}, with a pop or a write: it bounds the broker's own copies
-   * of messages.
-   */
+  /** {@link PlanLimit#MAX_RETAINED_BYTES}, with a pop or a write, also in shadow mode. */
   public static final String RETAINED_BYTES_MAX = "x-queen-max-retained-bytes";
 
   /**

@@ -87,6 +87,14 @@ public interface Engine extends AutoCloseable {
   CompletableFuture<Void> startCapCheck(
       UUID tenant, List<Destination> destinations, QueueCaps caps);
 
+  /**
+   * Applies the storage quota to a request that does not reach the writer. May block for a second,
+   * and goes by the last verdict while the database is away.
+   *
+   * @throws dev.queencell.platform.HttpProblem 403 for a tenant that has used up its quota
+   */
+  void requireStorage(UUID tenant, QueueCaps caps);
+
   /** A tenant's queues as far as memory knows, also while the database is away. Does not wait. */
   KnownQueues knownQueues(UUID tenant);
 

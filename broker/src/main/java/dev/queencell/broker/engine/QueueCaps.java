@@ -6,9 +6,9 @@ import dev.queencell.platform.HttpProblem;
 import java.util.function.UnaryOperator;
 
 /**
- * The caps on queues and partitions under which one request runs, and the cap that it has exceeded.
- * They come from the request and not from the stored {@link TenantLimits}: an operator's direct
- * request has no caps, and a broker without tenancy stores no limits. Thread-safe.
+ * The caps on queues and partitions and the storage quota under which one request runs, and the cap
+ * that it has exceeded. They come from the request and not from the stored {@link TenantLimits}: an
+ * operator's direct request has none, and a broker without tenancy stores no limits. Thread-safe.
  */
 public final class QueueCaps {
   /** Spooled messages and the broker's own copies may fill so many times the cap on partitions. */
@@ -25,35 +25,50 @@ public final class QueueCaps {
   public final int queuesMax;
   public final int partitionsMax;
 
+  /**
+   * The storage quota, which also holds in shadow mode; {@link TenantLimits#UNLIMITED} for none.
+   */
+  public final long retainedBytesMax;
+
   /** False in shadow mode, where a request over a cap is only reported. */
   public final boolean isEnforced;
 
   private volatile PlanLimit exceeded;
 
-  private QueueCaps(int queuesMax, int partitionsMax, boolean isEnforced) {
+  private QueueCaps(int queuesMax, int partitionsMax, long retainedBytesMax, boolean isEnforced) {
     this.queuesMax = queuesMax;
     this.partitionsMax = partitionsMax;
+    this.retainedBytesMax = retainedBytesMax;
     this.isEnforced = isEnforced;
   }
 
   public static QueueCaps enforced(int queuesMax, int partitionsMax) {
-    return new QueueCaps(queuesMax, partitionsMax, true);
+    return new QueueCaps(queuesMax, partitionsMax, TenantLimits.UNLIMITED, true);
   }
 
   /** The caps in a request's headers. Enforced caps take precedence over those of shadow mode. */
   public static QueueCaps of(UnaryOperator<String> headers) {
     var caps =
-        enforced(
+        new QueueCaps(
             PlanHeaders.limit(headers, PlanHeaders.QUEUES_MAX),
-            PlanHeaders.limit(headers, PlanHeaders.PARTITIONS_MAX));
+            PlanHeaders.limit(headers, PlanHeaders.PARTITIONS_MAX),
+            TenantLimits.retainedBytesMax(headers),
+            true);
     return caps.isUnlimited()
         ? new QueueCaps(
             PlanHeaders.limit(headers, PlanHeaders.SHADOW_QUEUES_MAX),
             PlanHeaders.limit(headers, PlanHeaders.SHADOW_PARTITIONS_MAX),
+            caps.retainedBytesMax,
             false)
         : caps;
   }
 
+  /** The same storage quota without caps on queues and partitions. */
+  public QueueCaps onlyStorage() {
+    return new QueueCaps(PlanHeaders.NO_LIMIT, PlanHeaders.NO_LIMIT, retainedBytesMax, true);
+  }
+
+  /** Whether queues and partitions are without a cap. */
   public boolean isUnlimited() {
     return queuesMax == PlanHeaders.NO_LIMIT && partitionsMax == PlanHeaders.NO_LIMIT;
   }

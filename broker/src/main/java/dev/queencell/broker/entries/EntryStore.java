@@ -73,8 +73,9 @@ public final class EntryStore {
   }
 
   /** Like {@link #ride}, without blocking. */
-  public CompletableFuture<Boolean> start(UUID tenant, TransactionParticipant participant) {
-    return transactions.start(tenant, participant, QueueCaps.NONE);
+  public CompletableFuture<Boolean> start(
+      UUID tenant, TransactionParticipant participant, QueueCaps caps) {
+    return transactions.start(tenant, participant, caps);
   }
 
   /**

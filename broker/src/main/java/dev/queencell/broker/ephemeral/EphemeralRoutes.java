@@ -69,7 +69,12 @@ public final class EphemeralRoutes implements AutoCloseable {
     var pausable =
         api.guarded(_ -> maintenance.refuseIfPaused(Switches.Kind.EPHEMERAL, "ephemeral queues"))
             .wrapped(this::served);
-    pausable.post(BASE + "push", posted(this::push));
+    pausable.post(
+        BASE + "push",
+        request -> {
+          api.engine().requireStorage(request.tenant(), request.exchange.caps());
+          return posted(this::push).apply(request);
+        });
     pausable.get(BASE + "pop", this::pop);
     pausable.post(BASE + "ack", posted(this::acknowledge));
     pausable.post(BASE + "configure", posted(this::configure));

@@ -239,7 +239,7 @@ public final class KvRoutes {
           batch::reservePages,
           _ -> {
             hold(batch.share());
-            exchange.then(store.start(tenant, batch), respond, this::refuse);
+            exchange.then(store.start(tenant, batch, exchange.caps()), respond, this::refuse);
           },
           this::refuse);
     }
@@ -254,7 +254,7 @@ public final class KvRoutes {
     private Written awaitLocks(UUID tenant, List<Fields> asked) {
       var batch = new LockBatch(store, tenant, asked);
       hold(store.share(tenant, batch.readsHolders()));
-      while (!store.ride(tenant, batch)) {
+      while (!store.ride(tenant, batch, exchange.caps())) {
         try (var search = store.share(tenant, true)) {
           batch.searchSlots(search.bytes());
         }

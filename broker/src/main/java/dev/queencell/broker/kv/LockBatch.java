@@ -65,6 +65,11 @@ final class LockBatch implements TransactionParticipant {
   }
 
   @Override
+  public boolean needsQuota() {
+    return operations.stream().anyMatch(one -> one.op().equals("acquire"));
+  }
+
+  @Override
   public List<EntryKey> keys() {
     return operations.stream()
         .flatMap(one -> one.slots().stream().map(slot -> key(one, slot)))

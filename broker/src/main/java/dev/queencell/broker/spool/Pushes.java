@@ -143,6 +143,7 @@ public final class Pushes implements AutoCloseable {
     if (engine.disk().refuses(tenant)) {
       throw EngineUnavailableException.diskFull();
     }
+    engine.requireStorage(tenant, caps);
     if (paused.getAsBoolean()) {
       checkCaps(tenant, items, caps);
       var outcomes = spoolAll(tenant, items, caps);

@@ -186,6 +186,10 @@ final class ActionCall {
     var refusal =
         switch (failure) {
           case SqsException own -> own;
+          case HttpProblem problem when "storage_quota_exceeded".equals(problem.code()) -> {
+            exchange.answerHeader(SqsHeaders.LIMIT, "storage");
+            yield SqsError.OVER_LIMIT.because(problem.getMessage());
+          }
           case HttpProblem problem -> errorOf(problem.status()).because(problem.getMessage());
           case EngineUnavailableException e -> SqsError.SERVICE_UNAVAILABLE.because(e.getMessage());
           default -> {

@@ -55,7 +55,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     var batch = Batch.read(call.action, entries, reader::read);
     int groupsMax = call.limit(SqsHeaders.MESSAGE_GROUPS_MAX);
     call.then(
-        calls.send(queue, batch.map(Checked::send), groupsMax),
+        calls.send(queue, batch.map(Checked::send), groupsMax, call.exchange.caps()),
         outcomes -> answer(call, queue, batch, outcomes));
   }
 

@@ -67,6 +67,11 @@ final class Cycle implements TransactionParticipant {
   }
 
   @Override
+  public boolean needsQuota() {
+    return !body.pushes().isEmpty();
+  }
+
+  @Override
   public List<EntryKey> keys() {
     return Stream.concat(Stream.of(queryKey), body.changes().stream().map(CycleBody.Change::key))
         .toList();

@@ -230,7 +230,7 @@ public final class Firing implements TransactionParticipant {
     var last = schedule.rule().skipsOverlap() ? schedule.lastRun() : null;
     if (due.runs().tooLate()) {
       return new Skipped(Skip.MISSED, "the run was more than 60 s late");
-    } else if (totals.blocked()) {
+    } else if (totals.blocked() || context.isStorageFull()) {
       return new Skipped(Skip.BLOCKED, "the cluster's status, quota or plan allows no pushes");
     } else if (context.isDiskFull()) {
       return new Skipped(Skip.BLOCKED, "the cell's disk is full");

@@ -60,10 +60,11 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
     if (!isUuid && !tenancy.isEnabled()) {
       throw new HttpProblem(500, "trace failed: " + AckOutcome.noUuid(trace.partitionId()), null);
     }
+    var caps = request.exchange.caps();
     // A partition of another tenant is told like a missing one.
     return Optional.of(trace)
         .filter(_ -> isUuid)
-        .flatMap(_ -> new HistoryCalls(calls).record(tenant, trace, tenancy.isEnabled()))
+        .flatMap(_ -> new HistoryCalls(calls).record(tenant, trace, tenancy.isEnabled(), caps))
         .map(id -> Document.success().put("traceId", id).withStatus(201))
         .orElse(Document.failure(404).put("error", "Message not found"));
   }

@@ -213,6 +213,11 @@ public final class ParticipantContext {
     return appends.isDiskFull(tenant);
   }
 
+  /** Whether the tenant has used up its storage quota. */
+  public boolean isStorageFull() {
+    return appends.quota().isFull(tenant);
+  }
+
   /**
    * Ends the transaction unless the ledger has room for some queues and for the partitions of some
    * items, as far as they are missing. For {@link TransactionParticipant#decide}.

@@ -145,7 +145,7 @@ public final class Terms {
     return state.role();
   }
 
-  Tenants tenants() {
+  public Tenants tenants() {
     return tenants;
   }
 

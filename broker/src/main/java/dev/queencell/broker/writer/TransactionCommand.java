@@ -35,6 +35,7 @@ import dev.queencell.broker.writer.intake.PushCommand.Tries;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -168,6 +169,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       abandon();
       return;
     }
+    requireStorage(appends.quota());
     var step = capCheck.admit(this, caps, destinations) ? prepareRiders(context) : Step.READING;
     if (step == Step.READY) {
       step = preparePushes(context, appends);
@@ -191,6 +193,15 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       applyAcks(acks, results, touched);
       touched.forEach(queue -> history.add(queue, QueueCount.TRANSACTIONS, 1));
       finish(Outcome.done(List.of(results)));
+    }
+  }
+
+  private void requireStorage(StorageQuota quota) {
+    if (pushes().findAny().isPresent()
+        || participants.stream().anyMatch(TransactionParticipant::needsQuota)) {
+      quota.require(tenant, caps);
+    } else if (participants.stream().anyMatch(TransactionParticipant::grows)) {
+      quota.requireForStreamState(tenant, caps);
     }
   }
 

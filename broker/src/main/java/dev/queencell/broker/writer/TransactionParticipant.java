@@ -61,6 +61,11 @@ public interface TransactionParticipant {
     return false;
   }
 
+  /** Whether a full storage quota refuses the rider. */
+  default boolean needsQuota() {
+    return grows();
+  }
+
   /** Where the rider's messages go, now or later, for the caps of its request. */
   default List<Destination> destinations() {
     return List.of();

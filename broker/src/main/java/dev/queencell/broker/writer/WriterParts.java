@@ -141,7 +141,7 @@ public final class WriterParts {
   final CommitPace pace;
   final TailCache cache;
   final DedupWindows dedup;
-  final Appends appends;
+  public final Appends appends;
   final Overload overload;
   final PopDiscovery discovery = new PopDiscovery();
   final PopMatch match;
@@ -189,7 +189,7 @@ public final class WriterParts {
     dedup = new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
     entries = newEntries(term.epoch, time, config);
     inventories = new Inventories(directory, tenants, entries);
-    var quota = new StorageQuota(commit, tenants, inventories::bytesOf);
+    var quota = new StorageQuota(commit, tenants, inventories::bytesOf, inventories::holdingsOf);
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
     overload = newOverload(term, config);
 

@@ -501,7 +501,8 @@ final class ComparedClient {
     var send = new SqsCommands.Send(item, queue.isFifo() ? item.payload().text() : null, null);
     call(
         "send " + queue.name() + " " + item.partition(),
-        () -> Answers.await(sqs().send(queue, List.of(send), PlanHeaders.NO_LIMIT)));
+        () ->
+            Answers.await(sqs().send(queue, List.of(send), PlanHeaders.NO_LIMIT, QueueCaps.NONE)));
   }
 
   private void receive() {

@@ -75,7 +75,10 @@ class OwnerEngineIT {
     var message = UUID.randomUUID();
     var trace =
         new History.Trace(message.toString(), Slice.utf8("t"), "g", "info", "{}", List.of());
-    var id = new HistoryCalls(cell.engine.calls()).record(TENANT, trace, false).orElseThrow();
+    var id =
+        new HistoryCalls(cell.engine.calls())
+            .record(TENANT, trace, false, QueueCaps.NONE)
+            .orElseThrow();
     var database =
         new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
     try (var snapshot = new PostgresStorage(database, CommitWatch.NONE).snapshot()) {

@@ -40,6 +40,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -132,12 +133,17 @@ class SpoolIT {
    * Pushes under a plan of two queues; returns the status of the item, or the code of a refusal.
    */
   private String pushCapped(String queue) {
+    return pushUnder(PlanHeaders.QUEUES_MAX, queue);
+  }
+
+  /** Pushes under a limit of 2; returns the item's status, or the code of the refusal. */
+  private String pushUnder(String limitHeader, String queue) {
     var body = "{\"items\":[{\"queue\":\"%s\",\"payload\":1}]}".formatted(queue);
     var json =
         api.send(
                 api.request("/api/v1/push")
                     .header("x-queen-tenant", ANN.toString())
-                    .header(PlanHeaders.QUEUES_MAX, "2")
+                    .header(limitHeader, "2")
                     .POST(BodyPublishers.ofString(body)))
             .json();
     return json.at(json.isArray() ? "/0/status" : "/code").asString();
@@ -157,6 +163,16 @@ class SpoolIT {
     var statuses = List.of(pushCapped("a"), pushCapped("b"), pushCapped("c"), pushCapped("a"));
     comeBack();
     assertEquals(List.of("buffered", "buffered", "failed", "buffered"), statuses);
+  }
+
+  @Test
+  void aTenantThatHasUsedUpItsStorageSpoolsNothing() {
+    Supplier<String> push = () -> pushUnder(PlanHeaders.RETAINED_BYTES_MAX, "a");
+    Await.until("the quota is used up", () -> push.get().equals("storage_quota_exceeded"));
+    crash();
+    var withoutDatabase = push.get();
+    comeBack();
+    assertEquals("storage_quota_exceeded", withoutDatabase);
   }
 
   @Test

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
@@ -240,6 +241,17 @@ class SchedulesTest {
     cell.set("s", MINUTELY);
     cell.pass(MINUTE);
     assertEquals("2 blocked=1", counts("s"));
+  }
+
+  @Test
+  void aScheduleSkipsItsRunsWhileTheStorageQuotaIsUsedUp() {
+    var calls = simulation.engine().calls();
+    cell.set("s", MINUTELY);
+    calls.admit(cell.tenant(), TenantLimits.parse("{\"max_retained_bytes\":1}"));
+    cell.pass(MINUTE);
+    calls.admit(cell.tenant(), TenantLimits.parse("{\"max_retained_bytes\":100000}"));
+    cell.pass(MINUTE);
+    assertEquals("1 blocked=1", counts("s"));
   }
 
   private long fingerprint() {

@@ -17,6 +17,7 @@ import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.TenantLimits;
@@ -166,15 +167,15 @@ class FullMemoryTest {
     var queue = sqs.find(tenant, "q.fifo").join().orElseThrow();
     var known = List.of(new SqsCommands.Send(item("q.fifo", "known"), null, null));
     var fresh = List.of(new SqsCommands.Send(item("q.fifo", "a new one"), null, null));
-    sqs.send(queue, known, NO_LIMIT).join();
+    sqs.send(queue, known, NO_LIMIT, QueueCaps.NONE).join();
     fill(tenant);
     var tags = Map.of("a", "x".repeat(250), "b", "x".repeat(250));
     var tagged = new SqsOptions(Map.of(), tags, null, 0, 0, List.of());
 
     assertRefused(() -> sqs.create(tenant, "new", plain, NO_LIMIT));
-    assertRefused(() -> Answers.await(sqs.send(queue, fresh, NO_LIMIT)));
+    assertRefused(() -> Answers.await(sqs.send(queue, fresh, NO_LIMIT, QueueCaps.NONE)));
     assertRefused(() -> sqs.change(queue, SqsCommands.Change.of(tagged)));
-    assertEquals(1, sqs.send(queue, known, NO_LIMIT).join().getFirst().offset());
+    assertEquals(1, sqs.send(queue, known, NO_LIMIT, QueueCaps.NONE).join().getFirst().offset());
   }
 
   @Test

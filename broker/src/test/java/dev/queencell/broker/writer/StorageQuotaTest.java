@@ -5,6 +5,8 @@ import static dev.queencell.broker.engine.AckStatus.DLQ;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
@@ -14,12 +16,16 @@ import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.platform.HttpProblem;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A tenant that is far over its storage quota gets no further copies of its messages. */
+/** The storage quota refuses requests, and far beyond it also the broker's copies of messages. */
 class StorageQuotaTest {
   private static final long GIB = 1L << 30;
   private static final long QUOTA = 2 * GIB;
@@ -61,6 +67,43 @@ class StorageQuotaTest {
 
   private List<Received> pop() {
     return queue.pop(1);
+  }
+
+  /** The text of the refusal of a push through a proxy; null if the push is accepted. */
+  private String push(String text) {
+    var item = new PushItem("q", "p", null, null, Slice.utf8(text), null, 0, null);
+    var caps = QueueCaps.of(Map.of(PlanHeaders.RETAINED_BYTES_MAX, Long.toString(QUOTA))::get);
+    try {
+      simulation.engine().push(queue.tenant(), List.of(item), caps);
+      return null;
+    } catch (HttpProblem refusal) {
+      assertEquals("storage_quota_exceeded", refusal.code());
+      return refusal.getMessage();
+    }
+  }
+
+  @Test
+  void pushesAreRefusedFromTheQuotaOnUntilNineTenthsOfIt() {
+    store(QUOTA - 10);
+    assertNull(push("crosses the quota"));
+    store(0);
+    assertTrue(push("refused").contains("traces 2 GiB"));
+    queue.push("direct");
+    store(-QUOTA / 20);
+    assertNotNull(push("refused"));
+    store(-QUOTA / 10);
+    assertNull(push("accepted"));
+
+    assertEquals(List.of("crosses the quota", "direct", "accepted"), texts(queue.pop(9)));
+  }
+
+  @Test
+  void messagesCountByTheirStoredSize() {
+    store(QUOTA - 100_000);
+    for (int i = 0; i < 5; i++) {
+      assertNull(push("x".repeat(100_000)));
+      store(0);
+    }
   }
 
   @ParameterizedTest

@@ -25,8 +25,8 @@ public final class PushScan {
      * {@code {"operations": […]}} with flat and nested pushes and acks, and the lists of riders.
      */
     TRANSACTION("operations", "kv", "timers"),
-    /** {@code {"push_items": […], "state_ops": […]}} of a stream's cycle. */
-    CYCLE("push_items", "state_ops"),
+    /** {@code {"push_items": […]}} of a stream's cycle. */
+    CYCLE("push_items"),
     /** {@code {"messages": […]}} of an ephemeral push. */
     EPHEMERAL("messages"),
     /** Operations on keys or locks, as {@code {"operations": […]}} or a bare list: no messages. */
@@ -51,17 +51,12 @@ public final class PushScan {
    *
    * @param grows true unless every operation is known to leave the tenant's data as it is, or to
    *     shrink it
-   * @param bytes of the operations that grow it, and of the state that a stream's cycle writes
    */
-  public record State(boolean hasKv, boolean hasTimers, boolean grows, long bytes) {
-    static final State NONE = new State(false, false, false, 0);
+  public record State(boolean hasKv, boolean hasTimers, boolean grows) {
+    static final State NONE = new State(false, false, false);
 
     private State plus(State next) {
-      return new State(
-          hasKv || next.hasKv,
-          hasTimers || next.hasTimers,
-          grows || next.grows,
-          bytes + next.bytes);
+      return new State(hasKv || next.hasKv, hasTimers || next.hasTimers, grows || next.grows);
     }
   }
 
@@ -69,15 +64,10 @@ public final class PushScan {
       Set.of("get", "getMany", "getPrefix", "check", "delete", "renew", "release");
   private static final Set<String> TIMERS_NOT_GROWING = Set.of("cancel");
 
-  /** The broker keeps no more of a message's headers. */
-  private static final int HEADERS_BYTES_MAX = 4_096;
-
   /** The {@code {}} that the broker stores where a payload may be left out. */
   private static final int EMPTY_PAYLOAD_BYTES = 2;
 
-  private static final String[] ITEM_FIELDS = {
-    "queue", "payload", "headers", "traceparent", "tracestate", "data", "type", "items"
-  };
+  private static final String[] ITEM_FIELDS = {"queue", "payload", "data", "type", "items"};
   private static final String[] STATE_FIELDS = {"op", "payload"};
 
   private final JsonScan scan;
@@ -87,7 +77,6 @@ public final class PushScan {
   private long items;
   private int largestIndex = -1;
   private long largestBytes = -1;
-  private long payloadBytes;
 
   private PushScan(JsonScan scan, Shape shape) {
     this.scan = scan;
@@ -146,12 +135,10 @@ public final class PushScan {
       stateOperations(false);
     } else if (shape == Shape.TIMERS || name.equals("timers")) {
       stateOperations(true);
-    } else if (name.equals("state_ops")) {
-      streamState();
     } else {
       items(shape == Shape.TRANSACTION);
     }
-    return new Found(new Messages(items, payloadBytes, largestIndex, largestBytes), state);
+    return new Found(new Messages(items, largestIndex, largestBytes), state);
   }
 
   /**
@@ -174,9 +161,6 @@ public final class PushScan {
   private void item(boolean isOperation) {
     long payload = -1;
     long data = -1;
-    long headers = 0;
-    long traceparent = 0;
-    long tracestate = 0;
     boolean isAck = false;
     int nested = -1;
     String queue = null;
@@ -188,9 +172,6 @@ public final class PushScan {
 
         case "payload" -> payload = measure();
         case "data" -> data = measure();
-        case "headers" -> headers = measure();
-        case "traceparent" -> traceparent = measure();
-        case "tracestate" -> tracestate = measure();
         case "type" -> {
           var type = text("push");
           isAck = type == null ? isAck : isOperation && type.equals("ack");
@@ -217,42 +198,13 @@ public final class PushScan {
     if (payload < 0 && (shape == Shape.TRANSACTION || shape == Shape.CYCLE)) {
       payload = data < 0 ? EMPTY_PAYLOAD_BYTES : data;
     }
-    long bytes = Math.max(0, payload);
-    // Headers take room, but the limit on a payload's size leaves them out.
-    payloadBytes += bytes + Math.min(headers + traceparent + tracestate, HEADERS_BYTES_MAX);
-    note(bytes);
-  }
-
-  /** The state of a stream takes room, but is no growth that a push block refuses. */
-  private void streamState() {
-    long bytes = 0;
-    scan.open();
-    while (scan.nextElement()) {
-      int start = scan.mark();
-      if (scan.kind() != Kind.OBJECT) {
-        scan.skip();
-        continue;
-      }
-      String type = null;
-      scan.open();
-      for (var name = scan.nextField("type"); name != null; name = scan.nextField("type")) {
-        if (name.isEmpty()) {
-          scan.skip();
-        } else {
-          type = text("upsert");
-        }
-      }
-      bytes += "upsert".equals(type) ? scan.mark() - start : 0;
-    }
-    state = new State(false, false, false, bytes);
+    note(Math.max(0, payload));
   }
 
   private void stateOperations(boolean timers) {
     scan.open();
     while (scan.nextElement()) {
-      int start = scan.mark();
-      boolean grows = stateOperation(timers);
-      state = state.plus(new State(!timers, timers, grows, grows ? scan.mark() - start : 0));
+      state = state.plus(new State(!timers, timers, stateOperation(timers)));
     }
   }
 
@@ -278,7 +230,6 @@ public final class PushScan {
     }
     boolean grows = op == null || !(timers ? TIMERS_NOT_GROWING : KV_NOT_GROWING).contains(op);
     if (timers && grows) {
-      // The room that a timer takes is counted as state.
       note(bytes);
     }
     return grows;

@@ -2,6 +2,7 @@ package dev.queencell.proxy.directory;
 
 import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
 import dev.queencell.proxy.upstream.CellBrokers;
 import java.util.EnumSet;
@@ -17,7 +18,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * @param brokerTenantUuid what the broker knows the tenant by
  * @param planCode empty for a code that no header can carry
- * @param blocks the quotas that are used up
+ * @param isMonthUsedUp the monthly quota stops pushes
  * @param brokers of its cell
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
  * @param terms the tenant state's own text of all but the names; holds the cell's secret
@@ -30,7 +31,7 @@ public record ClusterView(
     String planCode,
     ClusterLimits limits,
     Set<Feature> features,
-    Blocks blocks,
+    boolean isMonthUsedUp,
     String cellSlug,
     CellBrokers brokers,
     String cellAuthorization,
@@ -38,14 +39,6 @@ public record ClusterView(
 
   private static final Pattern PLAN_CODE =
       Pattern.compile("[!-~]{1,%d}".formatted(PlanHeaders.CODE_CHARS_MAX));
-
-  /**
-   * The quotas that stop pushes, as the tenant state has them.
-   *
-   * @param storage more is kept than the plan allows
-   * @param monthly the month's messages are used up
-   */
-  public record Blocks(boolean storage, boolean monthly) {}
 
   static ClusterView of(JsonNode view) {
     var names = List.of("id", "slug", "tenant_id", "broker_tenant_uuid", "used");
@@ -55,17 +48,20 @@ public record ClusterView(
   /** A cluster without names yet. */
   static ClusterView ofTerms(JsonNode view) {
     var secret = view.at("/cell/secret");
+    var limits = (ObjectNode) view.get("limits").deepCopy();
+    if (view.path("awaits_recount").asBoolean(false)) {
+      // After an upgrade, the cluster's first inventory may raise its storage quota.
+      limits.remove(PlanLimit.MAX_RETAINED_BYTES.column());
+    }
     return new ClusterView(
         "",
         "",
         "",
         ClusterStatus.of(view.path("status").asString(null)),
         view.path("plan_code").stringValueOpt().filter(PLAN_CODE.asMatchPredicate()).orElse(""),
-        ClusterLimits.of(view.get("limits")),
+        ClusterLimits.of(limits),
         features(view.path("features")),
-        new Blocks(
-            view.at("/blocks/storage").asBoolean(false),
-            view.at("/blocks/monthly").asBoolean(false)),
+        view.at("/blocks/monthly").asBoolean(false),
         view.at("/cell/slug").stringValue(),
         CellBrokers.read(view.path("cell")),
         secret.isString() ? "Bearer " + secret.stringValue() : null,
@@ -89,7 +85,7 @@ public record ClusterView(
         planCode,
         limits,
         features,
-        blocks,
+        isMonthUsedUp,
         cellSlug,
         brokers,
         cellAuthorization,

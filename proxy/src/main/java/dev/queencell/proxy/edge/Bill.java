@@ -102,7 +102,6 @@ final class Bill {
     if (counter != null && 2 * counter.buffered() > exchange.limits.pushItems()) {
       edge.notes.spooling(exchange.cluster());
     }
-    exchange.limits.stored(messagesMetered);
     if (answerBytes > Exchange.ONE_PIECE_BYTES_MAX) {
       exchange.limits.use().noteLargeAnswer(answerBytes);
     }

@@ -33,11 +33,16 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
     return status == UNAVAILABLE || status == ELSEWHERE;
   }
 
-  /** The cap on queues or partitions that a response names as exceeded; null for none. */
+  /**
+   * The limit on queues, partitions or storage that a response names as exceeded; null for none.
+   */
   static Denial.Reason exceededCap(Headers answer) {
     var limit = answer.get(PlanHeaders.LIMITED);
     if (PlanLimit.MAX_QUEUES.column().equals(limit)) {
       return Denial.Reason.QUEUES;
+    }
+    if (PlanLimit.MAX_RETAINED_BYTES.column().equals(limit)) {
+      return Denial.Reason.STORAGE;
     }
     return PlanLimit.MAX_PARTITIONS_PER_QUEUE.column().equals(limit)
         ? Denial.Reason.PARTITIONS

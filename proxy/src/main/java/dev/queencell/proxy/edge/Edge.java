@@ -80,7 +80,7 @@ public final class Edge implements ChangeFollower.Listener {
     rules =
         new Allowance.Rules(
             policy.batchItemsMax(), policy.cellParkedMax(), enforcement::isOn, inventory, notes);
-    gatekeeper = new Gatekeeper(directory, usedKeys, cell, policy);
+    gatekeeper = new Gatekeeper(directory, usedKeys, policy);
     connections = new ConnectionShares(policy.connectionsMax());
     parkedPops = new ParkedPops(gatekeeper);
     // Half of the bodies may wait for a broker, so that those for other brokers are still read.
@@ -139,9 +139,10 @@ public final class Edge implements ChangeFollower.Listener {
       }
       long value = cluster.limits().get(header.limit);
       var type = header.limit.type();
+      boolean alwaysRefuses = type == PlanLimit.Type.SIZE || type == PlanLimit.Type.QUOTA;
       if (type == PlanLimit.Type.DEFAULT) {
         head.header(header.field, Math.max(0, value));
-      } else if (value != ClusterLimits.UNLIMITED && (fitsMode || type == PlanLimit.Type.SIZE)) {
+      } else if (value != ClusterLimits.UNLIMITED && (fitsMode || alwaysRefuses)) {
         head.header(header.field, value);
       }
     }

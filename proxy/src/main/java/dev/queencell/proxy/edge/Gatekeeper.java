@@ -1,6 +1,5 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
@@ -16,13 +15,10 @@ import dev.queencell.proxy.directory.SessionQuestion;
 import dev.queencell.proxy.directory.SessionView;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.UsedKeys;
-import dev.queencell.proxy.limit.CellUse;
-import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.route.Scope;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /**
  * Finds the cluster of a request, and checks in this order: the cluster's status, the route, the
@@ -31,7 +27,7 @@ import java.util.function.BooleanSupplier;
  *
  * <p>Thread-safe.
  */
-public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, EdgePolicy policy) {
+public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy policy) {
   static final String ACT_CLUSTER = "x-queen-act-cluster";
 
   /** A key with its cluster, or a session with the one that it acts on; the other is null. */
@@ -123,32 +119,13 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
         || (headers.contains(ACT_CLUSTER) && clusterAt(host, mayAsk) == null);
   }
 
-  /**
-   * The refusal for pushes of a blocked cluster; null when the cluster may push.
-   *
-   * @param isMember whether the caller may learn the cluster's queues and their sizes
-   */
-  HttpProblem pushBlock(ClusterView cluster, BooleanSupplier isMember) {
+  /** The refusal for pushes of a blocked cluster; null when the cluster may push. */
+  static HttpProblem pushBlock(ClusterView cluster) {
     if (cluster.status() == ClusterStatus.PUSH_BLOCKED) {
       return new HttpProblem(
           403, "pushing is blocked for this cluster; consuming still works", "push_blocked");
     }
-    if (isFull(cluster)) {
-      var use = cell.ofKnown(cluster.id());
-      boolean tells = use != null && isMember.getAsBoolean();
-      return Refusals.of(tells ? use.storageDenial() : Denial.storage(null));
-    }
-    return cluster.blocks().monthly()
-        ? Refusals.monthExceeded(YearMonth.now(ZoneOffset.UTC))
-        : null;
-  }
-
-  /** Whether a cluster has used up its storage quota. */
-  boolean isFull(ClusterView cluster) {
-    var use = cell.ofKnown(cluster.id());
-    return cluster.blocks().storage()
-        || (use != null
-            && use.storage().isBlocked(cluster.limits().get(PlanLimit.MAX_RETAINED_BYTES)));
+    return cluster.isMonthUsedUp() ? Refusals.monthExceeded(YearMonth.now(ZoneOffset.UTC)) : null;
   }
 
   /**
@@ -156,7 +133,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
    * used, so that a blocked tenant is not taken for dormant. May ask the tenant state.
    */
   String clusterOfKey(Exchange exchange) {
-    var key = keyUnlessAway(exchange, true);
+    var key = keyUnlessAway(exchange);
     key.map(KeyView::id).ifPresent(usedKeys::note);
     return key.map(KeyView::clusterId).orElse(null);
   }
@@ -191,7 +168,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
           "cluster_unknown");
     }
     if (!sharing) {
-      refuseByStatus(named, exchange.route, hasKeyOf(exchange, named, mayAsk));
+      refuseByStatus(named, exchange.route);
     }
     refuseByRoute(named, exchange.route);
     var cluster = named;
@@ -203,10 +180,10 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
       if (principal.key() != null) {
         throw new HttpProblem(403, "key/cluster mismatch", "forbidden");
       }
-      refuseByStatus(cluster, exchange.route, () -> true);
+      refuseByStatus(cluster, exchange.route);
       refuseByRoute(cluster, exchange.route);
     } else if (sharing) {
-      refuseByStatus(cluster, exchange.route, () -> true);
+      refuseByStatus(cluster, exchange.route);
     }
     if (!onlyDeclares(principal.key(), exchange.route)) {
       authorize(principal, exchange.route.routeClass());
@@ -237,7 +214,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
 
   /** Checks the status of a key's own cluster, the route, and the key's scopes for a class. */
   public void checkKey(KeyView key, ClusterView cluster, Route route, RouteClass needed) {
-    refuseByStatus(cluster, route, () -> true);
+    refuseByStatus(cluster, route);
     refuseByRoute(cluster, route);
     authorize(new Principal(key, null), needed);
   }
@@ -265,20 +242,12 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
   }
 
   /** The same for a request that is refused anyway: nothing while the tenant state is away. */
-  private Optional<KeyView> keyUnlessAway(Exchange exchange, boolean mayAsk) {
+  private Optional<KeyView> keyUnlessAway(Exchange exchange) {
     try {
-      return keyOf(exchange, mayAsk);
+      return keyOf(exchange, true);
     } catch (StateAwayException e) {
       return Optional.empty();
     }
-  }
-
-  /** Tells, when asked, whether a request that is not authenticated yet has a key of a cluster. */
-  private BooleanSupplier hasKeyOf(Exchange exchange, ClusterView cluster, boolean mayAsk) {
-    return () ->
-        keyUnlessAway(exchange, mayAsk)
-            .filter(key -> key.clusterId().equals(cluster.id()))
-            .isPresent();
   }
 
   private ClusterView clusterOf(Principal principal, boolean mayAsk) {
@@ -326,12 +295,12 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, CellUse cell, E
     }
   }
 
-  private void refuseByStatus(ClusterView cluster, Route route, BooleanSupplier isMember) {
+  private static void refuseByStatus(ClusterView cluster, Route route) {
     if (cluster.status() == ClusterStatus.SUSPENDED) {
       throw new HttpProblem(403, "this cluster is suspended", "cluster_suspended");
     }
     if (route.operation().alwaysGrows()) {
-      var block = pushBlock(cluster, isMember);
+      var block = pushBlock(cluster);
       if (block != null) {
         throw block;
       }

@@ -1,10 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.api.json.Members;
-import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.Operation;
-import dev.queencell.http.TraceContext;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.Messages;
 import dev.queencell.proxy.body.PushScan;
@@ -56,8 +54,10 @@ record Inspection(Exchange exchange) {
       case STREAMS_CYCLE -> mixed(body.get(), PushScan.Shape.CYCLE);
       case KV_BATCH -> mixed(body.get(), PushScan.Shape.KV);
       case TIMERS_BATCH -> mixed(body.get(), PushScan.Shape.TIMERS);
-      case KV_PUT -> limits.addState(body.get().length);
-      case TRACES_WRITE -> trace(body);
+      case KV_PUT, TRACES_WRITE -> {
+        // A body in memory can be sent again when the broker was away.
+        var _ = body.get();
+      }
       case FETCH -> exchange.waiting = PopQuery.ofFetch(body.get());
       case CONFIGURE -> new ManagementBodies(limits).configure(body.get());
       case DLQ_REPLAY -> new ManagementBodies(limits).replay(body.get());
@@ -67,7 +67,7 @@ record Inspection(Exchange exchange) {
         var _ = body.get();
       }
       default -> {
-        // The request stores nothing, and its body passes unread.
+        // No limit of the proxy depends on the body, which passes unread.
       }
     }
   }
@@ -90,14 +90,6 @@ record Inspection(Exchange exchange) {
     }
   }
 
-  /** A trace is refused by the storage quota only, not by the other push blocks. */
-  private void trace(Supplier<byte[]> body) {
-    if (exchange.edge.gatekeeper.isFull(exchange.cluster())) {
-      throw Refusals.of(exchange.limits.use().storageDenial());
-    }
-    exchange.limits.addState(body.get().length);
-  }
-
   private PushScan.Found scan(byte[] body, PushScan.Shape shape) {
     var cluster = exchange.cluster();
 
@@ -109,20 +101,15 @@ record Inspection(Exchange exchange) {
   }
 
   private Messages checked(PushScan.Found found, PushScan.Shape shape) {
-    // The broker stores the request's tracestate with the messages.
-    boolean stores = shape == PushScan.Shape.PUSH || shape == PushScan.Shape.TRANSACTION;
-    var trace = stores ? TraceContext.ofRequest(exchange.headers::all) : null;
-    var scanned = found.messages();
-    var messages = trace == null ? scanned : scanned.plusBytes(trace.stateBytes(scanned.count()));
-    exchange.limits.checkSizes(messages, shape != PushScan.Shape.CYCLE);
-    return messages;
+    exchange.limits.checkSizes(found.messages(), shape != PushScan.Shape.CYCLE);
+    return found.messages();
   }
 
   /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
   private void mixed(byte[] body, PushScan.Shape shape) {
     var found = scan(body, shape);
     var messages = found == null ? null : checked(found, shape);
-    HttpProblem block = exchange.edge.gatekeeper.pushBlock(exchange.cluster(), () -> true);
+    HttpProblem block = Gatekeeper.pushBlock(exchange.cluster());
     if (block != null && !passesBlock(found, shape)) {
       if (shape == PushScan.Shape.TIMERS) {
         exchange.http.answerHeader(
@@ -147,16 +134,12 @@ record Inspection(Exchange exchange) {
     if (found.messages().count() > 0) {
       exchange.limits.admit(messages);
     }
-    exchange.limits.addState(state.bytes());
   }
 
-  private boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
-    long capBytes = exchange.cluster().limits().get(PlanLimit.MAX_RETAINED_BYTES);
-    boolean cyclePasses =
-        shape == PushScan.Shape.CYCLE && !exchange.limits.use().storage().isFarOver(capBytes);
+  private static boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {
     return found != null
         && found.messages().count() == 0
         && !found.state().grows()
-        && (cyclePasses || found.state().hasKv() || found.state().hasTimers());
+        && (shape == PushScan.Shape.CYCLE || found.state().hasKv() || found.state().hasTimers());
   }
 }

@@ -71,7 +71,6 @@ public final class Refusals {
   /** The usage class of a refusal that no limit's denial caused; null when it is not metered. */
   static UsageClass usageClass(HttpProblem refusal) {
     return switch (refusal.code()) {
-      case "storage_quota_exceeded" -> UsageClass.REFUSED_STORAGE;
       case "quota_exceeded" -> UsageClass.REFUSED_MONTHLY;
       case "payload_too_large" -> UsageClass.REFUSED_SIZE;
       case "overloaded" -> UsageClass.REFUSED_SHARE;

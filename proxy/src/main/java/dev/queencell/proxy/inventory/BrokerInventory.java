@@ -9,7 +9,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.limit.Inventory;
-import dev.queencell.proxy.limit.StorageUse;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import java.io.IOException;
@@ -96,11 +95,10 @@ public final class BrokerInventory implements Inventory {
         .map(next -> new Changes(next, answer.path("reset").asBoolean(true), tenants));
   }
 
-  /** Whether a cluster's schedules must skip their runs: it could not set a timer now. */
+  /** Whether a cluster's schedules must skip their runs for a reason that the broker can't see. */
   static boolean isBlocked(ClusterView cluster) {
     return cluster.status() != ClusterStatus.ACTIVE
-        || cluster.blocks().storage()
-        || cluster.blocks().monthly()
+        || cluster.isMonthUsedUp()
         || !cluster.features().contains(Feature.TIMERS);
   }
 
@@ -188,8 +186,7 @@ public final class BrokerInventory implements Inventory {
     }
     var holdings = Holdings.of(document.path("holdings"));
     var runs = ScheduledRuns.of(document.path("scheduledRuns"));
-    return Optional.of(
-        new Queues(partitions, known ? retained : StorageUse.UNKNOWN, empty, holdings, runs));
+    return Optional.of(new Queues(partitions, known ? retained : null, empty, holdings, runs));
   }
 
   /** The document; a missing node where there is none. */

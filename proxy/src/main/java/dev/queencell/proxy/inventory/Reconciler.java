@@ -31,18 +31,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks each cell's broker, once an interval, whose inventory has changed, and reads those
- * inventories. What it finds corrects what this process counted and is told to the tenant state,
- * which decides on the storage block for all proxies. A cluster is also read when its terms have
- * changed, when its last report did not arrive, and while this process holds an estimate for it.
- * Any other cluster costs no call.
+ * inventories. It reports them to the tenant state, for bills, emails and the console. A cluster is
+ * also read when its terms have changed, and when its last report did not arrive. Any other cluster
+ * costs no call.
  *
  * <p>Schedules run without a request that the proxy could refuse or bill. So reading an inventory
  * also tells the broker whether the cluster is blocked, and brings the count of its scheduled runs.
  * A cluster whose block begins or ends is read within a second.
  *
- * <p>While the tenant state is away the block is this process's own judgement. A broker that can't
- * be reached or gives no usable answer changes nothing. A broker that can't tell what has changed
- * is asked about each cluster with a cap on storage, queues or partitions.
+ * <p>A broker that can't be reached or gives no usable answer changes nothing. A broker that can't
+ * tell what has changed is asked about each cluster with a cap on storage, queues or partitions.
  */
 public final class Reconciler implements ChangeFollower.Listener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
@@ -124,13 +122,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     try {
       var clusters = new HashMap<String, ClusterView>();
       use.inUse().forEach(cluster -> clusters.put(cluster.id(), cluster));
-      for (var cluster : directory.allClusters().toList()) {
-        clusters.put(cluster.id(), cluster);
-        if (cluster.blocks().storage()) {
-          // Its refusals say what holds the space, and a refused push keeps no cluster in use.
-          var _ = use.of(cluster);
-        }
-      }
+      directory.allClusters().forEach(cluster -> clusters.put(cluster.id(), cluster));
       var byCell = clusters.values().stream().collect(Collectors.groupingBy(Cell::of));
       reported.keySet().retainAll(clusters.keySet());
       cursors.keySet().retainAll(byCell.keySet());
@@ -158,7 +150,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
         if (hasChanged || changes.reset()) {
           reported.remove(cluster.id());
         }
-        if (isDue(cluster)) {
+        if (!cluster.equals(reported.get(cluster.id()))) {
           boolean isKnown = use.ofKnown(cluster.id()) != null || reported.containsKey(cluster.id());
           (hasChanged || isKnown || BrokerInventory.isBlocked(cluster) ? due : idle).add(cluster);
         }
@@ -219,11 +211,6 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     return reported.containsKey(id) && BrokerInventory.isBlocked(reported.get(id));
   }
 
-  private boolean isDue(ClusterView cluster) {
-    var known = use.ofKnown(cluster.id());
-    return !cluster.equals(reported.get(cluster.id())) || (known != null && known.holdsEstimate());
-  }
-
   private static boolean isCapped(ClusterView cluster) {
     return cluster.status() != ClusterStatus.SUSPENDED
         && (cluster.limits().has(PlanLimit.MAX_RETAINED_BYTES) || cluster.limits().capsQueues());
@@ -236,42 +223,11 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   }
 
   private void take(Map<ClusterView, Inventory.Queues> found) {
-    var undecided = new HashMap<ClusterView, Inventory.Queues>();
-    found.forEach(
-        (cluster, queues) -> {
-          if (mayBeRecount(cluster, queues)) {
-            undecided.put(cluster, queues);
-          } else {
-            takeLocally(cluster, queues);
-          }
-        });
     try {
       new Reports(state).send(found);
       found.keySet().forEach(cluster -> reported.put(cluster.id(), cluster));
     } catch (StateAwayException e) {
       LOG.debug("can't report {} inventories, will retry: {}", found.size(), e.getMessage());
-      undecided.forEach(this::takeLocally);
-    }
-  }
-
-  /**
-   * Whether this proxy's first measurement of a cluster would block it. After an upgrade the tenant
-   * state may raise the quota instead. Either decision changes the cluster, which is then read
-   * again.
-   */
-  private boolean mayBeRecount(ClusterView cluster, Inventory.Queues queues) {
-    var known = use.ofKnown(cluster.id());
-    return known != null
-        && !known.storage().isMeasured()
-        && !cluster.blocks().storage()
-        && cluster.limits().has(PlanLimit.MAX_RETAINED_BYTES)
-        && queues.retainedBytes() > cluster.limits().get(PlanLimit.MAX_RETAINED_BYTES);
-  }
-
-  private void takeLocally(ClusterView cluster, Inventory.Queues queues) {
-    var known = use.ofKnown(cluster.id());
-    if (known != null) {
-      known.take(queues, cluster.limits());
     }
   }
 }

@@ -5,7 +5,6 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.limit.Inventory;
-import dev.queencell.proxy.limit.StorageUse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -71,8 +70,7 @@ record Reports(StateClient state) {
   }
 
   private static ObjectNode report(ClusterView cluster, Inventory.Queues found, int queuesMax) {
-    Long retainedBytes = found.retainedBytes() == StorageUse.UNKNOWN ? null : found.retainedBytes();
-    var report = Json.object().put("id", cluster.id()).put("retained_bytes", retainedBytes);
+    var report = Json.object().put("id", cluster.id()).put("retained_bytes", found.retainedBytes());
     report.put("complete", found.partitionsByQueue().size() <= queuesMax);
     if (found.holdings() != null) {
       report.set("holdings", found.holdings().toJson());

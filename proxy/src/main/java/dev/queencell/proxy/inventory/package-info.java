@@ -1,5 +1,5 @@
 /**
- * Reads each cluster's queues and storage from its broker periodically, for the storage quota, and
- * reports them to the tenant state. Decides nothing.
+ * Reads each cluster's queues and storage from its broker periodically, and reports them to the
+ * tenant state. Decides nothing.
  */
 package dev.queencell.proxy.inventory;

@@ -14,8 +14,8 @@ import tools.jackson.databind.node.MissingNode;
 /**
  * What a cluster's plan allows one request: may it be made, store n messages of b bytes, take m
  * messages, wait? The questions take plain values and know no wire protocol; a no is a {@link
- * Denial}. Sizes and storage are always enforced; rates and waiting pops only when the operator
- * said so, and noted otherwise.
+ * Denial}. Sizes are always enforced; rates and waiting pops only when the operator said so, and
+ * noted otherwise.
  *
  * <p>In shadow mode a request that would have been denied is only noted: it goes on, but takes no
  * more tokens and counts for no cap. So shadow mode decides as enforcing would.
@@ -87,11 +87,8 @@ public final class Allowance {
   private long promisedBatch;
   private long advanceBytes;
 
-  // The messages for which storage quota was reserved.
+  /** The messages that the request would store. */
   private long pushItems;
-  private long pushBytes;
-
-  private long stateBytes;
 
   public Allowance(Rules rules, ClusterView cluster, ClusterUse use, Deadline deadline) {
     this.rules = rules;
@@ -230,35 +227,10 @@ public final class Allowance {
     }
   }
 
-  /** Admits messages that are to be stored: reserves storage quota and tokens. */
+  /** Takes the tokens of messages that are to be stored. */
   public void admit(Messages messages) {
-    if (messages.count() > 0
-        && !use.storage().take(messages.bytes(), limits.get(PlanLimit.MAX_RETAINED_BYTES))) {
-      rules.notes.blocked(cluster, Reason.STORAGE.label());
-      throw use.storageDenial();
-    }
-    try {
-
-      takeMessages(messages.count());
-    } catch (RuntimeException e) {
-      use.storage().giveBack(messages.bytes());
-      throw e;
-    }
+    takeMessages(messages.count());
     pushItems = messages.count();
-    pushBytes = messages.bytes();
-  }
-
-  /** The broker stored so many messages: releases the storage quota of the others. */
-  public void stored(long items) {
-    if (pushBytes > 0 && items < pushItems) {
-      use.storage().giveBack(pushBytes - pushBytes * items / pushItems);
-    }
-  }
-
-  /** Counts values, timers or traces that are on their way to the broker. */
-  public void addState(long bytes) {
-    stateBytes += bytes;
-    use.storage().addState(bytes, limits.get(PlanLimit.MAX_RETAINED_BYTES));
   }
 
   /** Takes tokens from the message bucket only. */
@@ -287,11 +259,12 @@ public final class Allowance {
         : Optional.of(MissingNode.getInstance());
   }
 
-  /** The broker has refused the request for a cap: returns what its messages have taken. */
+  /**
+   * The broker has refused the request for a cap or the storage quota: returns what its messages
+   * have taken.
+   */
   public void refusedByBroker(Reason reason) {
     rules.notes.blocked(cluster, reason.label());
-    stored(0);
-    use.storage().giveBackState(stateBytes);
     if (!shadowDenied) {
       use.giveBackMessages(pushItems);
     }

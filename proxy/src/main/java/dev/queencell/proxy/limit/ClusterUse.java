@@ -1,6 +1,5 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.share.Throttle;
@@ -59,7 +58,6 @@ public final class ClusterUse {
   private final AtomicInteger parked = new AtomicInteger();
   private final AtomicInteger over = new AtomicInteger();
 
-  private final StorageUse storage = new StorageUse();
   private final UUID uuid;
   private volatile ClusterView cluster;
   private volatile ClusterLimits limits;
@@ -73,7 +71,6 @@ public final class ClusterUse {
   private volatile long lastUsedNs;
   private volatile LocalLimit bytes;
   private volatile long largeAnswerBytes;
-  private volatile Holdings holdings;
 
   // Made when first needed, which is never for most clusters.
   private Throttle excess;
@@ -326,37 +323,6 @@ public final class ClusterUse {
       throw new IllegalStateException(cluster + " gives back a parked slot that it does not hold");
     }
     (own ? cell.parked : cell.over).decrementAndGet();
-  }
-
-  public StorageUse storage() {
-    return storage;
-  }
-
-  /** True while the broker's inventory is needed even if it has not changed. */
-  public boolean holdsEstimate() {
-    return storage.holdsEstimate();
-  }
-
-  /**
-   * Takes in the bytes that the broker reports.
-   *
-   * @param current may be newer than the limits of the cluster's last request
-   */
-  public void take(Inventory.Queues found, ClusterLimits current) {
-    if (found.retainedBytes() != StorageUse.UNKNOWN) {
-      long capBytes = current.get(PlanLimit.MAX_RETAINED_BYTES);
-      if (found.isLive()) {
-        storage.measuredLive(found.retainedBytes(), capBytes);
-      } else {
-        storage.measured(found.retainedBytes(), capBytes);
-      }
-      holdings = !current.has(PlanLimit.MAX_RETAINED_BYTES) ? null : found.holdings();
-    }
-  }
-
-  /** The denial of the storage quota, with what held the space at the last measurement. */
-  public Denial storageDenial() {
-    return Denial.storage(holdings);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.api.plan.Holdings;
 import java.io.Serial;
 import java.util.Locale;
 
@@ -47,22 +46,6 @@ public final class Denial extends RuntimeException {
 
   public Denial(Reason reason, String text) {
     this(reason, text, 0);
-  }
-
-  /**
-   * The cluster keeps as much as its plan allows.
-   *
-   * @param holdings null when they are unknown, or not for the caller to know
-   */
-  public static Denial storage(Holdings holdings) {
-    var held = holdings == null ? "" : holdings.inWords();
-    return new Denial(
-        Reason.STORAGE,
-        "the cluster stores as much as max_retained_bytes allows; consuming and deleting still"
-            + " work. "
-            + (held.isEmpty()
-                ? "GET /api/v1/account shows what uses the space"
-                : "At the last measurement: " + held));
   }
 
   public Reason reason() {

@@ -13,22 +13,17 @@ public interface Inventory {
    * All queues of a cluster.
    *
    * @param partitionsByQueue how many each has
-   * @param retainedBytes of all together, or {@link StorageUse#UNKNOWN} when the broker doesn't say
+   * @param retainedBytes of all together, or null when the broker doesn't say
    * @param emptyByQueue how many of a queue's partitions are empty, where the broker says
    * @param holdings what holds the retained bytes; null when the broker doesn't say
    * @param scheduledRuns null for a cluster that never had a schedule
    */
   record Queues(
       Map<String, Long> partitionsByQueue,
-      long retainedBytes,
+      Long retainedBytes,
       Map<String, Long> emptyByQueue,
       Holdings holdings,
       ScheduledRuns scheduledRuns) {
-    /** False if the figures may be cached: only a broker's live inventory has holdings. */
-    boolean isLive() {
-      return holdings != null;
-    }
-
     /** The partitions of a queue that count against the plan. */
     public long countedPartitions(String queue) {
       return partitionsByQueue.get(queue) - emptyByQueue.getOrDefault(queue, 0L);

@@ -162,14 +162,13 @@ final class SqsWire implements Wire {
     return true;
   }
 
-  /** Takes room and tokens for the messages of a send, and decides whether a receive may wait. */
+  /** Takes tokens for the messages of a send, and decides whether a receive may wait. */
   @Override
   public void inspect(Exchange exchange, Supplier<byte[]> body) {
     var limits = exchange.limits;
     if (call.action().sends()) {
-      // The broker checks the size of each message. The body's length stands for their sum.
-      var messages =
-          new Messages(call.messages(), call.messages() == 0 ? 0 : exchange.bytesIn, 0, 0);
+      // The broker checks the size of each message.
+      var messages = new Messages(call.messages(), 0, 0);
       limits.checkSizes(messages, true);
       limits.admit(messages);
     } else if (call.waitSeconds() > 0) {
@@ -238,10 +237,14 @@ final class SqsWire implements Wire {
     }
     var limit = answer.get(SqsHeaders.LIMIT);
     if (limit != null) {
-      boolean ofQueues = limit.equals("queues");
-      edge.notes.blocked(exchange.cluster(), ofQueues ? "queues" : "message_groups");
-      meter(
-          exchange, ofQueues ? UsageClass.REFUSED_QUEUES : UsageClass.REFUSED_MESSAGE_GROUPS, 1, 0);
+      var refused =
+          switch (limit) {
+            case "queues" -> UsageClass.REFUSED_QUEUES;
+            case "storage" -> UsageClass.REFUSED_STORAGE;
+            default -> UsageClass.REFUSED_MESSAGE_GROUPS;
+          };
+      edge.notes.blocked(exchange.cluster(), limit);
+      meter(exchange, refused, 1, 0);
     }
     exchange.http.answerHeaders(
         answer, name -> name.startsWith("x-amzn-") || name.equals("content-length"));

@@ -8,9 +8,8 @@ import java.util.UUID;
  * Opens the broker's parser of operations on keys to the proxy's tests.
  *
  * @param writes the operations that may store a value
- * @param valueBytes of the values that are put
  */
-public record ParsedKeys(int operations, int writes, long valueBytes) {
+public record ParsedKeys(int operations, int writes) {
   public static ParsedKeys ofBatch(byte[] body) {
     var batch = Fields.ofBatch(body).require("operations");
     return of(batch.objects("operations", KvBatch.OPERATIONS_MAX));
@@ -19,16 +18,12 @@ public record ParsedKeys(int operations, int writes, long valueBytes) {
   public static ParsedKeys of(List<Fields> operations) {
     var reader = new KvReader(new UUID(0, 0), false);
     int writes = 0;
-    long valueBytes = 0;
     for (var fields : operations) {
       var operation = reader.read(fields);
-      if (operation instanceof KvOperation.Put put) {
-        writes++;
-        valueBytes += put.value().length();
-      } else if (operation instanceof KvOperation.Incr) {
+      if (operation instanceof KvOperation.Put || operation instanceof KvOperation.Incr) {
         writes++;
       }
     }
-    return new ParsedKeys(operations.size(), writes, valueBytes);
+    return new ParsedKeys(operations.size(), writes);
   }
 }

@@ -55,7 +55,6 @@ class CountAgreementTest {
         if (taken.writes() > 0 || !state.hasTimers()) {
           assertEquals(taken.writes() > 0, state.grows(), shown);
         }
-        assertTrue(state.bytes() >= taken.valueBytes(), shown);
         takenWithWrites += taken.writes() > 0 ? 1 : 0;
       }
     }
@@ -78,9 +77,6 @@ class CountAgreementTest {
     var sizes = taken.stream().mapToLong(item -> item.payload().length()).summaryStatistics();
     assertEquals(taken.size(), found.messages().count(), shown);
     assertEquals(Math.max(-1, sizes.getMax()), found.messages().largestBytes(), shown);
-    if (shape != Shape.TIMERS && !found.state().hasTimers()) {
-      assertEquals(sizes.getSum(), found.messages().bytes(), shown);
-    }
   }
 
   /** Null when the broker refuses the body. */

@@ -23,10 +23,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PushScanTest {
   @Test
-  void headersTakeRoomButDoNotMakeAPayloadLarger() {
+  void headersDoNotMakeAPayloadLarger() {
     var found = push("{\"items\":[{\"payload\":1,\"headers\":{\"a\":\"b\"}}]}");
     assertEquals(1, found.messages().largestBytes());
-    assertEquals(10, found.messages().bytes());
   }
 
   @Test
@@ -189,12 +188,11 @@ class PushScanTest {
   }
 
   @Test
-  void theStateThatACycleWritesTakesRoom() {
+  void theStateThatACycleWritesIsNoGrowthForAPushBlock() {
     var upsert = "{\"type\":\"upsert\",\"key\":\"k\",\"value\":1}";
     var cycle = "{\"state_ops\":[" + upsert + ",{\"type\":\"delete\",\"key\":\"l\"}]}";
     assertEquals(
-        new PushScan.State(false, false, false, upsert.length()),
-        scan(cycle, PushScan.Shape.CYCLE).state());
+        new PushScan.State(false, false, false), scan(cycle, PushScan.Shape.CYCLE).state());
   }
 
   @Test

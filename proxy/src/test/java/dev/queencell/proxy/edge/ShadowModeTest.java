@@ -94,7 +94,7 @@ class ShadowModeTest {
       int kind = random.nextInt(4);
       var queue = "q" + random.nextInt(6);
 
-      var messages = new Messages(1 + random.nextInt(3), 3, 0, 1);
+      var messages = new Messages(1 + random.nextInt(3), 0, 1);
       var body = "{\"queue\":\"%s\",\"retentionSeconds\":%d}".formatted(queue, random.nextInt(200));
       return new Step(
           kind,
@@ -182,7 +182,7 @@ class ShadowModeTest {
         "free",
         limits,
         Set.of(),
-        new ClusterView.Blocks(false, false),
+        false,
         "cell",
         new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
         null,

@@ -169,7 +169,7 @@ class AllowanceTest implements Allowance.Notes {
               "small", TestLimits.like(FREE.limits()).with(PlanLimit.MSGS_BURST, burst).build());
       var rules = new Allowance.Rules(1_000, 1, () -> true, null, this);
       var allowance = new Allowance(rules, cluster, cell.of(cluster), () -> 30_000);
-      var messages = new Messages(burst + 1, 0, 0, 0);
+      var messages = new Messages(burst + 1, 0, 0);
       var denial = assertThrows(Denial.class, () -> allowance.checkSizes(messages, true));
       assertEquals(Denial.Reason.ITEMS, denial.reason());
     }

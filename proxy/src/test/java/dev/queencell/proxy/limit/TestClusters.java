@@ -26,7 +26,7 @@ final class TestClusters {
         "free",
         limits,
         Set.of(features),
-        new ClusterView.Blocks(false, false),
+        false,
         "cell",
         new CellBrokers(List.of(new BrokerAddress("127.0.0.1", 1))),
         null,

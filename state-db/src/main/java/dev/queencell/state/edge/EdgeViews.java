@@ -78,6 +78,7 @@ public final class EdgeViews {
                 row.get("storage_bytes").longValue());
     var quota = limits.get(PlanLimit.MONTHLY_MSGS_QUOTA);
     boolean monthly = quota != null && row.get("month_msgs").longValue() >= quota;
+    boolean awaitsRecount = row.get("awaits_recount").booleanValue() && !storage;
     row.set("features", Features.effective(row.get("features"), row.get("overrides")));
     var view =
         row.retain(
@@ -88,6 +89,6 @@ public final class EdgeViews {
       shown.put(limit.column(), limits.get(limit));
     }
     view.putObject("blocks").put("storage", storage).put("monthly", monthly);
-    return view;
+    return awaitsRecount ? view.put("awaits_recount", true) : view;
   }
 }

@@ -1,8 +1,8 @@
 package dev.queencell.state.policy;
 
 /**
- * Whether retained bytes block pushes: from above the cap on, until they are down to 90% of it, so
- * that a tenant at the edge doesn't flap. Pure.
+ * Whether a cluster is shown and announced as blocked. Like the broker's refusals, that lasts from
+ * above the cap until the bytes are down to 90% of it. Pure.
  */
 public final class StorageQuota {
   private static final long RELEASE_PARTS = 9;

@@ -20,9 +20,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What a cluster keeps at its broker, as the edge last saw it: queues, and whether the bytes block
- * its pushes. Reports take turns, so that several proxies may send them; the block is kept, and
- * announced when it changes.
+ * What a cluster keeps at its broker, as the edge last saw it: queues, and whether the bytes exceed
+ * its quota. That is for bills, emails and the console; the broker decides on refusals. Reports
+ * take turns, so that several proxies may send them.
  */
 public final class Storage {
   /** A queue and how many partitions it has. */
@@ -152,8 +152,8 @@ public final class Storage {
               .put("from", capBytes)
               .put("to", newCapBytes);
       tx.auditSystem(Target.of(known), "storage_quota_raised", change);
-      tx.clusterChanged(known);
     }
+    tx.clusterChanged(known);
     return newCapBytes;
   }
 

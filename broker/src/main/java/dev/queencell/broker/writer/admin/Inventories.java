@@ -112,11 +112,17 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
                         size.retainedBytes,
                         names.apply(size)))
             .toList();
-    var holdings = holdings(tenant, sizes.stream().map(Size::holding).toList());
-    return new Inventory(tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings);
+    return new Inventory(
+        tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings(tenant, sizes));
   }
 
-  private Holdings holdings(UUID tenant, List<Holdings.Queue> queues) {
+  /** What takes up the storage of a loaded tenant. */
+  public Holdings holdingsOf(UUID tenant) {
+    return holdings(tenant, sizes(tenant));
+  }
+
+  private Holdings holdings(UUID tenant, List<Size> sizes) {
+    var queues = sizes.stream().map(Size::holding).toList();
     var sum = tenants.sums(tenant);
     long timerBytes = entryBytes(tenant, EntryKey.Kind.TIMER, EntryKey.Kind.SCHEDULES);
     return new Holdings(

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
@@ -19,6 +20,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Timeline;
@@ -33,6 +35,7 @@ import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.state.EngineCounters;
+import dev.queencell.broker.writer.state.StorageQuota;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -53,6 +56,8 @@ import tools.jackson.databind.node.ObjectNode;
  * database. Thread-safe.
  */
 public abstract class EngineCalls implements Engine {
+  private static final long STORAGE_CHECK_NANOS_MAX = 1_000_000_000;
+
   private final WriterCalls calls;
   private final Terms terms;
   private final EngineCounters counters;
@@ -139,6 +144,27 @@ public abstract class EngineCalls implements Engine {
         .start(
             new WriterTask<>(tenant, check)
                 .using(names -> CapCheck.name(caps, destinations, names)));
+  }
+
+  @Override
+  public void requireStorage(UUID tenant, QueueCaps caps) {
+    if (caps.retainedBytesMax == TenantLimits.UNLIMITED) {
+      return;
+    }
+    try {
+      var term = terms.required();
+      var quota = term.parts.appends.quota();
+      if (!quota.isKnownToPass(tenant, caps, term.nowMicros())) {
+        Answers.await(
+            term.tell(tenant, _ -> quota.require(tenant, caps)),
+            STORAGE_CHECK_NANOS_MAX,
+            () -> new EngineUnavailableException("the database does not respond", null));
+      }
+    } catch (EngineUnavailableException e) {
+      if (terms.tenants().wasFull(tenant)) {
+        throw StorageQuota.refusal("GET /api/v1/account shows what uses the space");
+      }
+    }
   }
 
   @Override

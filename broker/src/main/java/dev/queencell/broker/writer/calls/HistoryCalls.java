@@ -8,6 +8,7 @@ import dev.queencell.broker.engine.History.Liveness;
 import dev.queencell.broker.engine.History.Trace;
 import dev.queencell.broker.engine.History.Unwritten;
 import dev.queencell.broker.engine.PartitionId;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Scope;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.share.Payer;
@@ -105,7 +106,7 @@ public record HistoryCalls(WriterCalls calls) {
    *
    * @param owned the partition must exist and be the tenant's; else the result is empty
    */
-  public Optional<UUID> record(UUID tenant, Trace trace, boolean owned) {
+  public Optional<UUID> record(UUID tenant, Trace trace, boolean owned, QueueCaps caps) {
     var place = PartitionId.parse(trace.partitionId());
     var term = calls.term();
     if (term.disk.refuses(tenant)) {
@@ -113,6 +114,7 @@ public record HistoryCalls(WriterCalls calls) {
     }
     WriterTask.Body<Optional<UUID>> store =
         writer -> {
+          writer.appends.requireStorage(tenant, caps);
           if (owned && writer.directory.find(tenant, place) == null) {
             return Optional.empty();
           }

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.VisibilityChange;
 import dev.queencell.broker.engine.SqsCommands.Change;
@@ -135,10 +136,11 @@ public record SqsCalls(WriterCalls calls) {
    *
    * @param groupsMax the partitions that the tenant's FIFO queues may have together
    */
-  public CompletableFuture<List<Sent>> send(SqsQueue queue, List<Send> sends, int groupsMax) {
+  public CompletableFuture<List<Sent>> send(
+      SqsQueue queue, List<Send> sends, int groupsMax, QueueCaps caps) {
     // On a FIFO queue the deduplication ids find an earlier try.
     if (sends.isEmpty() || queue.isFifo() || !PushTag.isRepeat(sends.getFirst().item().tag())) {
-      return send(queue, sends, groupsMax, Map.of());
+      return send(queue, sends, groupsMax, caps, Map.of());
     }
     var items = new ArrayList<PushItem>();
     for (var send : sends) {
@@ -152,11 +154,11 @@ public record SqsCalls(WriterCalls calls) {
     return CompletableFuture.supplyAsync(
             () -> calls.terms.repeatedPushes.findStored(calls, queue.tenant(), items),
             Thread::startVirtualThread)
-        .thenCompose(stored -> send(queue, sends, groupsMax, stored));
+        .thenCompose(stored -> send(queue, sends, groupsMax, caps, stored));
   }
 
   private CompletableFuture<List<Sent>> send(
-      SqsQueue queue, List<Send> sends, int groupsMax, Map<Long, UUID> stored) {
+      SqsQueue queue, List<Send> sends, int groupsMax, QueueCaps caps, Map<Long, UUID> stored) {
     var sent =
         calls.start(
             queue.tenant(),
@@ -164,7 +166,8 @@ public record SqsCalls(WriterCalls calls) {
               term.counters.pushRequests.increment();
               term.counters.pushMessages.add(sends.size());
               return term.start(
-                  new SqsSendCommand(queue, sends, groupsMax, calls.terms.repeatedPushes, stored));
+                  new SqsSendCommand(
+                      queue, sends, groupsMax, caps, calls.terms.repeatedPushes, stored));
             });
     var holds = calls.shares().pushHolds;
     if (!holds.slows(queue.tenant(), queue.name())) {

@@ -132,6 +132,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       QueueDirectory directory,
       GrowthLimits growth,
       ColdReader reader) {
+    appends.requireStorage(tenant, caps);
     long newBytes = growth.bytesToAppend(tenant, items);
     if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
       return;

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.sqs;
 import dev.queencell.broker.engine.DelayPartitions;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Obstacle;
 import dev.queencell.broker.engine.SqsCommands.Send;
@@ -44,6 +45,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private final SqsQueue addressed;
   private final List<Send> sends;
   private final int groupsMax;
+  private final QueueCaps caps;
   private final Tries repeats;
   private final Map<Long, UUID> stored;
   private final List<EntryKey> keys = new ArrayList<>(0);
@@ -72,11 +74,17 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
    * @param stored the ids of the messages that an earlier try has stored, by their tags
    */
   public SqsSendCommand(
-      SqsQueue queue, List<Send> sends, int groupsMax, Tries repeats, Map<Long, UUID> stored) {
+      SqsQueue queue,
+      List<Send> sends,
+      int groupsMax,
+      QueueCaps caps,
+      Tries repeats,
+      Map<Long, UUID> stored) {
     super(queue.tenant());
     this.addressed = queue;
     this.sends = sends;
     this.groupsMax = groupsMax;
+    this.caps = caps;
     this.repeats = repeats;
     this.stored = stored;
     for (var send : sends) {
@@ -121,6 +129,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
 
   public void process(
       Appends appends, QueueDirectory directory, GrowthLimits growth, Entries entries, long now) {
+    appends.requireStorage(tenant, caps);
     if (!keys.isEmpty() && !entries.knowsSqs(keys, this)) {
       return;
     }

@@ -1,23 +1,30 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.writer.tenant.Tenants;
+import dev.queencell.platform.HttpProblem;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * Applies a tenant's storage quota to the copies that the broker itself makes of stored messages:
- * dead letters, redrives and move tasks. The proxy sees no bytes of these, and can't block them.
+ * Decides whether a tenant's storage quota refuses a request, a schedule's run, or a copy that the
+ * broker itself makes of a stored message. It measures the tenant at most once a second.
  *
- * <p>Consuming goes on under a storage block, so messages may still be given up until the tenant is
- * over its quota by a margin: the quota once more, within bounds.
+ * <p>A tenant is <em>full</em> from its quota on, until it is down to nine tenths of it, so that
+ * refusals don't flap. Consuming goes on meanwhile, so messages may still become dead letters until
+ * the tenant is over its quota by a margin: the quota once more, within bounds.
  */
 public final class StorageQuota {
   private static final long MARGIN_BYTES_MIN = 8L << 20;
   private static final long MARGIN_BYTES_MAX = 1L << 30;
+  private static final double RELEASE_SHARE = 0.9;
 
   /** A measurement visits all partitions of its tenant, so it is used for this long. */
   private static final long MEASURED_MICROS = 1_000_000;
@@ -25,13 +32,77 @@ public final class StorageQuota {
   private final OpenCommit commit;
   private final Tenants tenants;
   private final ToLongFunction<UUID> storedBytes;
-  private final Map<UUID, Long> measured = new HashMap<>();
-  private long measuredSinceMicros;
+  private final Function<UUID, Holdings> holdings;
+  private final Map<UUID, Long> measured = new ConcurrentHashMap<>();
+  private final Map<UUID, String> heldInWords = new HashMap<>();
+  private volatile long measuredSinceMicros;
 
-  public StorageQuota(OpenCommit commit, Tenants tenants, ToLongFunction<UUID> storedBytes) {
+  public StorageQuota(
+      OpenCommit commit,
+      Tenants tenants,
+      ToLongFunction<UUID> storedBytes,
+      Function<UUID, Holdings> holdings) {
     this.commit = commit;
     this.tenants = tenants;
     this.storedBytes = storedBytes;
+    this.holdings = holdings;
+  }
+
+  /**
+   * Refuses a request that adds to the storage of a full tenant.
+   *
+   * @throws HttpProblem 403 with what takes up the storage
+   */
+  public void require(UUID tenant, QueueCaps caps) {
+    if (isFull(tenant, caps.retainedBytesMax)) {
+      throw refusal(tenant);
+    }
+  }
+
+  /** The same for the state of a stream, which must grow for its query to go on consuming. */
+  public void requireForStreamState(UUID tenant, QueueCaps caps) {
+    long bytesMax = caps.retainedBytesMax;
+    if (bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - MARGIN_BYTES_MAX > bytesMax) {
+      throw refusal(tenant);
+    }
+  }
+
+  private HttpProblem refusal(UUID tenant) {
+    return refusal(
+        heldInWords.computeIfAbsent(tenant, _ -> "In use: " + holdings.apply(tenant).inWords()));
+  }
+
+  /** The refusal of a full tenant's request, with a last sentence. */
+  public static HttpProblem refusal(String details) {
+    var text =
+        "the cluster stores as much as max_retained_bytes allows; consuming and deleting still work. ";
+    return new HttpProblem(403, text + details, "storage_quota_exceeded")
+        .limitedBy(PlanLimit.MAX_RETAINED_BYTES.column());
+  }
+
+  /** Whether a current measurement shows that {@link #require} passes. For any thread. */
+  public boolean isKnownToPass(UUID tenant, QueueCaps caps, long nowMicros) {
+    return nowMicros - measuredSinceMicros < MEASURED_MICROS
+        && measured.getOrDefault(tenant, Long.MAX_VALUE) < caps.retainedBytesMax
+        && !tenants.wasFull(tenant);
+  }
+
+  /** Whether a tenant is full by the quota that its last request has named. */
+  public boolean isFull(UUID tenant) {
+    return isFull(tenant, tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES));
+  }
+
+  private boolean isFull(UUID tenant, long bytesMax) {
+    if (bytesMax == TenantLimits.UNLIMITED) {
+      return false;
+    }
+    long bytes = bytesOf(tenant);
+    boolean wasFull = tenants.wasFull(tenant);
+    boolean isFull = bytes >= bytesMax || (wasFull && bytes > bytesMax * RELEASE_SHARE);
+    if (isFull != wasFull) {
+      tenants.noteFull(tenant, isFull);
+    }
+    return isFull;
   }
 
   /** Whether a tenant stores more than its plan allows, so that its move tasks fail. */
@@ -54,8 +125,9 @@ public final class StorageQuota {
 
   private long bytesOf(UUID tenant) {
     if (commit.nowMicros() - measuredSinceMicros >= MEASURED_MICROS) {
-      measuredSinceMicros = commit.nowMicros();
       measured.clear();
+      heldInWords.clear();
+      measuredSinceMicros = commit.nowMicros();
     }
     return measured.computeIfAbsent(tenant, storedBytes::applyAsLong);
   }

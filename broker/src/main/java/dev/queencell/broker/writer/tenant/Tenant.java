@@ -95,6 +95,7 @@ public final class Tenant {
 
   volatile Move move = Move.NONE;
   volatile TenantTotals sums = TenantTotals.NONE;
+  volatile boolean wasFull;
 
   /** The limits that the last request named; null before the first. */
   volatile TenantLimits namedLimits;
@@ -155,6 +156,7 @@ public final class Tenant {
     return state == State.EMPTY
         && move == Move.NONE
         && sums.equals(TenantTotals.NONE)
+        && !wasFull
         && namedLimits == null
         && storedLimits.equals(TenantLimits.UNKNOWN);
   }

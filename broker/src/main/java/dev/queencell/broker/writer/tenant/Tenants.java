@@ -186,6 +186,16 @@ public final class Tenants {
     change(id, tenant -> tenant.sums = tenant.sums.plus(more));
   }
 
+  /** The storage quota's last verdict on a tenant, which the spool uses between two terms. */
+  public boolean wasFull(UUID id) {
+    var tenant = find(id);
+    return tenant != null && tenant.wasFull;
+  }
+
+  public void noteFull(UUID id, boolean isFull) {
+    change(id, tenant -> tenant.wasFull = isFull);
+  }
+
   // Limits.
 
   public TenantLimits limits(UUID id) {
