@@ -102,7 +102,8 @@ class StorageRecountIT {
 
   private static boolean blocksAt(String cluster, long bytes) {
     var body = Json.object().put("retained_bytes", bytes).put("complete", true);
-    body.set("holdings", new Holdings(0, bytes, 0, 0, 0, 0, List.of()).toJson()).putArray("queues");
+    body.set("holdings", new Holdings(0, bytes, 0, 0, 0, 0, 0, List.of()).toJson())
+        .putArray("queues");
     var response = state.edge("PUT", "/api/edge/clusters/" + cluster + "/inventory", body);
     return response.body().at("/blocks/storage").booleanValue();
   }

@@ -1,6 +1,7 @@
 package dev.queencell.api.plan;
 
 import dev.queencell.platform.Json;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -9,17 +10,19 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What holds the bytes that count towards a tenant's storage quota. The broker measures it, the
- * proxy words it in refusals, and the tenant state stores and shows it.
+ * What holds the bytes that count towards a tenant's storage quota. The broker measures it and
+ * words it in refusals, and the tenant state stores and shows it.
  *
  * @param completedBytes of messages that every group has completed
  * @param backlogBytes of all other messages
+ * @param partitionBytes of the rows of the partitions beyond those that the plan includes
  * @param stateBytes of keys, the state of streams, and the deduplication ids of SQS
  * @param queues the {@value #QUEUES_MAX} that hold the most, largest first
  */
 public record Holdings(
     long completedBytes,
     long backlogBytes,
+    long partitionBytes,
     long deadLetterBytes,
     long stateBytes,
     long timerBytes,
@@ -30,9 +33,14 @@ public record Holdings(
   private static final List<String> UNITS = List.of("bytes", "KiB", "MiB", "GiB", "TiB");
 
   /** What one queue holds. */
-  public record Queue(String name, long completedBytes, long backlogBytes, long deadLetterBytes) {
+  public record Queue(
+      String name,
+      long completedBytes,
+      long backlogBytes,
+      long partitionBytes,
+      long deadLetterBytes) {
     long bytes() {
-      return completedBytes + backlogBytes + deadLetterBytes;
+      return completedBytes + backlogBytes + partitionBytes + deadLetterBytes;
     }
   }
 
@@ -61,22 +69,32 @@ public record Holdings(
     return Json.snakeCase().valueToTree(this);
   }
 
-  /** For people: the kinds that hold anything, then the queues. Empty when nothing is held. */
+  /** One kind of what is held, and what frees it. */
+  private record Kind(String name, long bytes, String advice) {}
+
+  /** For people: the kinds that hold anything, the queues, and what frees the largest kind. */
   public String inWords() {
+    var all =
+        List.of(
+            new Kind(
+                "completed messages",
+                completedBytes,
+                "a queue's completedRetentionSeconds removes its completed messages"),
+            new Kind("backlog", backlogBytes, "consume a queue's backlog, or purge it"),
+            new Kind(
+                "partitions beyond those that the plan includes",
+                partitionBytes,
+                "a partition goes once it is empty and has been unused for dedupWindowSeconds"),
+            new Kind("dead letters", deadLetterBytes, "delete dead letters"),
+            new Kind("state", stateBytes, "delete key-value pairs or streams' queries"),
+            new Kind("timers", timerBytes, "cancel timers"),
+            new Kind("traces", traceBytes, "traces go when their retention ends"));
     var kinds = new StringJoiner(", ");
-    add(kinds, "completed messages", completedBytes);
-    add(kinds, "backlog", backlogBytes);
-    add(kinds, "dead letters", deadLetterBytes);
-    add(kinds, "state", stateBytes);
-    add(kinds, "timers", timerBytes);
-    add(kinds, "traces", traceBytes);
+    all.forEach(kind -> add(kinds, kind.name, kind.bytes));
     var largest = new StringJoiner(", ", "; the largest queues: ", "").setEmptyValue("");
     queues.forEach(queue -> add(largest, "'" + queue.name() + "'", queue.bytes()));
-    var advice = "; a queue's completedRetentionSeconds removes its completed messages";
-    return kinds.toString()
-        + largest
-        + (backlogBytes > completedBytes ? "; a purge removes a queue's backlog" : "")
-        + (completedBytes > 0 ? advice : "");
+    var most = Collections.max(all, Comparator.comparingLong(Kind::bytes));
+    return most.bytes == 0 ? "nothing" : kinds.toString() + largest + "; " + most.advice;
   }
 
   private static void add(StringJoiner words, String what, long bytes) {

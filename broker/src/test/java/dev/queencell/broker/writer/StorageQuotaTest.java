@@ -20,9 +20,11 @@ import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -95,6 +97,26 @@ class StorageQuotaTest {
     assertNull(push("accepted"));
 
     assertEquals(List.of("crosses the quota", "direct", "accepted"), texts(queue.pop(9)));
+  }
+
+  @Test
+  void theRowsOfPartitionsAreNoCompletedMessages() {
+    var plan = TenantLimits.parse("{\"max_partitions_per_queue\":1}");
+    var calls = simulation.engine().calls();
+    calls.admit(queue.tenant(), plan);
+    List.of("a", "b", "c").forEach(partition -> queue.pushTo(partition, 0, "1"));
+
+    var held = calls.onWriter(queue.tenant(), w -> w.inventories.holdingsOf(queue.tenant()));
+
+    assertEquals(List.of(0L, 2 * 768L), List.of(held.completedBytes(), held.partitionBytes()));
+    assertTrue(held.inWords().endsWith("unused for dedupWindowSeconds"), held.inWords());
+  }
+
+  @Test
+  void aSummaryWithoutTheBytesOfPartitionsIsRead() {
+    assertEquals(
+        new Inventories.Size("q", 1, 2, 3, 4, 5, 0),
+        Json.mapper().readValue("[\"q\",1,2,3,4,5]", Inventories.Size.class));
   }
 
   @Test

@@ -1,6 +1,8 @@
 package dev.queencell.broker.writer.admin;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import dev.queencell.api.plan.Holdings;
 import dev.queencell.broker.engine.Inventory;
 import dev.queencell.broker.store.DiskUsage;
@@ -23,7 +25,11 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   /** An odd number with well mixed bits, so that two changes hardly cancel each other. */
   private static final long MIX = 0x9E3779B97F4A7C15L;
 
-  /** The size of a queue; a summary's row has a list of them as JSON. */
+  /**
+   * The size of a queue; a summary's row has a list of them as JSON.
+   *
+   * @param partitionBytes missing in the rows of release 0.6, which counted them as completed
+   */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   public record Size(
       String name,
@@ -31,7 +37,8 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
       int emptyPartitions,
       long retainedBytes,
       long completedBytes,
-      long deadLetterBytes) {
+      long deadLetterBytes,
+      @JsonSetter(nulls = Nulls.AS_EMPTY) long partitionBytes) {
     public static Size of(Queue queue) {
       var partitions = queue.partitions.values();
       var pagedOut = queue.pagedOut.totals();
@@ -41,14 +48,15 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
           queue.partitionCount() - queue.idle.withWork(),
           queue.retainedBytes(),
           partitions.stream().mapToLong(Partition::completedBytes).sum()
-              + Math.max(0, pagedOut.stored().bytes() - pagedOut.backlog().bytes())
-              + queue.partitionRowBytes(),
-          queue.deadLetterBytes);
+              + Math.max(0, pagedOut.stored().bytes() - pagedOut.backlog().bytes()),
+          queue.deadLetterBytes,
+          queue.partitionRowBytes());
     }
 
     Holdings.Queue holding() {
+      long backlogBytes = retainedBytes - completedBytes - partitionBytes;
       return new Holdings.Queue(
-          name, completedBytes, retainedBytes - completedBytes, deadLetterBytes);
+          name, completedBytes, backlogBytes, partitionBytes, deadLetterBytes);
     }
   }
 
@@ -128,6 +136,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     return new Holdings(
         queues.stream().mapToLong(Holdings.Queue::completedBytes).sum(),
         queues.stream().mapToLong(Holdings.Queue::backlogBytes).sum(),
+        queues.stream().mapToLong(Holdings.Queue::partitionBytes).sum(),
         sum.deadLetterBytes(),
         entryBytes(tenant, EntryKey.Kind.values()) - timerBytes,
         timerBytes,

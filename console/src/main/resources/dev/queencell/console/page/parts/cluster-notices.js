@@ -4,7 +4,7 @@ import { Closed } from "./closing.js";
 import { termText, termTitle } from "./plan.js";
 import { Contact } from "./service.js";
 
-/** @typedef {{ completed_bytes: number, backlog_bytes: number, dead_letter_bytes: number }} Held */
+/** @typedef {{ completed_bytes: number, backlog_bytes: number, partition_bytes?: number, dead_letter_bytes: number }} Held */
 /** @typedef {Held & { state_bytes: number, timer_bytes: number, trace_bytes: number, queues: (Held & { name: string })[] }} Holdings */
 
 /**
@@ -28,6 +28,7 @@ const QUOTA_BLOCKS = {
 const HOLDERS = [
   ["completed_bytes", "completed messages"],
   ["backlog_bytes", "backlog"],
+  ["partition_bytes", "partitions beyond those that the plan includes"],
   ["dead_letter_bytes", "dead letters"],
   ["state_bytes", "key-value and stream state"],
   ["timer_bytes", "timers"],
@@ -36,12 +37,12 @@ const HOLDERS = [
 
 /** @param {{ of: Holdings }} holdings */
 function WhatHolds({ of }) {
-  const kinds = HOLDERS.filter(([field]) => of[field] > 0).map(
-    ([field, title]) => `${title} ${bytes(of[field])}`,
+  const kinds = HOLDERS.filter(([field]) => of[field]).map(
+    ([field, title]) => `${title} ${bytes(of[field] ?? 0)}`,
   );
   const queues = of.queues.map(
-    ({ name, completed_bytes, backlog_bytes, dead_letter_bytes }, index) =>
-      html`${index > 0 ? ", " : " The largest queues: "}<bdi>${name}</bdi> ${bytes(completed_bytes + backlog_bytes + dead_letter_bytes)}`,
+    ({ name, completed_bytes, backlog_bytes, partition_bytes = 0, dead_letter_bytes }, index) =>
+      html`${index > 0 ? ", " : " The largest queues: "}<bdi>${name}</bdi> ${bytes(completed_bytes + backlog_bytes + partition_bytes + dead_letter_bytes)}`,
   );
   return html`<p>Storage in use: ${kinds.join(", ")}.${queues}</p>`;
 }
