@@ -33,6 +33,10 @@ public final class TenantLimits {
           new TreeMap<>(
               Map.of(1L << 30, 2_000, 3L << 30, 3_000, 20L << 30, 5_000, UNLIMITED, 10_000)));
 
+  /** A stock plan includes its partitions also under a lower storage quota. */
+  private static final Map<String, Integer> INCLUDED_BY_PLAN =
+      Map.of("dev", 3_000, "pro", 5_000, "dedicated-s", 10_000);
+
   /** The limits that a proxy sends together. A further row needs no migration. */
   private static final List<InternalHeader> HEADERS =
       InternalHeader.ALL.stream().filter(header -> header.use == Use.STORED_LIMIT).toList();
@@ -135,9 +139,11 @@ public final class TenantLimits {
    */
   public int includedPartitions() {
     int cap = countOrZero(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
-    return capsPartitions() && cap >= QueueCaps.BEYOND_STORAGE
-        ? INCLUDED_PARTITIONS.ceilingEntry(get(PlanLimit.MAX_RETAINED_BYTES)).getValue()
-        : cap;
+    if (!capsPartitions() || cap < QueueCaps.BEYOND_STORAGE) {
+      return cap;
+    }
+    int byStorage = INCLUDED_PARTITIONS.ceilingEntry(get(PlanLimit.MAX_RETAINED_BYTES)).getValue();
+    return Math.max(byStorage, INCLUDED_BY_PLAN.getOrDefault(plan, 0));
   }
 
   /** The code that names the plan in metrics; empty while no proxy has told it. */

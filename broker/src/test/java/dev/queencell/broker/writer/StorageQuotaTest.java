@@ -34,6 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The storage quota refuses requests, and far beyond it also the broker's copies of messages. */
@@ -110,6 +111,15 @@ class StorageQuotaTest {
 
     assertEquals(List.of(0L, 2 * 768L), List.of(held.completedBytes(), held.partitionBytes()));
     assertTrue(held.inWords().endsWith("unused for dedupWindowSeconds"), held.inWords());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pro, 1, 5000", "pro, 100, 10000", "free, 3, 3000", "own, 1, 2000"})
+  void anOverrideOfTheStorageIncludesNoFewerPartitionsThanThePlan(
+      String plan, long quotaGib, int included) {
+    var limits = "{'plan':'%s','max_retained_bytes':%d,'max_partitions_per_queue':1000000000}";
+    var json = limits.formatted(plan, quotaGib * GIB).replace('\'', '"');
+    assertEquals(included, TenantLimits.parse(json).includedPartitions());
   }
 
   @Test
