@@ -41,6 +41,7 @@ public final class PagingRows {
       columns.add(Part.ints(pagedOut, row -> row.deferred().rows()));
       columns.add(Part.longs(pagedOut, row -> row.deferred().bytes()));
       columns.add(Part.ints(pagedOut, row -> row.deferred().outliving()));
+      columns.add(pagedOut.stream().map(PagedRow::isReady).toArray(Boolean[]::new));
       parts.add(new Part("paging/out", columns));
     }
     if (!states.isEmpty()) {

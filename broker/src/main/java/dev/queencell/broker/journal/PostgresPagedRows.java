@@ -48,6 +48,19 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
   }
 
   @Override
+  public List<PagedRows.Row> candidates(PagedRows.Candidates wanted) throws SQLException {
+    return tx.list(
+        "paging/candidates",
+        PostgresPagedRows::row,
+        wanted.queueId(),
+        wanted.afterId(),
+        wanted.sinceMicros(),
+        wanted.includesUnready(),
+        wanted.scannedMax(),
+        wanted.rowsMax());
+  }
+
+  @Override
   public PagedRows.Sum sum(PagedRows.Scan scan) throws SQLException {
     Tx.Row<PagedRows.Sum> sum =
         row ->

@@ -128,6 +128,25 @@ public interface PagedRows {
   record Sum(
       int scanned, long partitions, long messages, long bytes, Set<Long> otherIds, Position next) {}
 
+  /**
+   * Selects the paged-out partitions in which a group may have a due message, by id.
+   *
+   * @param sinceMicros a selected partition was last written then or later
+   * @param includesUnready also those that were not {@linkplain Rows.PagedRow#isReady ready}
+   * @param scannedMax the search stops after so many partitions, and returns the last one whenever
+   *     it was written, so that the next search can go on from there
+   */
+  record Candidates(
+      long queueId,
+      long afterId,
+      long sinceMicros,
+      boolean includesUnready,
+      int scannedMax,
+      int rowsMax) {}
+
+  /** Returns no row only if no further partition is selected. */
+  List<Row> candidates(Candidates wanted) throws SQLException;
+
   Sum sum(Scan scan) throws SQLException;
 
   /** The partitions that exist of some pairs of a queue and a name. */

@@ -39,7 +39,11 @@ public final class Rows {
   /** A new partition. */
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 
-  /** A partition that leaves memory, in an epoch of its queue; see {@link PagedRows.Row}. */
+  /**
+   * A partition that leaves memory, in an epoch of its queue; see {@link PagedRows.Row}.
+   *
+   * @param isReady some group has a backlog here that is not known to be delayed
+   */
   public record PagedRow(
       long partitionId,
       Contents contents,
@@ -47,7 +51,8 @@ public final class Rows {
       long usedMicros,
       long dueMicros,
       long lastDueMicros,
-      DeferredTotals deferred) {}
+      DeferredTotals deferred,
+      boolean isReady) {}
 
   /**
    * The deferred messages of all groups in one partition.

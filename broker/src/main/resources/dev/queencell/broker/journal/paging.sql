@@ -7,13 +7,13 @@ SET first_offset = n.first_offset, next_offset = n.next_offset, segment_count = 
   paged_due_micros = nullif(n.due_micros, 0), paged_last_due_micros = nullif(n.last_due_micros, 0),
   last_due_micros = n.last_due_micros, paged_deferred_rows = nullif(n.deferred_rows, 0),
   paged_deferred_bytes = nullif(n.deferred_bytes, 0), paged_outliving = nullif(n.outliving, 0),
-  paged_written_micros = greatest(p.created_at_micros, n.newest_at_micros),
+  paged_ready = n.is_ready, paged_written_micros = greatest(p.created_at_micros, n.newest_at_micros),
   paged_oldest_micros = CASE WHEN n.first_offset < n.next_offset THEN n.oldest_at_micros END,
   generation = queen.next_generation(p.generation, p.ctid)
 FROM unnest(?::bigint[], ?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::bigint[], ?::bigint[], ?::boolean[],
-    ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::integer[])
+    ?::bigint[], ?::bigint[], ?::bigint[], ?::bigint[], ?::integer[], ?::bigint[], ?::integer[], ?::boolean[])
   AS n (id, first_offset, next_offset, segment_count, retained_bytes, oldest_at_micros, newest_at_micros, sweep_due,
-    epoch, used_micros, due_micros, last_due_micros, deferred_rows, deferred_bytes, outliving)
+    epoch, used_micros, due_micros, last_due_micros, deferred_rows, deferred_bytes, outliving, is_ready)
 WHERE p.ctid = (SELECT ctid FROM queen.partitions WHERE id = n.id ORDER BY generation DESC LIMIT 1);
 
 -- name: in
@@ -102,6 +102,19 @@ ORDER BY paged_due_micros, name LIMIT ?;
 SELECT * FROM queen.partitions
 WHERE queue_id = ? AND paged_last_due_micros IS NOT NULL AND (paged_last_due_micros, name) > (?, ?::text)
 ORDER BY paged_last_due_micros, name LIMIT ?;
+
+-- name: candidates
+-- Merges two ranges of partitions_by_turn, and stops at the first of its two limits.
+SELECT * FROM (
+  SELECT *, row_number() OVER (ORDER BY turn ROWS CURRENT ROW) AS scanned FROM (
+    (SELECT *, id + 0 AS turn FROM queen.partitions
+      WHERE queue_id = ?1 AND paged_epoch IS NOT NULL AND paged_ready AND id + 0 > ?2 ORDER BY turn LIMIT ?5)
+    UNION ALL
+    (SELECT *, id + 0 AS turn FROM queen.partitions
+      WHERE queue_id = ?1 AND paged_epoch IS NOT NULL AND NOT paged_ready AND id + 0 > ?2 AND ?4 ORDER BY turn LIMIT ?5)
+    ORDER BY turn LIMIT ?5) merged) numbered
+WHERE paged_written_micros >= ?3 OR scanned = ?5
+ORDER BY turn LIMIT ?6;
 
 -- name: sum
 -- A range of partitions_by_write. is_summed is null for an empty partition. The bytes follow StoredSize in the broker.

@@ -79,6 +79,27 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
   }
 
   @Override
+  public List<PagedRows.Row> candidates(PagedRows.Candidates wanted) {
+    var scanned =
+        of(wanted.queueId())
+            .filter(one -> one.id() > wanted.afterId() && tables.pagedOut.containsKey(one.id()))
+            .filter(one -> wanted.includesUnready() || tables.pagedOut.get(one.id()).isReady())
+            .sorted(Comparator.comparingLong(PartitionRow::id))
+            .limit(wanted.scannedMax())
+            .map(this::row)
+            .toList();
+    return IntStream.range(0, scanned.size())
+        .filter(
+            i ->
+                i + 1 == wanted.scannedMax()
+                    || scanned.get(i).positionIn(PagedRows.Order.LAST_WRITE).micros()
+                        >= wanted.sinceMicros())
+        .mapToObj(scanned::get)
+        .limit(wanted.rowsMax())
+        .toList();
+  }
+
+  @Override
   public PagedRows.Sum sum(PagedRows.Scan scan) {
     var order = PagedRows.Order.LAST_WRITE;
     var rows = page(scan.queueId(), order, scan.after(), scan.rowsMax());

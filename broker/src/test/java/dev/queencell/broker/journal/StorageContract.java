@@ -491,7 +491,7 @@ abstract class StorageContract extends StorageFixture {
         write(
             commit ->
                 commit.paging.pagedOut.add(
-                    new PagedRow(id, contents, 1, start, 0, 0, DeferredTotals.NONE)));
+                    new PagedRow(id, contents, 1, start, 0, 0, DeferredTotals.NONE, true)));
       }
       for (long age = 0; age <= count; age++) {
         assertEquals(
@@ -707,7 +707,7 @@ abstract class StorageContract extends StorageFixture {
       write(
           commit ->
               commit.paging.pagedOut.add(
-                  new PagedRow(id, contents, 3, start + 9, start + 11, start + 13, deferred)),
+                  new PagedRow(id, contents, 3, start + 9, start + 11, start + 13, deferred, true)),
           commit ->
               commit.paging.states.add(new PagingRow(id, new byte[] {1}, new long[] {0, time})));
     }
@@ -759,7 +759,7 @@ abstract class StorageContract extends StorageFixture {
                       start,
                       dueMicros,
                       lastDueMicros,
-                      DeferredTotals.NONE)));
+                      DeferredTotals.NONE, true)));
     }
     var byWrite = List.of(names.get(1), names.get(0), "B", "a", "empty");
 
@@ -775,13 +775,37 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
+  void candidatesComeByIdAndASearchThatStopsEarlyNamesItsLastPartition() throws SQLException {
+    var names = List.of("ready", "unready", "old", "older", "last");
+    for (int i = 0; i < names.size(); i++) {
+      var identity = new PartitionRow(id + 2 + i, id, names.get(i), start);
+      long written = identity.name().startsWith("old") ? start : start + 9 - i;
+      var contents = new Contents(0, 1, 1, 8, written, written, false);
+      var row = new PagedRow(identity.id(), contents, 1, start, 0, 0, DeferredTotals.NONE, i != 1);
+      write(commit -> commit.partitions.add(identity), commit -> commit.paging.pagedOut.add(row));
+    }
+
+    assertEquals(List.of("ready", "last"), candidates(0, false, 9, 9));
+    assertEquals(List.of("ready", "unready"), candidates(0, true, 9, 2));
+    assertEquals(List.of("older"), candidates(id + 2, false, 2, 9));
+    write(commit -> commit.paging.pagedIn.add(id + 6));
+    assertEquals(List.of(), candidates(id + 3, true, 9, 9));
+  }
+
+  private List<String> candidates(long afterId, boolean withUnready, int scannedMax, int rowsMax)
+      throws SQLException {
+    var wanted = new PagedRows.Candidates(id, afterId, start + 1, withUnready, scannedMax, rowsMax);
+    return reader.paged().candidates(wanted).stream().map(row -> row.identity().name()).toList();
+  }
+
+  @Test
   void aScanAddsUpTheSummablePartitionsAndNamesTheOthers() throws SQLException {
     var summed = new Contents(2, 9, 3, 100, start, start + 7, false);
     var rows =
         List.of(
-            new PagedRow(id + 2, summed, 2, start, 0, 0, DeferredTotals.NONE),
-            new PagedRow(id + 3, summed, 1, start, 0, 0, DeferredTotals.NONE),
-            new PagedRow(id + 4, summed, 3, start, 0, 0, DeferredTotals.NONE),
+            new PagedRow(id + 2, summed, 2, start, 0, 0, DeferredTotals.NONE, true),
+            new PagedRow(id + 3, summed, 1, start, 0, 0, DeferredTotals.NONE, true),
+            new PagedRow(id + 4, summed, 3, start, 0, 0, DeferredTotals.NONE, true),
             new PagedRow(
                 id + 5,
                 new Contents(2, 9, 3, 100, start - 1, start + 7, false),
@@ -789,7 +813,7 @@ abstract class StorageContract extends StorageFixture {
                 start,
                 0,
                 0,
-                DeferredTotals.NONE),
+                DeferredTotals.NONE, true),
             new PagedRow(
                 id + 6,
                 new Contents(9, 9, 0, 0, 0, start + 7, false),
@@ -797,8 +821,8 @@ abstract class StorageContract extends StorageFixture {
                 start,
                 0,
                 0,
-                DeferredTotals.NONE),
-            new PagedRow(id + 7, summed, 2, start, 0, 0, DeferredTotals.NONE));
+                DeferredTotals.NONE, true),
+            new PagedRow(id + 7, summed, 2, start, 0, 0, DeferredTotals.NONE, true));
     var names = List.of("a", "b purged", "c later epoch", "d older", "e empty", "f");
     for (var row : rows) {
       var identity = new PartitionRow(row.partitionId(), id, names.get(rows.indexOf(row)), start);
@@ -830,7 +854,7 @@ abstract class StorageContract extends StorageFixture {
               start,
               0,
               start,
-              new DeferredTotals(1, 350, 1));
+              new DeferredTotals(1, 350, 1), true);
       write(commit -> commit.paging.pagedOut.add(withJob));
     }
     var all = new PagedRows.Scan(id, Position.START, 9, summable, new StoredSize(0));

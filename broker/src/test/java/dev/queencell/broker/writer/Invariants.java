@@ -9,7 +9,6 @@ import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.PartitionsInStorage;
-import dev.queencell.broker.writer.paging.ReplayWindow;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
@@ -145,27 +144,11 @@ final class Invariants {
   }
 
   private static void checkWindows(Queue queue) {
-
     for (var group : queue.groups.values()) {
-      long size = group.ready.stream().filter(cursor -> cursor.inWindow).count();
-      require(size == group.windowSize, "a replay's window is counted", group.name);
       require(
-          group.idleWaiting >= 0 && group.idleWaiting <= group.ready.size() + group.starvedCursors,
-          "only waiting cursors are counted",
+          group.lap.windowSize() <= group.ready.size() + group.starvedCursors,
+          "a lap's window holds only cursors that are in line",
           group.name);
-    }
-
-    if (queue.idle.mayPageOut()) {
-      var known = queue.idle.listed().collect(Collectors.toSet());
-      queue
-          .partitions
-          .values()
-          .forEach(
-              one ->
-                  require(
-                      one.isFresh() || !one.isFilled() || known.contains(one),
-                      "a replay can find each idle partition",
-                      one));
     }
   }
 
@@ -184,9 +167,8 @@ final class Invariants {
       if (pop.group == null || pop.isOver() || writer.parked.awaitsRoom(pop)) {
         continue;
       }
-      if (pop.group.starvedCursors >= ReplayWindow.SIZE_MAX) {
-        // A replay goes no further while so many of its partitions wait for the limit of open
-        // messages.
+      if (pop.group.starvedCursors > 0 && pop.group.lap.isOn()) {
+        // A lap goes no further while its window waits for the limit of open messages.
         continue;
       }
       var pinned = pop.request.partition();
@@ -324,7 +306,7 @@ final class Invariants {
         "a partition is listed as ready at most once",
         partition);
     require(
-        cursor.inReady || cursor.awaitsReplay() || !isReady(cursor),
+        cursor.inReady || cursor.group.lap.isWaiting(cursor) || !isReady(cursor),
         "a ready partition is listed as ready",
         partition);
     require(!cursor.dirty, "no change of a cursor waits for a later commit", row);

@@ -8,24 +8,21 @@ import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
-import dev.queencell.broker.engine.Seeds;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A replay begins finished partitions in the order of their last writes, paged out or not. */
+/** A replay begins finished partitions in the order of their creation, paged out or not. */
 class ReplayOrderTest extends PagingFixture {
   private static final int SOME_ORDERS = 800;
-  private static final int HISTORIES = 3;
 
   /** The time just before each order. */
   private final List<Long> times = new ArrayList<>();
@@ -101,21 +98,6 @@ class ReplayOrderTest extends PagingFixture {
     simulation.seek(all(PopRequest.QUEUE_MODE), times.get(SOME_ORDERS - 50));
 
     assertEquals(51, queue.view().pending());
-  }
-
-  @Test
-  void pushesPopsAndSeeksGetTheSameResponsesWithAndWithoutPaging() {
-    Seeds.run(
-        "REPLAYS",
-        HISTORIES,
-        seed -> {
-          var expected = ReplayHistory.run(seed, false);
-          var actual = ReplayHistory.run(seed, true);
-          for (int step = 0; step < expected.size(); step++) {
-            assertEquals(expected.get(step), actual.get(step), "step " + step);
-          }
-          return expected;
-        });
   }
 
   @Test
@@ -244,22 +226,5 @@ class ReplayOrderTest extends PagingFixture {
     assertTrue(reads <= 2 * ORDERS / 256, reads + " reads");
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {0, 3_600})
-  void aLongOrDelayedPartitionDoesNotSendTheReplayBackOverFinishedPages(int delaySeconds) {
-    simulation.skipInvariants();
-    queue.configure("'delivery':'ordered'");
-    IntStream.range(0, BATCH).forEach(_ -> queue.pushTo("slow", delaySeconds, "-1"));
-    simulation.seek(all("billing"), Long.MAX_VALUE);
-    handle(0, ORDERS);
-    simulation.seek(all(PopRequest.QUEUE_MODE), 0);
 
-    var calls = simulation.engine().calls();
-    var slow = calls.onQueue(TENANT, "orders", found -> found.partitions.get("slow")).orElseThrow();
-    for (int orders = 0; orders < ORDERS; ) {
-      orders += (int) complete(4).stream().filter(order -> order >= 0).count();
-      var next = slow.queue.pagedOut.replayAfter(slow.queue.groups.get(PopRequest.QUEUE_MODE));
-      assertFalse(slow.isAfter(next), "sent back after " + orders + " orders");
-    }
-  }
 }

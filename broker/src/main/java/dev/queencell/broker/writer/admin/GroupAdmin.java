@@ -245,7 +245,7 @@ public record GroupAdmin(
         deleted++;
       }
     }
-    group.removeReadyIf(_ -> true);
+    group.lap.clear();
     group.seeding = false;
     directory.remove(group);
     group.queue.idle.groupRemoved();

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
@@ -124,25 +123,11 @@ public record Cursors(
     }
   }
 
-  /**
-   * Empties a replay's window after a seek or subscription, if the queue is large enough to page.
-   */
+  /** Starts a new lap after a seek or subscription, if the queue is large enough to page. */
   public void restartReplay(Group group) {
     if (group.queue.idle.mayPageOut()) {
-      group.replayedUpTo = PagedRows.Position.START;
-      group.removeReadyIf(GroupCursor::awaitsReplay);
-      group.queue.partitions.values().forEach(one -> addCursorIfAhead(group, one));
+      group.lap.restart();
       group.consumers.touch(null);
-    }
-  }
-
-  /** Gives an unread partition a cursor if the replay has not reached it, so that pops skip it. */
-  public void addCursorIfAhead(Group group, Partition partition) {
-    if (group.unread > 0
-        && partition.isFilled()
-        && group.isAheadOfReplay(partition)
-        && group.queue.charge.admitsSpareCursors()) {
-      var _ = need(partition, group.name);
     }
   }
 
@@ -172,6 +157,7 @@ public record Cursors(
         cursor = placeNew(group, partition, isFirst);
       }
       if (cursor != null) {
+        cursor.isPushed = true;
         if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
           cursor.endSuspension();
         }

@@ -272,7 +272,6 @@ public final class OpenBudget {
     var account = account(cursor);
     cursor.group.starvedCursors += cursor.starved ? 0 : 1;
     cursor.starved = true;
-    cursor.countWaiting();
     account.starved.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
     retrySoon(account);
   }
@@ -280,7 +279,6 @@ public final class OpenBudget {
   void unstarve(MessageCursor cursor) {
     if (cursor.starved) {
       cursor.starved = false;
-      cursor.countWaiting();
       cursor.group.starvedCursors--;
       var account = account(cursor);
       var ofGroup = account.starved.get(cursor.group);

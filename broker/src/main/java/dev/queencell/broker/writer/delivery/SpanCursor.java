@@ -70,11 +70,6 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
-  protected boolean hasRedelivery() {
-    return attempts > 0;
-  }
-
-  @Override
   public boolean wasDelivered() {
     return attemptBase >= 0;
   }

@@ -6,6 +6,7 @@ import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -13,6 +14,7 @@ import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 
 /** Reads pages of paged-out partitions, and takes partitions into memory again. */
 public record PageIn(
@@ -77,6 +79,32 @@ public record PageIn(
         });
   }
 
+  /** Reads the next partitions after an id in which a group may have a due message. */
+  void readCandidates(
+      Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
+    var queue = group.queue;
+    var read = PartitionRead.begin(queue, true);
+    var wanted =
+        new PagedRows.Candidates(
+            queue.id,
+            afterId,
+            bounds.after().micros(),
+            bounds.includesUnready(),
+            SCAN_PAGES_MAX * pageSize(queue),
+            pageSize(queue));
+    reader.ask(
+        queue.key.tenant(),
+        stored -> {
+          read.rows.addAll(stored.paged().candidates(wanted));
+          return read.complete(stored);
+        },
+        _ -> {
+          if (end(read)) {
+            then.accept(read.rows.stream().map(row -> read.build(row, cursors)).toList());
+          }
+        });
+  }
+
   /** Adds up a range of partitions, and reads at most a page of others with their cursors. */
   void scan(
       Queue queue,
@@ -127,7 +155,6 @@ public record PageIn(
     for (var group : partition.queue.groups.values()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);
-        cursors.addCursorIfAhead(group, partition);
         group.consumers.touch(partition.name);
       }
     }

@@ -16,8 +16,9 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TailCache;
 import java.util.Comparator;
-import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Takes partitions out of memory. A partition stays while memory knows anything of it that its rows
@@ -66,57 +67,34 @@ public record PageOut(
     return removed * rowsEach;
   }
 
-  /** A fresh partition with the most messages that it has for a consuming group. */
-  private record Demand(Partition partition, long messages) {}
-
   /**
-   * Makes the surplus of fresh partitions idle. Those that consumers want stay while the tenant's
-   * share of memory allows. The longest backlogs stay first, since a busy partition would never
-   * become the oldest of a replay. Then the oldest stay, which are delivered first.
+   * Makes the surplus of fresh partitions idle, newest first. Those that consumers want stay while
+   * the tenant's share of memory allows.
    */
   private void shed(Queue queue) {
     var consuming =
         queue.groups.values().stream()
             .filter(group -> group.consumers.awaitsAny() || hasPoppedLately(group))
             .toList();
-    var fresh =
+    var byDemand =
         queue.partitions.values().stream()
             .filter(Partition::isFresh)
-            .map(one -> new Demand(one, demand(one, consuming)))
-            .toList();
-    long wanted = fresh.stream().filter(one -> one.messages > 0).count();
-    long kept =
+            .sorted(Comparator.comparingLong(one -> one.id))
+            .collect(
+                Collectors.partitioningBy(
+                    one -> consuming.stream().anyMatch(group -> wants(group, one))));
+    int wanted = byDemand.get(true).size();
+    int kept =
         Math.max(queue.idle.sizes().fresh(), queue.charge.admitsReplay() ? wanted : wanted / 2);
-    var surplus =
-        fresh.stream()
-            .filter(one -> one.messages == 0 || kept < wanted)
-            .sorted(
-                Comparator.comparingLong(Demand::messages)
-                    .thenComparingLong(one -> -one.partition.writtenMicros()))
-            .limit(Math.max(0, fresh.size() - kept))
-            .map(Demand::partition)
-            .toList();
-    queue.idle.shed(surplus);
-    for (var group : queue.groups.values()) {
-      surplus.stream()
-          .filter(one -> one.pendingFor(group) > 0)
-          .mapToLong(Partition::writtenMicros)
-          .min()
-          .ifPresent(new ReplayWindow(cursors, group)::rewindTo);
-    }
+    var fresh = Stream.concat(byDemand.get(true).stream(), byDemand.get(false).stream());
+    queue.idle.shed(fresh.skip(kept).toList().reversed());
   }
 
-  private long demand(Partition partition, List<Group> consuming) {
-    long messages = 0;
-    for (var group : consuming) {
-      var cursor = partition.cursor(group);
-      if (cursor == null) {
-        messages = Math.max(messages, partition.pendingFor(group));
-      } else if (!isDelayed(cursor) && !isAboutToDefer(cursor)) {
-        messages = Math.max(messages, cursor.pending() - cursor.waitingCount());
-      }
-    }
-    return messages;
+  private boolean wants(Group group, Partition partition) {
+    var cursor = partition.cursor(group);
+    return cursor == null
+        ? partition.pendingFor(group) > 0
+        : !isDelayed(cursor) && !isAboutToDefer(cursor) && !cursor.isWaiting();
   }
 
   private boolean tryPageOut(Partition partition) {
@@ -235,7 +213,7 @@ public record PageOut(
     }
     // A pop by namespace that waits for room is not among the group's consumers.
     boolean awaitsRoom = group.starvedCursors > 0 && hasPoppedLately(group);
-    return !group.isAheadOfReplay(partition)
+    return !(cursor == null ? group.lap.isOn() : group.lap.isWaiting(cursor))
         && (group.consumers.awaitsAny()
             || awaitsRoom
             || PagedQueue.of(group.queue).pagesInFor(group));
@@ -246,19 +224,18 @@ public record PageOut(
   }
 
   /**
-   * Whether a ready cursor stays in memory. Paging it out would change the order of delivery, and
-   * rewind the replay. The windows of groups without a recent pop share room for one window.
+   * Whether a ready cursor stays in memory, since its turn is near. The windows of groups without a
+   * recent pop share room for one window.
    */
   private boolean keepsPlace(GroupCursor cursor) {
     var group = cursor.group;
     var queue = group.queue;
-
     return hasPoppedLately(group)
-        ? (cursor.inWindow ? group.windowSize : group.idleWaiting) <= commit.sizes.ready()
+        ? (cursor.inWindow ? group.lap.windowSize() : group.ready.size()) <= commit.sizes.ready()
             && queue.idle.admitsPage()
         : cursor.inWindow
-            && queue.groups.values().stream().mapToInt(one -> one.windowSize).sum()
-                <= Math.min(ReplayWindow.SIZE_MAX, commit.sizes.ready())
+            && queue.groups.values().stream().mapToInt(one -> one.lap.windowSize()).sum()
+                <= Math.min(LapRefill.SIZE_MAX, commit.sizes.ready())
             && !queue.charge.isMemoryShort();
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -32,10 +33,37 @@ final class PagedGroup {
   /** Oldest first. */
   final List<Placement> placements = new ArrayList<>(0);
 
-  /** The replay reads its next page after this position, in the order of last writes. */
-  Position replayAfter = Position.END;
+  /**
+   * Bounds on the partitions in which the group may have a due message.
+   *
+   * @param after they come after this position, in the order of last writes
+   * @param afterId they have higher ids
+   * @param includesUnready a change of the whole queue has added some whose rows don't say so
+   */
+  record Bounds(Position after, long afterId, boolean includesUnready) {
+    static final Bounds NONE = new Bounds(Position.END, Long.MAX_VALUE, false);
 
-  /** Up to here, the replay has paged out no partition whose next message was not due. */
+    Bounds plus(long writtenMicros, long otherAfterId, boolean isUnready) {
+      return writtenMicros == Long.MAX_VALUE
+          ? this
+          : new Bounds(
+              after.rewoundTo(writtenMicros),
+              Math.min(afterId, otherAfterId),
+              includesUnready || isUnready);
+    }
+
+    /** These bounds, once a search by last writes has found nothing up to a position. */
+    Bounds from(Position reached) {
+      return reached.isEnd() ? NONE : new Bounds(reached, afterId, includesUnready);
+    }
+  }
+
+  Bounds ready = Bounds.NONE;
+
+  /** What has been added to {@link #ready} since the lap began. The lap pages in all the rest. */
+  private Bounds readySinceLap = Bounds.NONE;
+
+  /** Up to here, by last writes, no partition was paged out whose next message was not due. */
   Position delayedAfter = Position.END;
 
   /**
@@ -53,7 +81,7 @@ final class PagedGroup {
   /** The group has completed a message that was delivered from one of the partitions. */
   boolean hasConsumed;
 
-  /** Pages are read until the replay's window has this size; 0 while no pop has asked. */
+  /** Pages are read until the lap's window has this size; 0 while no pop has asked. */
   int wantedSize;
 
   /** When a pop asked for those pages. */
@@ -64,37 +92,59 @@ final class PagedGroup {
 
   /** Up to here, in the order of their last writes, no partition has a backlog of the group. */
   Position backlogAfter() {
-    return replayAfter.compareTo(delayedAfter) <= 0 ? replayAfter : delayedAfter;
+    return ready.after.compareTo(delayedAfter) <= 0 ? ready.after : delayedAfter;
   }
 
   /** Notes that no paged-out partition has a backlog. */
   void clearBacklog() {
-    replayAfter = Position.END;
+    ready = Bounds.NONE;
+    readySinceLap = Bounds.NONE;
     delayedAfter = Position.END;
   }
 
-  /** Notes a partition that is paged out with a backlog. The replay skips a delayed one. */
-  void addBacklog(long writtenMicros, boolean isDelayed) {
+  /** Notes a partition that is paged out with a backlog; true if a lap has to visit it. */
+  boolean addBacklog(Partition partition, boolean isDelayed) {
     if (isDelayed) {
-      delayedAfter = delayedAfter.rewoundTo(writtenMicros);
+      delayedAfter = delayedAfter.rewoundTo(partition.writtenMicros());
     } else {
-      replayAfter = replayAfter.rewoundTo(writtenMicros);
+      addReady(partition.writtenMicros(), partition.id - 1, false);
     }
+    return !isDelayed;
+  }
+
+  /** Notes that any partition that was written since a time may have a due message. */
+  void addWrittenSince(long micros) {
+    addReady(micros, 0, true);
+  }
+
+  void addReady(long writtenMicros, long afterId, boolean isUnready) {
+    ready = ready.plus(writtenMicros, afterId, isUnready);
+    readySinceLap = readySinceLap.plus(writtenMicros, afterId, isUnready);
+  }
+
+  void beginLap() {
+    readySinceLap = Bounds.NONE;
+  }
+
+  /** Follows a lap that has passed every id. */
+  void endLap() {
+    ready = ready.after.isEnd() ? ready : readySinceLap;
   }
 
   boolean hasDelayedBacklog() {
     return !delayedAfter.isEnd();
   }
 
-  /** Notes that the whole backlog waits, so that the replay need not search it. */
+  /** Notes that the whole backlog waits, so that no lap needs to search it. */
   void delayBacklog() {
     delayedAfter = backlogAfter();
-    replayAfter = Position.END;
+    ready = Bounds.NONE;
+    readySinceLap = Bounds.NONE;
   }
 
   /** Takes the delayed messages as due, after the queue's delay was shortened. */
   void forgetDueTimes() {
-    replayAfter = backlogAfter();
+    addWrittenSince(delayedAfter.micros());
     clearDelayedBacklog();
   }
 
@@ -119,7 +169,7 @@ final class PagedGroup {
       sinceMicros = Math.min(sinceMicros, placements.removeLast().sinceMicros);
     }
     placements.add(new Placement(next.kind, next.epoch, sinceMicros));
-    replayAfter = replayAfter.rewoundTo(sinceMicros);
+    addWrittenSince(sinceMicros);
     passedBeforeMicros = Math.max(sinceMicros, next.isSeek() ? 0 : passedBeforeMicros);
     foundNothing = false;
   }

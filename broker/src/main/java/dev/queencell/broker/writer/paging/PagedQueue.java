@@ -254,7 +254,7 @@ public final class PagedQueue implements PagedOut {
   @Override
   public Position replayAfter(Group group) {
     var own = groups.get(group);
-    return own == null ? Position.END : own.replayAfter;
+    return own == null ? Position.END : own.ready.after();
   }
 
   @Override
@@ -396,11 +396,10 @@ public final class PagedQueue implements PagedOut {
   // Single partitions.
 
   @Override
-  public void add(Partition partition) {
+  public boolean add(Partition partition) {
     withWork += partition.hasWork() ? 1 : 0;
     addToSums(partition, 1);
     noteConsumed(partition);
-    notePositions(partition);
     if (partition.firstOffset == partition.nextOffset) {
       rewind(Expiry.DISUSE, partition.usedMicros());
     } else {
@@ -413,6 +412,7 @@ public final class PagedQueue implements PagedOut {
     newestMicros = Math.max(newestMicros, partition.newestAtMicros);
     spanMicrosMax = Math.max(spanMicrosMax, partition.spanMicros());
     unscanned++;
+    return notePositions(partition);
   }
 
   @Override
@@ -438,7 +438,8 @@ public final class PagedQueue implements PagedOut {
     }
   }
 
-  private void notePositions(Partition partition) {
+  private boolean notePositions(Partition partition) {
+    boolean isReady = false;
     long dueMicros = partition.backlogDueMicros(nowMicros());
     dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
     for (var group : queue.groups.values()) {
@@ -448,29 +449,40 @@ public final class PagedQueue implements PagedOut {
         paged.passedBeforeMicros = Math.max(paged.passedBeforeMicros, partition.newestAtMicros + 1);
       }
       if (cursor == null && partition.pendingFor(group) > 0) {
-        paged.addBacklog(partition.writtenMicros(), false);
+        isReady |= paged.addBacklog(partition, false);
       } else if (cursor != null && cursor.hasPending()) {
-        noteBacklog(cursor, dueMicros);
+        isReady |= noteBacklog(cursor, dueMicros);
       }
     }
+    return isReady;
   }
 
-  private void noteBacklog(GroupCursor cursor, long partitionDueMicros) {
+  private boolean noteBacklog(GroupCursor cursor, long partitionDueMicros) {
     var own = of(cursor.group);
-    long writtenMicros = cursor.partition.writtenMicros();
+    boolean isReady = false;
     if (cursor.undelivered() > 0) {
-      own.addBacklog(writtenMicros, cursor.delayedUntilMicros() > nowMicros());
+      isReady |= own.addBacklog(cursor.partition, cursor.delayedUntilMicros() > nowMicros());
     }
     if (cursor.isDeferralRefused()) {
       undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros);
     }
     if (cursor.openCount() > cursor.waitingCount()) {
-      own.addBacklog(writtenMicros, cursor.blockedUntilMicros() > nowMicros());
+      isReady |= own.addBacklog(cursor.partition, cursor.blockedUntilMicros() > nowMicros());
     }
     if (cursor.waitingCount() > 0) {
-      own.addBacklog(writtenMicros, true);
+      own.addBacklog(cursor.partition, true);
       own.waitingAfter = own.waitingAfter.rewoundTo(partitionDueMicros);
       cursor.group.pagedOutUntil(cursor.nextDeferredMicros());
+    }
+    return isReady;
+  }
+
+  /** Starts a new search and a recount if the sums have a backlog that no search has found. */
+  void searchAgainIfMissed(Group group) {
+    if (hasBegun() && isCaughtUp(group) && !isCounting() && sums.backlogOf(group).messages() > 0) {
+      // A move can reorder times that lie around a step of the clock.
+      of(group).addWrittenSince(0);
+      beginRecount(false);
     }
   }
 
@@ -480,7 +492,7 @@ public final class PagedQueue implements PagedOut {
 
   // Pops.
 
-  /** Requests pages of a group's backlog until its replay's window has a size. */
+  /** Requests pages of a group's backlog until its lap's window has a size. */
   void requestPages(Group group, int windowSize) {
     var own = of(group);
     own.askedMicros = own.wantedSize == 0 ? nowMicros() : own.askedMicros;
@@ -494,7 +506,7 @@ public final class PagedQueue implements PagedOut {
     return own != null && own.wantedSize > 0;
   }
 
-  /** Whether a group's replay has paged out partitions whose next message was not due. */
+  /** Whether a group has paged-out partitions whose next message was not due. */
   public boolean hasDelayedBacklog(Group group) {
     return groups.containsKey(group) && of(group).hasDelayedBacklog();
   }

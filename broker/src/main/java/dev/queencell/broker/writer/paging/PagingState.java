@@ -62,7 +62,7 @@ final class PagingState {
     out.text(group.name);
     paged.sums.readBy(group).save(out);
     paged.sums.backlogOf(group).save(out);
-    times.accept(own.replayAfter.micros());
+    times.accept(own.ready.after().micros());
     out.flag(own.hasConsumed)
         .each(
             own.placements,
@@ -119,6 +119,12 @@ final class PagingState {
     }
     restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
+    for (var own : paged.groups.values()) {
+      // The state does not say whether a lap has seen these changes through.
+      if (!own.placements.isEmpty() || paged.resumedEpoch > 0) {
+        own.addWrittenSince(own.ready.after().micros());
+      }
+    }
     if (wasCounting) {
       paged.recount = new Recount(paged, true);
     }
@@ -166,8 +172,7 @@ final class PagingState {
     var own = paged.of(group);
     paged.sums.readByGroup.put(group, Tally.restore(in));
     paged.sums.backlogByGroup.put(group, Tally.restore(in));
-    own.replayAfter = Position.before(times.getAsLong());
-    group.replayedUpTo = own.replayAfter;
+    own.addReady(times.getAsLong(), 0, false);
     own.hasConsumed = in.flag();
     in.each(
         () ->

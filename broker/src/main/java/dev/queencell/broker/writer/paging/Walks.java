@@ -9,6 +9,7 @@ import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import java.util.Collections;
 import java.util.Comparator;
@@ -71,58 +72,82 @@ public record Walks(
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();
       var own = entry.getValue();
-      var before = own.replayAfter;
+      var before = own.ready;
       if (paged.sums.backlogOf(group).messages() == 0) {
         own.clearBacklog();
       } else if (!paged.isCounting() && paged.sums.backlogOf(group).ready() == 0) {
         own.delayBacklog();
       }
-      if (!own.replayAfter.equals(before)) {
+      if (own.wantedSize > 0 && !refill(group).needsPage(own.wantedSize)) {
+        own.wantedSize = 0;
+        group.touchLater();
+      } else if (!own.ready.equals(before)) {
         group.touchLater();
       }
       if (own.wantedSize > 0 || (withSamples && group.lacksSample())) {
         // The groups take turns.
         paged.groups.put(group, paged.groups.remove(group));
-        pageIn.read(
-            queue, Order.LAST_WRITE, own.replayAfter, (_, page) -> takeBacklog(group, own, page));
+        if (own.wantedSize > 0) {
+          readLap(group, own);
+        } else {
+          pageIn.read(
+              queue, Order.LAST_WRITE, own.ready.after(), (_, page) -> takeSample(group, page));
+        }
         return true;
       }
     }
     return false;
   }
 
-  private void takeBacklog(Group group, PagedGroup own, PagedReads.Page page) {
+  private LapRefill refill(Group group) {
+    return new LapRefill(cursors, pageIn.directory(), group);
+  }
+
+  private void readLap(Group group, PagedGroup own) {
+    long afterId = group.lap.atId();
+    pageIn.readCandidates(
+        group,
+        afterId,
+        own.ready,
+        page -> {
+          own.foundNothing = true;
+          if (group.lap.atId() == afterId) {
+            refill(group)
+                .admit(page, own.wantedSize, one -> own.foundNothing &= !takeIfReady(group, one));
+          }
+          if (!refill(group).needsPage(own.wantedSize)) {
+            own.wantedSize = 0;
+          }
+          group.consumers.touch(null);
+        });
+  }
+
+  /** Pages in the partition with the oldest write in a group's backlog, so the lag has an age. */
+  private void takeSample(Group group, PagedReads.Page page) {
     var paged = PagedQueue.of(group.queue);
     var reached = Objects.requireNonNullElse(page.next(), Position.END);
-    own.foundNothing = true;
-    // Unless a pop has asked, one partition is enough, as a sample of the lag.
-    int missing = own.wantedSize - group.windowSize;
     for (var partition : page.partitions()) {
-      var cursor = partition.cursor(group);
-      if (cursor != null && cursor.hasPending() && cursor.isWaiting()) {
-        own.addBacklog(partition.writtenMicros(), true);
-      } else if (partition.pendingFor(group) > 0) {
-        pageIn.take(partition);
-        group.lastPagedIn = cursors.need(partition, group.name);
-        own.foundNothing = false;
-        if (--missing <= 0) {
-          reached = partition.position();
-          break;
-        }
+      if (takeIfReady(group, partition)) {
+        reached = partition.position();
+        break;
       }
     }
-    own.replayAfter = reached;
-    if (!new ReplayWindow(cursors, group).continueRefill(own.wantedSize)) {
-      own.wantedSize = 0;
-    }
+    paged.of(group).ready = paged.of(group).ready.from(reached);
     group.consumers.touch(null);
-    if (own.backlogAfter().isEnd()
-        && !paged.isCounting()
-        && paged.sums.backlogOf(group).messages() > 0) {
-      // A move can reorder times that lie around a step of the clock.
-      own.replayAfter = Position.START;
-      paged.beginRecount(false);
+    paged.searchAgainIfMissed(group);
+  }
+
+  private boolean takeIfReady(Group group, Partition partition) {
+    var cursor = partition.cursor(group);
+    if (partition.pendingFor(group) == 0) {
+      return false;
     }
+    if (cursor != null && cursor.isWaiting()) {
+      return PagedQueue.of(group.queue).of(group).addBacklog(partition, true);
+    }
+    pageIn.take(partition);
+    group.lastPagedIn = cursors.need(partition, group.name);
+    return true;
   }
 
   DelayWalks delays() {

@@ -47,6 +47,9 @@ public final class PopClaims {
   /** The messages that the offers so far would open. */
   int opening;
 
+  /** The open messages that they would lease again. */
+  int redelivering;
+
   final List<Offer> offers = new ArrayList<>(1);
   private final Set<GroupCursor> reading = new LinkedHashSet<>(0);
 
@@ -148,9 +151,9 @@ public final class PopClaims {
     if (request.width() != Width.AUTOPILOT && request.width() != Width.SHADOW) {
       return sent;
     }
-    // The ready list has only a small part of a replay.
+    // The ready list has only a small part of a lap.
     int share =
-        group.isReplaying()
+        group.lap.isOn()
             ? request.batch()
             : Math.ceilDiv(group.readyCount(), Math.max(1, GroupPops.of(group).parked.size()));
     // An earlier round may have taken partitions without due messages out of the ready list.

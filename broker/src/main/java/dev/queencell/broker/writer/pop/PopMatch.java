@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.paging.PagedQueue;
-import dev.queencell.broker.writer.paging.ReplayWindow;
+import dev.queencell.broker.writer.paging.LapRefill;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
@@ -124,7 +124,7 @@ public final class PopMatch {
   }
 
   private static boolean admitsLeases(Queue queue, PopRequest request) {
-    return request.autoAck() || queue.charge.admitsLeases();
+    return request.autoAck() || queue.charge.admitsLeases(request.group());
   }
 
   /** What a pop adds to the ledger; for a discovery pop, the least on any of its queues. */
@@ -237,7 +237,7 @@ public final class PopMatch {
       }
     }
     pops.linger.awaitsRead &= group.fetching > 0;
-    boolean refills = !pops.parked.isEmpty() && new ReplayWindow(cursors, group).refillIfEmpty();
+    boolean refills = !pops.parked.isEmpty() && refill(group).refillIfEmpty();
     for (var pop : new ArrayList<>(pops.impatient)) {
       if (held && group.readyCount() > 0) {
         serveParked(pops, pop, nanoTime);
@@ -256,21 +256,25 @@ public final class PopMatch {
   }
 
   /**
-   * Refills a replay's window for a pop, and notes whether the pop waits for pages. A pop that has
+   * Refills a lap's window for a pop, and notes whether the pop waits for pages. A pop that has
    * begun to read segments has had its refill, unless the window has since become too small for it.
    */
   private void refillWindow(PopCommand pop, Group group) {
     pop.reads.awaitsPage = false;
-    if (group.isReplaying()
+    if (group.lap.isOn()
         && (!pop.reads.haveBegun()
-            || (group.windowSize < widthMax(pop) && !pop.reads.areUnderWay()))) {
-      new ReplayWindow(cursors, group).refillFor(widthMax(pop));
+            || (group.lap.windowSize() < widthMax(pop) && !pop.reads.areUnderWay()))) {
+      refill(group).refillFor(widthMax(pop));
       waitForPageIfHeld(pop, group);
     }
   }
 
+  private LapRefill refill(Group group) {
+    return new LapRefill(cursors, directory, group);
+  }
+
   private void waitForPageIfHeld(PopCommand pop, Group group) {
-    var window = new ReplayWindow(cursors, group);
+    var window = refill(group);
     pop.reads.awaitsPage = pop.reads.mayGoOn() && window.holdsPop(widthMax(pop));
     if (pop.reads.awaitsPage && pop.reads.pageAlarmMicros != window.refillWaitEndMicros()) {
       pop.reads.pageAlarmMicros = window.refillWaitEndMicros();
@@ -279,7 +283,7 @@ public final class PopMatch {
   }
 
   /**
-   * A replay may read any number of delayed partitions, so a pop that is no long poll stops
+   * A lap may read any number of delayed partitions, so a pop that is no long poll stops
    * waiting.
    */
   private boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
@@ -288,7 +292,7 @@ public final class PopMatch {
         && !pop.isOver()
         && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
         && (PagedQueue.of(group.queue).hasDelayedBacklog(group)
-            || (group.queue.defersJobs() && group.isReplaying()));
+            || (group.queue.defersJobs() && group.lap.isOn()));
   }
 
   /** The most partitions that a pop can take. */
@@ -355,7 +359,7 @@ public final class PopMatch {
           skipped.add(group);
         } else if (group.readyCount() > 0
             || group.starvedCursors > 0
-            || group.isReplaying()
+            || group.lap.isOn()
             || queue.pagedOut.hasBegun()) {
           candidates.add(group);
         }
@@ -377,7 +381,7 @@ public final class PopMatch {
         skipped.add(group);
       }
       fetching |= group.fetching > 0;
-      if (group.readyCount() == 0 && new ReplayWindow(cursors, group).refillIfEmpty()) {
+      if (group.readyCount() == 0 && refill(group).refillIfEmpty()) {
         fetching = true;
         waitForPageIfHeld(pop, group);
         if (pop.reads.awaitsPage || (group.readyCount() > 0 && pop.reads.mayGoOn())) {

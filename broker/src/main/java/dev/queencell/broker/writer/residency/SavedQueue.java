@@ -26,7 +26,10 @@ import java.util.Map;
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
-  private static final int FORMAT = 7;
+  private static final int FORMAT = 8;
+
+  /** Is read too, so that an upgrade keeps lease holders. It lacks only the groups' laps. */
+  private static final int FORMAT_WITHOUT_LAPS = 7;
 
   /** The entries that set no alarm, so that a load may restore them in steps. */
   private enum Entry {
@@ -45,8 +48,10 @@ final class SavedQueue {
   final long[] filledOrder;
 
   private final StateInput in;
+  private final boolean hasLaps;
 
-  private SavedQueue(long queueId, StateInput in) {
+  private SavedQueue(long queueId, StateInput in, boolean hasLaps) {
+    this.hasLaps = hasLaps;
     this.queueId = queueId;
     this.in = in;
     filledOrder = in.numbers();
@@ -85,6 +90,7 @@ final class SavedQueue {
     }
     for (var group : queue.groups.values()) {
       group.save(begin(out, Entry.GROUP).number(group.id));
+      group.lap.save(out);
       for (var cursor : group.ready) {
         if (!cursor.gone) {
           name(begin(out, Entry.READY_CURSOR), cursor)
@@ -114,7 +120,10 @@ final class SavedQueue {
   /** Begins to read a state; null for one of another format. */
   static SavedQueue open(long queueId, byte[] state) {
     var in = new StateInput(state);
-    return in.number() == FORMAT ? new SavedQueue(queueId, in) : null;
+    long format = in.number();
+    return format == FORMAT || format == FORMAT_WITHOUT_LAPS
+        ? new SavedQueue(queueId, in, format == FORMAT)
+        : null;
   }
 
   /** Restores one more entry, once the queue's objects exist; false when none is left. */
@@ -127,7 +136,7 @@ final class SavedQueue {
         partition.lastDueMicros = in.number();
         partition.waitsForGroup = in.flag();
       }
-      case GROUP -> groups.get(in.number()).restore(in);
+      case GROUP -> restoreGroup(groups.get(in.number()));
       case UNWRITTEN_CURSOR -> {
         var partition = partition(queue);
         cursors.add(groups.get(in.number()), partition, in.number());
@@ -136,6 +145,17 @@ final class SavedQueue {
       case END -> queue.served = in.number();
     }
     return entry != Entry.END;
+  }
+
+  private void restoreGroup(Group group) {
+    group.restore(in);
+    if (hasLaps) {
+      group.lap.restore(in);
+    } else {
+      // Skips a position by write time and name.
+      var _ = in.number();
+      var _ = in.text();
+    }
   }
 
   /** Restores leases, suspensions and open messages, once the cursors have loaded their rows. */

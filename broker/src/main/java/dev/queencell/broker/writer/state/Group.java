@@ -2,7 +2,6 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.GroupRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -11,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /** A consumer group on a queue: which partitions are ready for it, and who waits. */
 public final class Group {
@@ -92,23 +90,15 @@ public final class Group {
 
   private long nextDueMicros;
 
-  /** Idle partitions after this position stay out of the ready list; see {@code ReplayWindow}. */
-  public Position replayedUpTo = Position.END;
-
-  /** The ready cursors that are {@linkplain GroupCursor#inWindow in the replay's window}. */
-  public int windowSize;
-
-  /** The cursors of idle partitions that are ready, or wait for the limit of open messages. */
-  public int idleWaiting;
-
-  /** How many cursors pops have taken since the window was last refilled. */
-  public long takenSinceRefill;
+  public final Lap lap = new Lap(this);
 
   /** Cursors whose next segments are being read. */
   public int fetching;
 
   /** Open messages in memory and shelved ones, in all partitions; see {@code OpenBudget}. */
   public int openMessages;
+
+  public int leasedMessages;
 
   /** Cursors that wait for room in the {@code OpenBudget}. */
   public int starvedCursors;
@@ -240,15 +230,8 @@ public final class Group {
   public GroupCursor takeReady() {
     var cursor = ready.remove();
     cursor.leaveReady();
-    takenSinceRefill++;
     cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
     return cursor;
-  }
-
-  /** Takes some cursors out of the ready list. */
-  public void removeReadyIf(Predicate<GroupCursor> leaves) {
-    ready.stream().filter(leaves).forEach(GroupCursor::leaveReady);
-    ready.removeIf(cursor -> !cursor.inReady);
   }
 
   /**
@@ -292,16 +275,6 @@ public final class Group {
     var partition = cursor.partition;
     long since = cursor.head().sinceMicros();
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
-  }
-
-  /** Whether partitions may have yet to join the replay's window. */
-  public boolean isReplaying() {
-    return !replayedUpTo.isEnd() || !queue.pagedOut.replayAfter(this).isEnd();
-  }
-
-  /** Whether a partition is idle, and the group's replay has older ones to deliver first. */
-  public boolean isAheadOfReplay(Partition partition) {
-    return !partition.isFresh() && partition.isAfter(replayedUpTo);
   }
 
   /** Whether the group has a paged-out backlog of which no partition is in memory. */
@@ -371,7 +344,6 @@ public final class Group {
   public void save(StateOutput out) {
     out.number(lastPopMicros).number(lastAckMicros).number(defersFromMicros);
     saveTerms(out);
-    out.number(replayedUpTo.micros()).text(replayedUpTo.name());
   }
 
   public void saveTerms(StateOutput out) {
@@ -396,6 +368,5 @@ public final class Group {
     lastAckMicros = in.number();
     defersFromMicros = in.number();
     restoreTerms(in);
-    replayedUpTo = new Position(in.number(), in.text());
   }
 }

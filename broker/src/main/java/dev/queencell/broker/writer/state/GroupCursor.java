@@ -33,11 +33,11 @@ public abstract class GroupCursor {
   /** The cursor is in its group's ready list. */
   public boolean inReady;
 
-  /** The cursor is in that list for a replay: its partition was idle, and had no redelivery. */
+  /** The group's {@link Lap} has given the cursor a turn. */
   public boolean inWindow;
 
-  /** The cursor counts in {@link Group#idleWaiting}. */
-  private boolean isIdleWaiting;
+  /** A push has come since the cursor's last turn, so it may get the next one early. */
+  public boolean isPushed;
 
   /**
    * Unread {@link FilledPartitions} up to this number come before the cursor in that list. Negative
@@ -122,6 +122,7 @@ public abstract class GroupCursor {
     this.group = group;
     this.partition = partition;
     this.committed = committed;
+    isPushed = partition.isFresh();
   }
 
   public QueueOptions options() {
@@ -137,22 +138,19 @@ public abstract class GroupCursor {
     group.changed(this);
   }
 
-  /** Puts the cursor into its group's ready list, if it has anything to deliver. */
+  /** Has the cursor get a turn, if it has anything to deliver. */
   public void markReady() {
-    if (!isHeld() && (deliverable() > 0 || isBehindGap())) {
-      if (!awaitsReplay()) {
-        lineUp(false);
-      }
+    if (needsTurn()) {
+      group.lap.offer(this);
       group.consumers.touch(partition.name);
     }
   }
 
-  /** Whether the group's replay has yet to reach the cursor. A redelivery never waits. */
-  public boolean awaitsReplay() {
-    return group.isAheadOfReplay(partition) && !hasRedelivery();
+  boolean needsTurn() {
+    return !isHeld() && (deliverable() > 0 || isBehindGap());
   }
 
-  protected boolean hasRedelivery() {
+  public boolean hasRedelivery() {
     return openCount() > waitingCount() + processing();
   }
 
@@ -219,15 +217,12 @@ public abstract class GroupCursor {
       group.ready.addLast(this);
     }
     inReady = true;
-    countWaiting();
-    setInWindow(!partition.isFresh() && !hasRedelivery());
+    group.lap.stopWaiting(this);
   }
 
   /** Notes that the cursor leaves the ready list; the caller removes its entry. */
   public void leaveReady() {
     inReady = false;
-    countWaiting();
-    setInWindow(false);
   }
 
   /** Whether the cursor waits for the limit of open messages. */
@@ -235,22 +230,9 @@ public abstract class GroupCursor {
     return false;
   }
 
-  /**
-   * Updates {@link Group#idleWaiting}, after the cursor has begun or ceased to be ready or starved.
-   */
-  public void countWaiting() {
-    boolean waits = !partition.isFresh() && (inReady || isStarved());
-    if (waits != isIdleWaiting) {
-      isIdleWaiting = waits;
-      group.idleWaiting += waits ? 1 : -1;
-    }
-  }
-
-  private void setInWindow(boolean isIn) {
-    if (isIn != inWindow) {
-      inWindow = isIn;
-      group.windowSize += isIn ? 1 : -1;
-    }
+  /** Whether the cursor is in the ready list, or has left it only for that limit. */
+  boolean isInLine() {
+    return inReady || isStarved();
   }
 
   /** Cursors return in the order in which they left, whichever read ends first. */
@@ -269,7 +251,9 @@ public abstract class GroupCursor {
   /** Adds a loaded cursor to the ready list, behind so many of the {@link FilledPartitions}. */
   public void lineUpBehind(long filledPartitions, boolean isInWindow) {
     lineUp(false);
-    setInWindow(isInWindow);
+    if (isInWindow) {
+      group.lap.addToWindow(this);
+    }
     readyAs = filledPartitions;
   }
 

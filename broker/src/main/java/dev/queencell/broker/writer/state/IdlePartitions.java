@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * group that reads it has completed all its messages. A later seek or subscription does not change
  * that. The message also makes it <em>fresh</em>: it stays in memory, and pops find it at once.
  * That ends with its work, or when its queue has too many fresh partitions. Every other partition
- * is <em>idle</em>, and a replay delivers its backlog.
+ * is <em>idle</em>, and may be paged out.
  */
 public final class IdlePartitions {
 
@@ -239,12 +239,6 @@ public final class IdlePartitions {
     holders.forEach(holder -> holder.sought(group, partition, seek));
   }
 
-  /** The listed partitions that still exist. */
-  public Stream<Partition> listed() {
-    return Stream.concat(recent.stream(), recurring.stream())
-        .filter(one -> queue.partitionsById.get(one.id) == one);
-  }
-
   /** A standard queue of SQS has a few partitions, and chooses among them by their number. */
   public boolean isPageable() {
     return queue.options.sqs() == null || queue.isFifo();
@@ -287,10 +281,7 @@ public final class IdlePartitions {
 
   /** Makes some fresh partitions idle. They keep their work. */
   public void shed(List<Partition> partitions) {
-    for (var partition : partitions) {
-      add(partition);
-      Stream.of(partition.cursors()).forEach(GroupCursor::countWaiting);
-    }
+    partitions.forEach(this::add);
     freshLeft = fresh;
     shedAtMicros = commit.nowMicros();
   }
@@ -299,6 +290,10 @@ public final class IdlePartitions {
   void remove(Partition partition) {
     setWork(partition, false);
     setFresh(partition, false);
+    for (var cursor : partition.cursors()) {
+      cursor.group.lap.stopWaiting(cursor);
+      cursor.group.lap.endTurn(cursor);
+    }
     if (partition.isListedIdle && recent.size() + recurring.size() > 2 * queue.partitions.size()) {
       recent.removeIf(one -> queue.partitionsById.get(one.id) != one);
       recurring.removeIf(one -> queue.partitionsById.get(one.id) != one);
@@ -331,13 +326,35 @@ public final class IdlePartitions {
     return count() > sizes().waiting() + sizes().slack();
   }
 
-  /** Whether leases keep more partitions in memory than the plan includes and a replay may hold. */
-  boolean hasTooManyLeases() {
+  /**
+   * Whether leases keep more partitions in memory than the plan includes and a replay may hold.
+   *
+   * @param group null for one that does not exist yet
+   */
+  boolean hasTooManyLeases(Group group) {
     long max = queue.options.partitionsMax() + (long) OVERFLOW_FACTOR * commit.sizes.slack();
     return queue.options.partitionsMax() > 0
         && queue.partitions.size() > max
         && !queue.charge.admitsReplay()
-        && queue.partitions.values().stream().filter(Partition::isLeased).count() > max;
+        && leasedPartitions(_ -> true) > max
+        && (leasedPartitions(one -> one == group) > commit.sizes.slack()
+            || !queue.charge.isWithinShare());
+  }
+
+  private long leasedPartitions(Predicate<Group> by) {
+    return queue.partitions.values().stream().filter(one -> one.isLeased(by)).count();
+  }
+
+  /**
+   * Whether a group's pops may have partitions paged in. The leases of other groups don't stop a
+   * group that has few of its own, while the tenant is within its share of memory.
+   */
+  public boolean admitsPageFor(Group group) {
+    return admitsPage()
+        || (queue.groups.size() > 1
+            && leasedPartitions(one -> one == group) <= sizes().slack()
+            && count() - leasedPartitions(one -> one != group) < OVERFLOW_FACTOR * sizes().slack()
+            && queue.charge.isWithinShare());
   }
 
   /** Whether more partitions may be paged in that no request names. */

@@ -207,7 +207,7 @@ public final class OpenCommit {
   }
 
   /** Adds all that the rows of a partition lack that leaves memory. */
-  void pageOut(Partition partition) {
+  void pageOut(Partition partition, boolean isReady) {
     for (var cursor : partition.cursors()) {
       cursors.writeNow(rows, cursor);
     }
@@ -219,7 +219,8 @@ public final class OpenCommit {
             partition.usedMicros(),
             partition.backlogDueMicros(nowMicros()),
             partition.lastDueMicros,
-            partition.deferredTotals()));
+            partition.deferredTotals(),
+            isReady));
   }
 
   /** Takes the partitions that were paged out off the next checkpoint. */

@@ -39,7 +39,7 @@ public interface PagedOut {
   /** Up to here, by last writes, no partition has a backlog of a group, which may be null. */
   Position backlogAfter(Group group);
 
-  /** After this position, a group's replay reads its next page. */
+  /** The same for a backlog that is not delayed. */
   Position replayAfter(Group group);
 
   /** Whether only a lookup can tell if the queue has a partition. PostgreSQL stores no NUL. */
@@ -62,7 +62,8 @@ public interface PagedOut {
   /** The epoch of a group's last subscription or seek; 0 for none. */
   long lastPlacedEpoch(Group group);
 
-  void add(Partition partition);
+  /** Counts a partition that is paged out; true if some group may have a due message there. */
+  boolean add(Partition partition);
 
   void remove(Partition partition);
 

@@ -13,7 +13,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
@@ -174,8 +174,13 @@ public final class Partition {
     return filledAs != 0;
   }
 
-  boolean isLeased() {
-    return Stream.of(cursors).anyMatch(cursor -> cursor.processing() > 0);
+  boolean isLeased(Predicate<Group> by) {
+    for (var cursor : cursors) {
+      if (cursor.processing() > 0 && by.test(cursor.group)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** See {@link IdlePartitions}. */

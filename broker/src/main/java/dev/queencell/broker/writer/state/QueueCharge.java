@@ -170,10 +170,15 @@ public final class QueueCharge {
    * Whether a pop may lease more of the queue's messages. Span leases may use up the ledger's
    * overdraft; {@code OpenBudget} bounds the other leases.
    */
-  public boolean admitsLeases() {
+  public boolean admitsLeases(String group) {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
         || !queue.options.leasesSpans()
-        || (accounting.admitsOverdraft(1) && !queue.idle.hasTooManyLeases());
+        || (accounting.admitsOverdraft(1) && !queue.idle.hasTooManyLeases(queue.groups.get(group)));
+  }
+
+  /** Whether the tenant holds less than the {@link MemoryAccounting} would let it grow to. */
+  boolean isWithinShare() {
+    return accounting.admits(queue.key.tenant(), PARTITION_BYTES);
   }
 
   /** Whether cursors may be created that no pop needs yet. */

@@ -414,11 +414,13 @@ public final class QueueDirectory {
     var queue = partition.queue;
 
     new DueTimes(partition).forgetIfEnded(commit);
-    commit.pageOut(partition);
-    queue.pagedOut.add(partition);
+    commit.pageOut(partition, queue.pagedOut.add(partition));
     noteDeferred(queue);
     partition.isPagedOut = true;
     for (var cursor : partition.cursors()) {
+      if (cursor.inWindow && cursor.isInLine()) {
+        cursor.group.lap.returnTo(cursor);
+      }
       cursor.group.pagedOutInReady += cursor.inReady ? 1 : 0;
       cursor.leaveReady();
       cursor.endSuspension();
@@ -426,6 +428,11 @@ public final class QueueDirectory {
     queue.filled.follow(partition);
     remove(partition);
     pagedOutCount++;
+  }
+
+  /** No partition has a higher id, and all later ones will. */
+  public long lastPartitionId() {
+    return partitionId;
   }
 
   /** Takes a partition into memory that was built from its paged-out rows. */

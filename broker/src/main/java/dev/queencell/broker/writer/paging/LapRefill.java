@@ -1,0 +1,151 @@
+package dev.queencell.broker.writer.paging;
+
+import dev.queencell.broker.host.PagingSizes;
+import dev.queencell.broker.writer.delivery.Cursors;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.GroupCursor;
+import dev.queencell.broker.writer.state.Lap;
+import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Refills the window of a group's {@link Lap} as pops empty it. The partitions in memory and those
+ * of a page are admitted in one order, so whose turn it is does not depend on which are paged out.
+ */
+public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
+
+  /** One pop reads the segments of at most so many partitions from PostgreSQL. */
+  private static final int PAGED_WIDTH_MAX = 512;
+
+  /** The largest window that is filled from pages. */
+  static final int SIZE_MAX = PAGED_WIDTH_MAX + PagingSizes.USUAL.windowStep();
+
+  /** All pops wait so long for the pages of a refill, which keeps the order of delivery. */
+  private static final long REFILL_WAIT_MICROS = 1_000_000;
+
+  /** Refills a window that runs low, before a pop takes up to so many partitions. */
+  public void refillFor(int width) {
+    var lap = group.lap;
+    if (!lap.isOn() || !delivers()) {
+      return;
+    }
+    // Without a cursor, a partition would be offered out of turn.
+    while (group.unread > 0 && group.queue.charge.admitsSpareCursors()) {
+      var _ = cursors.need(group.firstUnread, group.name);
+    }
+    int step = group.queue.idle.sizes().windowStep();
+    int needed = Math.max(width, step);
+    int neededFromPages = Math.min(needed, PAGED_WIDTH_MAX);
+    int before = lap.windowSize();
+    if (before < needed && fillFromMemory(needed + step) && before < neededFromPages) {
+      if (admitsPage()) {
+        PagedQueue.of(group.queue).requestPages(group, neededFromPages + step);
+      } else if (group.readyCount() < neededFromPages) {
+        lap.lineUpEarly(_ -> true);
+      }
+    }
+    if (group.starvedCursors > 0 && group.readyCount() == 0) {
+      // The window waits for the limit of open messages, and only completions may make room.
+      lap.lineUpEarly(GroupCursor::hasRedelivery);
+    }
+  }
+
+  /** Refills an empty window; true if that has added partitions, or a page is on its way. */
+  public boolean refillIfEmpty() {
+    int before = group.readyCount();
+    if (before == 0 || group.lap.windowSize() == 0) {
+      refillFor(1);
+    }
+    if (group.readyCount() > before) {
+      group.touchLater();
+      return true;
+    }
+    var paged = PagedQueue.of(group.queue);
+    if (paged.hasDueBacklog(group) && admitsPage()) {
+      paged.requestDuePage();
+      return true;
+    }
+    return paged.pagesInFor(group);
+  }
+
+  /** Goes on with a refill; true if it needs the page after the lap's position. */
+  boolean needsPage(int size) {
+    return group.lap.isOn() && delivers() && fillFromMemory(size) && admitsPage();
+  }
+
+  /**
+   * Moves the lap over the page after its position, until the window has a size.
+   *
+   * @param page empty behind the last paged-out partition
+   * @param reached pages in a partition that has a backlog
+   */
+  void admit(List<Partition> page, int size, Consumer<Partition> reached) {
+    if (!delivers()) {
+      return;
+    }
+    for (var partition : page) {
+      if (!group.lap.advanceTo(partition.id - 1, size)) {
+        return;
+      }
+      reached.accept(partition);
+      group.lap.advanceTo(partition.id, size);
+    }
+    if (page.isEmpty()) {
+      group.lap.advanceTo(Long.MAX_VALUE, size);
+    }
+  }
+
+  /** Until when all pops wait for the pages that are on their way. */
+  public long refillWaitEndMicros() {
+    return PagedQueue.of(group.queue).groups.get(group).askedMicros + REFILL_WAIT_MICROS;
+  }
+
+  /** Whether a pop for so many partitions is to take nothing before the next page has come. */
+  public boolean holdsPop(int width) {
+    var paged = PagedQueue.of(group.queue);
+    return paged.pagesInFor(group)
+        && (paged.nowMicros() < refillWaitEndMicros()
+            || (group.readyCount() < Math.min(width, PagingSizes.USUAL.windowStep())
+                && !paged.groups.get(group).foundNothing));
+  }
+
+  private boolean admitsPage() {
+    return delivers() && group.queue.idle.admitsPageFor(group);
+  }
+
+  private boolean delivers() {
+    return !group.seeding && !group.queue.options.paused().pops();
+  }
+
+  /** Fills the window up to a size; true if a paged-out partition may be next before that. */
+  private boolean fillFromMemory(int size) {
+    var lap = group.lap;
+    var own = PagedQueue.of(group.queue).groups.getOrDefault(group, new PagedGroup());
+    long lastId = directory.lastPartitionId();
+    lap.dropUnserved();
+    if (!lap.hasBegun()) {
+      lap.begin(lastId);
+      own.beginLap();
+    }
+    while (true) {
+      lap.advanceTo(own.ready.afterId(), size);
+      if (lap.windowSize() >= size || !lap.isAtEnd()) {
+        return lap.windowSize() < size;
+      }
+      if (!lap.extend(lastId)) {
+        if (!lap.hasGap()) {
+          own.endLap();
+          PagedQueue.of(group.queue).searchAgainIfMissed(group);
+        }
+        if (own.ready.after().isEnd()) {
+          lap.end();
+          return false;
+        }
+        lap.begin(lastId);
+        own.beginLap();
+      }
+    }
+  }
+}

@@ -1,0 +1,235 @@
+package dev.queencell.broker.writer.state;
+
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.SequencedSet;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * The round robin of a group whose backlog is partly paged out, so that its ready list can't hold
+ * every partition's place in line. A lap goes through the partitions by id, which neither a push nor
+ * paging changes, and gives each ready one a turn. The next lap starts again at the lowest id.
+ *
+ * <p>During a lap, a cursor that becomes ready <em>waits</em> until the lap reaches it. It is then
+ * in the <em>window</em>, and in the ready list, until a pop has served it. {@code LapRefill} moves
+ * the lap on, and adds the paged-out partitions.
+ */
+public final class Lap {
+  private static final long NOT_BEGUN = -1;
+
+  /** A push earns an early turn while such turns are fewer than this part of a window's step. */
+  private static final int EARLY_PARTS = 4;
+
+  private static final NavigableMap<Long, GroupCursor> NONE = Collections.emptyNavigableMap();
+
+  private final Group group;
+
+  /** By partition id. An entry may have ceased to be ready. */
+  private NavigableMap<Long, GroupCursor> waiting = NONE;
+
+  /** In the order of admission. Cursors that had nothing due stay until {@link #dropUnserved}. */
+  private SequencedSet<GroupCursor> window = Collections.emptyNavigableSet();
+
+  /** The lap has passed the partitions up to this id. */
+  private long atId = NOT_BEGUN;
+
+  /** The lap ends here, so that a stream of new partitions can't prolong it for ever. */
+  private long endId;
+
+  private boolean isExtended;
+  private boolean hasGap;
+
+  Lap(Group group) {
+    this.group = group;
+  }
+
+  /** Whether laps decide on the group's turns; otherwise its ready list alone does. */
+  public boolean isOn() {
+    return hasBegun() || !waiting.isEmpty() || !group.queue.pagedOut.replayAfter(group).isEnd();
+  }
+
+  public boolean hasBegun() {
+    return atId != NOT_BEGUN;
+  }
+
+  public long atId() {
+    return atId;
+  }
+
+  public boolean isAtEnd() {
+    return atId >= endId;
+  }
+
+  /** Whether the lap has skipped ids, or has passed some before its tenant was loaded. */
+  public boolean hasGap() {
+    return hasGap;
+  }
+
+  /** Begins a lap over the partitions up to an id. */
+  public void begin(long lastId) {
+    atId = 0;
+    endId = lastId;
+    isExtended = false;
+    hasGap = false;
+  }
+
+  /** Adds the partitions that were created during the lap; false if that has been done before. */
+  public boolean extend(long lastId) {
+    if (isExtended) {
+      return false;
+    }
+    isExtended = true;
+    endId = lastId;
+    return true;
+  }
+
+  /** Leaves the turns to the ready list, once no paged-out partition needs one. */
+  public void end() {
+    atId = NOT_BEGUN;
+    lineUpEarly(_ -> true);
+  }
+
+  /** Has the next lap start at once, with all idle partitions waiting for it. */
+  public void restart() {
+    atId = NOT_BEGUN;
+    List.copyOf(window).forEach(this::endTurn);
+    putBack(group.ready.stream().filter(one -> !one.partition.isFresh() && !one.gone).toList());
+  }
+
+  /** Empties the lap and the ready list of a group that has lost its cursors. */
+  public void clear() {
+    atId = NOT_BEGUN;
+    List.copyOf(window).forEach(this::endTurn);
+    waiting = NONE;
+    group.ready.forEach(GroupCursor::leaveReady);
+    group.ready.clear();
+  }
+
+  /** Puts a ready cursor into the ready list if it has a turn, and else lets it wait for one. */
+  void offer(GroupCursor cursor) {
+    if (cursor.inReady || cursor.inWindow || !isOn() || (cursor.isPushed && admitsEarly())) {
+      cursor.lineUp(false);
+    } else {
+      addWaiting(cursor);
+    }
+  }
+
+  private boolean admitsEarly() {
+    return group.ready.size() - Math.max(0, window.size() - group.fetching - group.starvedCursors)
+        < Math.ceilDiv(group.queue.idle.sizes().windowStep(), EARLY_PARTS);
+  }
+
+  private void addWaiting(GroupCursor cursor) {
+    waiting = waiting.isEmpty() ? new TreeMap<>() : waiting;
+    waiting.put(cursor.partition.id, cursor);
+  }
+
+  public boolean isWaiting(GroupCursor cursor) {
+    return cursor.equals(waiting.get(cursor.partition.id));
+  }
+
+  void stopWaiting(GroupCursor cursor) {
+    if (!waiting.isEmpty()) {
+      waiting.remove(cursor.partition.id, cursor);
+    }
+  }
+
+  /** Gives some waiting cursors a turn before the lap reaches them. */
+  public void lineUpEarly(Predicate<GroupCursor> chosen) {
+    for (var cursor : waiting.values().stream().filter(chosen).toList()) {
+      stopWaiting(cursor);
+      if (cursor.needsTurn()) {
+        cursor.lineUp(false);
+        group.consumers.touch(null);
+      }
+    }
+  }
+
+  /**
+   * Moves on to an id, and admits the cursors that wait on the way. Returns false if the lap ends,
+   * or the window reaches a size, before that id.
+   */
+  public boolean advanceTo(long id, int size) {
+    long lastId = Math.min(id, endId);
+    while (windowSize() < size) {
+      var next = waiting.higherEntry(atId);
+      if (next == null || next.getKey() > lastId) {
+        atId = Math.max(atId, lastId);
+        return atId >= id;
+      }
+      atId = next.getKey();
+      var cursor = waiting.remove(atId);
+      if (cursor.needsTurn()) {
+        addToWindow(cursor);
+        cursor.markReady();
+      }
+    }
+    return false;
+  }
+
+  void addToWindow(GroupCursor cursor) {
+    window = window.isEmpty() ? new LinkedHashSet<>() : window;
+    window.add(cursor);
+    cursor.inWindow = true;
+  }
+
+  /** The cursors of the window, without those that a pop is reading for. */
+  public int windowSize() {
+    if (window.size() > group.ready.size() + group.fetching + group.starvedCursors) {
+      dropUnserved();
+    }
+    return Math.max(0, window.size() - group.fetching);
+  }
+
+  /** Ends the turns of the cursors in which a pop has found nothing to deliver. */
+  public void dropUnserved() {
+    window.stream().filter(one -> !one.isInLine() && !one.fetching).toList().forEach(this::endTurn);
+  }
+
+  /** Notes that a cursor has had its turn. */
+  public void endTurn(GroupCursor cursor) {
+    cursor.isPushed = false;
+    if (cursor.inWindow) {
+      cursor.inWindow = false;
+      window.remove(cursor);
+    }
+  }
+
+  /** Returns to a cursor of the window that is paged out unserved, so that it keeps its place. */
+  void returnTo(GroupCursor cursor) {
+    var behind =
+        window.stream()
+            .dropWhile(one -> !one.equals(cursor))
+            .filter(one -> !one.fetching && one.fetched.isEmpty())
+            .toList();
+    behind.forEach(this::endTurn);
+    putBack(behind.stream().filter(one -> one.inReady && !one.gone).toList());
+    // The window may hold the end of the lap before.
+    hasGap |= cursor.partition.id > atId;
+    atId = cursor.partition.id - 1;
+  }
+
+  /** Moves cursors from the ready list to the waiting ones. */
+  private void putBack(List<GroupCursor> cursors) {
+    for (var cursor : cursors) {
+      cursor.leaveReady();
+      cursor.isPushed = false;
+      addWaiting(cursor);
+    }
+    group.ready.removeIf(cursor -> !cursor.inReady);
+  }
+
+  public void save(StateOutput out) {
+    out.number(atId + 1).number(endId).flag(isExtended);
+  }
+
+  public void restore(StateInput in) {
+    atId = in.number() - 1;
+    endId = in.number();
+    isExtended = in.flag();
+    hasGap = true;
+  }
+}
