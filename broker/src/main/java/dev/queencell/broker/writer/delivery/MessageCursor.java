@@ -457,6 +457,9 @@ public final class MessageCursor extends GroupCursor {
 
   /** Gives an open message another state, lease or due time. */
   public void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
+    if (message.state() == State.LEASED && state != State.LEASED) {
+      budget.madeRoom(this);
+    }
     unlist(message);
     message.become(state);
     message.leaseId = leaseId;
@@ -515,21 +518,20 @@ public final class MessageCursor extends GroupCursor {
     if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
       leases.add(message.leaseId, message.holder, this);
     }
-    if (message.state() == State.WAITING) {
-      budget.waiting(this, 1);
+    if (message.state() == State.LEASED) {
+      budget.leased(this, 1);
     }
     open.list(message);
   }
 
   private void unlist(OpenMessage message) {
     open.unlist(message);
-    if (message.state() == State.WAITING) {
-      budget.waiting(this, -1);
-      if (message.deferred && deferred != null) {
-        // The row was loaded before its time, and may have hidden the next row from the last
-        // review.
-        deferred.reviewSoon();
-      }
+    if (message.state() == State.LEASED) {
+      budget.leased(this, -1);
+    }
+    if (message.state() == State.WAITING && message.deferred && deferred != null) {
+      // The row was loaded before its time, and may have hidden the next row from the last review.
+      deferred.reviewSoon();
     }
     if (message.state() == State.LEASED && open.anyOf(message.leaseId) == null) {
       leases.remove(message.leaseId, this);
@@ -774,7 +776,7 @@ public final class MessageCursor extends GroupCursor {
         || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
             && undelivered() + offloaded().dueDeferredCount() > 0
-            && budget.room(group, group.terms) == 0);
+            && budget.room(group, group.terms, 0) == 0);
   }
 
   @Override

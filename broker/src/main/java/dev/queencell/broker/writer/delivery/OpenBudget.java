@@ -21,19 +21,26 @@ import java.util.function.Predicate;
 /**
  * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by
  * the heap that is left for them, which tenants share as a {@link Budget}. A bound keeps new
- * messages from being opened; open ones are delivered again and completed. A message that waits for
- * its time does not count towards the plan. {@link OffloadedRedeliveries} count towards group and
- * plan, and need room in the heap only when a pop loads them.
+ * messages from being opened; open ones are delivered again and completed. Only leased messages
+ * count towards the plan, so that failed ones keep no other partition or queue waiting. {@link
+ * OffloadedRedeliveries} count towards their group, and need room in the heap only when a pop loads
+ * them.
+ *
+ * <p>A stuck group stops only itself: a group that holds few messages may open some more when the
+ * tenant's other groups have used up its plan or its share of the heap.
  *
  * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
  * since each group makes rows of its own, and are written at a pace for each tenant.
  *
- * <p>A cursor without room <em>starves</em>: it leaves its group's turns until its tenant closes a
- * message.
+ * <p>A cursor without room <em>starves</em>: it leaves its group's turns until one of its tenant's leases
+ * ends, and then goes first.
  */
 public final class OpenBudget {
   /** A tenant may open this many messages even when other tenants have taken the memory. */
   private static final int TENANT_MESSAGES_MIN = 10;
+
+  /** A group may lease this part of the plan's limit while its tenant is below twice the limit. */
+  private static final int GROUP_PARTS = 20;
 
   /** How often starved cursors try again, since other tenants and a new plan make room too. */
   private static final long RETRY_NANOS = 100_000_000;
@@ -79,10 +86,7 @@ public final class OpenBudget {
   private static final class Account {
     final Map<Group, SequencedSet<MessageCursor>> starved = new LinkedHashMap<>();
 
-    /** Open messages that wait for their time. */
-    int waiting;
-
-    int shelved;
+    int leased;
 
     /** Deferred and shelved messages that are being read into memory. */
     int loading;
@@ -92,7 +96,7 @@ public final class OpenBudget {
     /** Null before the first deferral. */
     Throttle deferrals;
 
-    /** Messages that were closed since starved cursors were last woken. */
+    /** Messages that were closed, or lost their lease, since starved cursors were last woken. */
     int freed;
 
     boolean isRetryScheduled;
@@ -121,16 +125,24 @@ public final class OpenBudget {
     return (int) open.held(group.queue.key.tenant());
   }
 
-  /** How many more messages a group may open. */
-  public int room(Group group, MessageLimits terms) {
+  /**
+   * How many more messages a group may open.
+   *
+   * @param redelivering the open messages that are about to be leased again
+   */
+  public int room(Group group, MessageLimits terms, int redelivering) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
+    long max = terms.openMax();
+    long leased = account == null ? 0 : account.leased;
     long ofPlan =
-        terms.openMax()
-            - open.held(tenant)
-            + (account == null ? 0 : account.waiting - account.shelved);
+        Math.max(max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages, 2 * max - leased));
+    long ofHeap =
+        Math.max(
+            heapRoom(open, tenant),
+            Math.min(TENANT_MESSAGES_MIN - group.openMessages, 2 * open.free() - held(group)));
     long ofTenant =
-        Math.min(ofPlan, heapRoom(open, tenant)) - (account == null ? 0 : account.loading);
+        Math.min(ofPlan - redelivering, ofHeap) - (account == null ? 0 : account.loading);
     int ofGroup = Limits.OPEN_MESSAGES_MAX - group.openMessages;
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
   }
@@ -219,15 +231,13 @@ public final class OpenBudget {
 
   /** Counts shelved messages; fewer for a negative number. */
   void shelved(MessageCursor cursor, int more) {
-    var account = account(cursor);
-    account.shelved += more;
     cursor.group.openMessages += more;
-    forgetIfEmpty(cursor, account);
   }
 
-  /** Counts open messages that begin to wait for their time; fewer for a negative number. */
-  void waiting(MessageCursor cursor, int more) {
-    account(cursor).waiting += more;
+  /** Counts leased messages; fewer for a negative number. */
+  void leased(MessageCursor cursor, int more) {
+    account(cursor).leased += more;
+    cursor.group.leasedMessages += more;
   }
 
   void opened(MessageCursor cursor) {
@@ -236,10 +246,14 @@ public final class OpenBudget {
   }
 
   void closed(MessageCursor cursor) {
-    var tenant = cursor.tenant();
-    open.giveBack(tenant, 1);
+    open.giveBack(cursor.tenant(), 1);
     cursor.group.openMessages--;
-    var account = accounts.get(tenant);
+    madeRoom(cursor);
+  }
+
+  /** Wakes a starved cursor of each group with the next pass. */
+  void madeRoom(MessageCursor cursor) {
+    var account = accounts.get(cursor.tenant());
     if (account == null) {
       return;
     }
@@ -260,7 +274,6 @@ public final class OpenBudget {
 
   private void forgetIfEmpty(MessageCursor cursor, Account account) {
     if (account.loading == 0
-        && account.shelved == 0
         && account.deferredBytes == 0
         && account.starved.isEmpty()
         && held(cursor.group) == 0) {
@@ -306,8 +319,11 @@ public final class OpenBudget {
   private void wake(Account account, int cursorsMax) {
     var woken =
         account.starved.values().stream().flatMap(all -> all.stream().limit(cursorsMax)).toList();
-    for (var cursor : woken) {
+    for (var cursor : woken.reversed()) {
       unstarve(cursor);
+      if (cursor.isReady()) {
+        cursor.lineUp(true);
+      }
       cursor.markReady();
     }
   }

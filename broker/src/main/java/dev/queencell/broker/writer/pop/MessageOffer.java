@@ -169,6 +169,7 @@ public final class MessageOffer implements PopClaims.Offer {
         continue;
       }
       claims.count(frame.sizeBytes());
+      claims.redelivering += autoAck ? 0 : 1;
       // The answer would scan the segment from its start for each redelivered message.
       boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
       add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
@@ -239,7 +240,7 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   private int room() {
-    return budget.room(cursor.group, claims.pop.request.terms()) - claims.opening;
+    return budget.room(cursor.group, claims.pop.request.terms(), claims.redelivering) - claims.opening;
   }
 
   /** Loads shelved messages if the pop will get as far as these; true when it waits for that. */
