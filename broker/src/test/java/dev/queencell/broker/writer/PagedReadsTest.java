@@ -50,6 +50,19 @@ class PagedReadsTest extends PagingFixture {
     assertReadsByPage(() -> assertEquals(range(0, ORDERS), drain("audit")));
   }
 
+  @Test
+  void aReplayByNarrowPops() {
+    handle(0, ORDERS);
+    simulation.kill();
+
+    assertReadsByPage(
+        () -> {
+          for (int delivered = 0; delivered < ORDERS * 3 / 4; delivered += 10) {
+            assertEquals(10, queue.pop(10).size());
+          }
+        });
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 60})
   void remindersThatAreDeferredAndFallDue(int retentionSeconds) {

@@ -72,7 +72,13 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
 
   /** Goes on with a refill; true if it needs the page after the lap's position. */
   boolean needsPage(int size) {
-    return group.lap.isOn() && delivers() && fillFromMemory(size) && admitsPage();
+    // Most of a page that tops the window up would be read in vain.
+    int enough = size - group.queue.idle.sizes().windowStep() / 2;
+    return group.lap.isOn()
+        && delivers()
+        && fillFromMemory(size)
+        && group.lap.windowSize() < enough
+        && admitsPage();
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
+import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -79,7 +80,10 @@ public record PageIn(
         });
   }
 
-  /** Reads the next partitions after an id in which a group may have a due message. */
+  /**
+   * Reads the next partitions after an id in which a group may have a due message. Those that
+   * {@code then} pages in get their short backlogs cached.
+   */
   void readCandidates(
       Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
     var queue = group.queue;
@@ -92,15 +96,26 @@ public record PageIn(
             bounds.includesUnready(),
             SCAN_PAGES_MAX * pageSize(queue),
             pageSize(queue));
-    reader.ask(
+    long placedEpoch = queue.pagedOut.lastPlacedEpoch(group);
+    short slotMax = queue.slotMax;
+    reader.askInSteps(
         queue.key.tenant(),
         stored -> {
           read.rows.addAll(stored.paged().candidates(wanted));
-          return read.complete(stored);
+          return read.complete(stored).shortBacklogs(stored, group.id, placedEpoch, slotMax);
         },
-        _ -> {
+        segments -> segments.values().stream().mapToLong(Segment::bytesOf).sum(),
+        segments -> {
           if (end(read)) {
-            then.accept(read.rows.stream().map(row -> read.build(row, cursors)).toList());
+            var page = read.rows.stream().map(row -> read.build(row, cursors)).toList();
+            then.accept(page);
+            for (var partition : page) {
+              if (!partition.isPagedOut) {
+                segments
+                    .getOrDefault(partition.id, List.of())
+                    .forEach(segment -> reader.cache(partition, segment));
+              }
+            }
           }
         });
   }

@@ -7,12 +7,16 @@ import dev.queencell.broker.store.Rows.CursorRow;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.RetryRow;
+import dev.queencell.broker.store.ScatteredRead;
+import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.store.SegmentReader.Source;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
+import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -25,6 +29,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /**
  * One read of some partitions of a queue. The writer notes what it will need, the reader adds the
@@ -152,6 +157,34 @@ final class PartitionRead {
       }
     }
     return this;
+  }
+
+  /**
+   * Reads the segments of a group's short backlogs in the completed {@link #rows}, on the reader's
+   * thread. Otherwise each narrow pop would start a read of its own.
+   *
+   * @param placedEpoch the cursors of earlier epochs have moved, probably to the beginning
+   */
+  Map<Long, List<Segment>> shortBacklogs(
+      Storage.Reader stored, long groupId, long placedEpoch, short slotMax) throws SQLException {
+    var reads = new ArrayList<ScatteredRead>();
+    for (var row : rows) {
+      var contents = row.contents();
+      var cursor = cursorRows.get(new CursorId(row.identity().id(), groupId));
+      long passed = cursor == null || row.epoch() < placedEpoch ? -1 : cursor.committed();
+      long from = Math.max(contents.firstOffset(), passed + 1);
+      long messages = contents.nextOffset() - from;
+      if (messages > 0 && ColdReader.isShort(contents.bytes(), contents.segments(), messages)) {
+        var offsets = LongStream.range(from, from + messages).boxed().toList();
+        reads.add(new ScatteredRead(new Source(row.identity().id(), slotMax), from, 0, offsets));
+      }
+    }
+    var found = ScatteredRead.together(stored.segments(), reads, ColdReader.BATCH_BYTES_MAX);
+    var byPartition = new HashMap<Long, List<Segment>>();
+    for (int i = 0; i < reads.size(); i++) {
+      byPartition.put(reads.get(i).source().partitionId(), found.get(i).orElse(List.of()));
+    }
+    return byPartition;
   }
 
   private void addDeferred(OpenRow row) {

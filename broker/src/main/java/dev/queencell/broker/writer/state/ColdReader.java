@@ -49,7 +49,9 @@ public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
   private static final int SHORT_MESSAGES_MAX = 16;
-  private static final long BATCH_BYTES_MAX = 1024 * 1024;
+  
+  /** Bounds the segments that short reads bring together. */
+  public static final long BATCH_BYTES_MAX = 1024 * 1024;
 
   private final Callable<Storage.Reader> opener;
   private final Consumer<Exception> failed;
@@ -123,9 +125,13 @@ public final class ColdReader {
    * Whether so many messages are probably small enough to be read with those of other partitions.
    */
   public static boolean isShort(Partition partition, long messages) {
+    return isShort(partition.retainedBytes, partition.segmentCount, messages);
+  }
+
+  /** The same for a partition with so many stored bytes and segments. */
+  public static boolean isShort(long bytes, int segments, long messages) {
     return messages <= SHORT_MESSAGES_MAX
-        && partition.retainedBytes
-            <= partition.segmentCount * BATCH_BYTES_MAX / ReadBatch.READS_MAX;
+        && bytes <= segments * BATCH_BYTES_MAX / ReadBatch.READS_MAX;
   }
 
   private static ScatteredRead at(Partition partition, long groupId, List<Long> offsets) {
