@@ -8,12 +8,17 @@ The script brings up its own cell of 1 CPU and 2 GiB from the built jars, and ne
   reminders   the same with a delayed message each, in a `shared` queue
   replay      a group seeks back over finished entities; with --against, also in a cell of that checkout
   returning   the CPU time of pushes to paged-out entities, with transaction ids and without
+  widths      the CPU time of draining a paged-out backlog, by pops of 1000 and of 10
+  turns       up to 100,000 entities with five messages each, a tenth of them failing, beside a producer that goes on:
+              the longest wait of a partition in laps, and the live heap after each lap
 
-The exit status is 1 if a message was refused or not delivered, or if the neighbour saw an error.
+The exit status is 1 if a message was refused, reordered or not delivered, if a partition waited for more than two laps,
+or if the neighbour saw an error.
 """
 
 import argparse
 import contextlib
+import itertools
 import math
 import signal
 import statistics
@@ -21,17 +26,24 @@ import sys
 import threading
 import time
 import uuid
+from collections import deque
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from bench_cell import PATIENCE_SECONDS, BenchError, Cell, Client, new_cell
 
-PARTS = ("backlog", "reminders", "replay", "returning")
+PARTS = ("backlog", "reminders", "replay", "returning", "widths", "turns")
 WIDTH = 1000
 RETURNING_WIDTH = 100
 RETURNING_MAX = 40_000
 NEIGHBOUR_PAUSE_SECONDS = 0.1
+NARROW_WIDTH = 10
+WIDTHS_MAX = 30_000
+TURNS_MAX = 100_000
+TURNS_MESSAGES = 5
+TURNS_LAPS = 3
+WAIT_LAPS_MAX = 2
 
 
 def new_names(count: int) -> list[str]:
@@ -45,7 +57,7 @@ def batches(names: list[str], size: int = WIDTH) -> list[list[str]]:
 class Orders:
     """A new tenant's queue with one subscribed group. A message's payload is its partition's name."""
 
-    def __init__(self, cell: Cell, **options: str) -> None:
+    def __init__(self, cell: Cell, **options: str | int) -> None:
         self.client = cell.new_tenant()
         self.client.call("configure", {"queue": "orders", "options": options})
         self.first = new_names(1)
@@ -59,17 +71,17 @@ class Orders:
             if outcome["status"] == "failed":
                 raise BenchError(f"a push failed: {outcome}")
 
-    def pop(self, wait: bool = True) -> list[str]:
+    def pop(self, wait: bool = True, width: int = WIDTH) -> list[str]:
         group = "consumerGroup=workers&subscriptionMode=all&autoAck=true"
-        size = f"batch={WIDTH}&partitions={WIDTH}&wait={str(wait).lower()}&timeout=1000"
+        size = f"batch={width}&partitions={width}&wait={str(wait).lower()}&timeout=1000"
         return [message["data"] for message in self.client.call(f"pop/queue/orders?{group}&{size}").get("messages", [])]
 
-    def drain(self, names: list[str]) -> None:
+    def drain(self, names: list[str], width: int = WIDTH) -> None:
         """Pops until each of these entities has had exactly one message."""
         missing = set(names)
         progressed = time.monotonic()
         while missing:
-            for name in self.pop():
+            for name in self.pop(width=width):
                 if name not in missing:
                     raise BenchError(f"{name} was delivered once too often")
                 missing.remove(name)
@@ -81,6 +93,52 @@ class Orders:
         for some in batches(names):
             self.push(some)
             self.drain(some)
+
+
+class Turns:
+    """Serves one message of an entity at a time, and measures how long each entity waits for its turn.
+
+    A lap has one turn for each entity. None of them runs out of messages.
+    """
+
+    def __init__(self, orders: Orders, names: list[str]) -> None:
+        self.client, self.failing = orders.client, set(names[::10])
+        self.pending: dict[str, deque[int]] = {name: deque() for name in names}
+        self.served_at = dict.fromkeys(names, 0)
+        self.numbers, self.next_names = itertools.count(), itertools.cycle(names)
+        self.turns = self.longest_wait = 0
+
+    def produce(self, count: int) -> None:
+        """Writes to the next entities, always in the same order."""
+        pushed = list(zip(itertools.islice(self.next_names, count), self.numbers, strict=False))
+        items = [{"queue": "orders", "partition": name, "payload": n, "transactionId": str(n)} for name, n in pushed]
+        if any(outcome["status"] == "failed" for outcome in self.client.call("push", {"items": items})):
+            raise BenchError("a push failed")
+        for name, number in pushed:
+            self.pending[name].append(number)
+
+    def work(self) -> int:
+        """Returns the number of turns."""
+        query = f"consumerGroup=workers&batch={WIDTH}&partitions={WIDTH}&wait=true&timeout=30000"
+        acks = []
+        for message in self.client.call(f"pop/queue/orders?{query}").get("messages", []):
+            name = message["partition"]
+            if message["data"] != self.pending[name][0]:
+                raise BenchError(f"{name} is out of order")
+            if name not in self.failing:
+                self.pending[name].popleft()
+            self.turns += 1
+            self.longest_wait = max(self.longest_wait, self.turns - self.served_at[name])
+            self.served_at[name] = self.turns
+            ids = {key: message[key] for key in ("transactionId", "partitionId", "leaseId")}
+            acks.append({**ids, "status": "failed" if name in self.failing else "completed"})
+        if not acks:
+            raise BenchError("a pop got nothing from the backlog")
+        self.client.call("ack/batch", {"consumerGroup": "workers", "acknowledgments": acks})
+        return len(acks)
+
+    def longest_wait_laps(self) -> float:
+        return max(self.longest_wait, self.turns - min(self.served_at.values())) / len(self.served_at)
 
 
 class Bench:
@@ -189,6 +247,35 @@ class Bench:
         keyed, plain = statistics.mean(micros[2::2]), statistics.mean(micros[3::2])
         say(f"returning, CPU per message: {keyed:.0f} µs with an id, {plain:.0f} µs without, ratio {keyed / plain:.2f}")
 
+    def widths(self) -> None:
+        """The first round only warms up."""
+        for width in NARROW_WIDTH, WIDTH, NARROW_WIDTH:
+            orders, names = Orders(self.cell), new_names(min(self.options.count, WIDTHS_MAX))
+            # Without a recent pop, the backlog is paged out.
+            time.sleep(10)
+            for some in batches(names):
+                orders.push(some)
+            time.sleep(self.options.settle)
+            began = self.cell.cpu_seconds()
+            orders.drain(names, width)
+            micros = (self.cell.cpu_seconds() - began) * 1e6 / len(names)
+            say(f"widths, CPU per message in pops of {width}: {micros:.0f} µs")
+
+    def turns(self) -> None:
+        orders = Orders(self.cell, delivery="ordered", partitionConcurrency=1, retryDelay=1000, retryLimit=100)
+        count = min(self.options.count, TURNS_MAX)
+        turns = Turns(orders, new_names(count))
+        for _ in range(TURNS_MESSAGES * count // WIDTH):
+            turns.produce(WIDTH)
+        for lap in range(1, TURNS_LAPS + 1):
+            with self.phase(f"turns, lap {lap}", orders, count):
+                while turns.turns < lap * count:
+                    turns.produce(turns.work())
+            say(f"turns, live heap after lap {lap}: {self.cell.live_heap_mb():.1f} MB")
+        say(f"turns, longest wait: {turns.longest_wait_laps():.2f} laps")
+        if turns.longest_wait_laps() > WAIT_LAPS_MAX:
+            raise BenchError(f"a partition waited for more than {WAIT_LAPS_MAX} laps")
+
 
 def say(line: str) -> None:
     print(line, flush=True)
@@ -225,7 +312,7 @@ def main(options: argparse.Namespace) -> None:
             other = Bench(cell, options)
             other.replay(min(options.count, options.against_count))
         for title, rate in bench.rates.items():
-            if not title.endswith("push"):
+            if not title.endswith("push") and not title.startswith("turns"):
                 say(f"{title}: {rate / other.rates['replay']:.1f} times the rate of that replay")
     if bench.errors:
         sys.exit(f"{len(bench.errors)} errors; the first: {bench.errors[0]}")
