@@ -128,17 +128,14 @@ class ShelvedMessagesTest {
   }
 
   @Test
-  void shelvedJobsCountTowardsThePlanAndAreDeliveredAtItsBound() {
+  void shelvedJobsLeaveThePlanToOthersAndAreDeliveredAtItsBound() {
     var two = MessageLimits.ordinary(2);
     leave("a", "b");
     var other = new SimulatedQueue(simulation, queue.tenant(), "other");
-    other.configure("'delivery':'shared'").push("new");
+    other.configure("'delivery':'shared'").push("c", "d", "e");
 
-    assertEquals(List.of(), other.pop(1, null, two));
-    var got = queue.pop(5, null, two);
-    assertEquals(List.of("a", "b"), texts(got));
-    queue.ack(got, COMPLETED);
-    assertEquals(List.of("new"), texts(other.pop(1, null, two)));
+    assertEquals(List.of("c", "d"), texts(other.pop(5, null, two)));
+    assertEquals(List.of("a", "b"), texts(queue.pop(5, null, two)));
   }
 
   @Test
