@@ -759,7 +759,8 @@ abstract class StorageContract extends StorageFixture {
                       start,
                       dueMicros,
                       lastDueMicros,
-                      DeferredTotals.NONE, true)));
+                      DeferredTotals.NONE,
+                      true)));
     }
     var byWrite = List.of(names.get(1), names.get(0), "B", "a", "empty");
 
@@ -813,7 +814,8 @@ abstract class StorageContract extends StorageFixture {
                 start,
                 0,
                 0,
-                DeferredTotals.NONE, true),
+                DeferredTotals.NONE,
+                true),
             new PagedRow(
                 id + 6,
                 new Contents(9, 9, 0, 0, 0, start + 7, false),
@@ -821,7 +823,8 @@ abstract class StorageContract extends StorageFixture {
                 start,
                 0,
                 0,
-                DeferredTotals.NONE, true),
+                DeferredTotals.NONE,
+                true),
             new PagedRow(id + 7, summed, 2, start, 0, 0, DeferredTotals.NONE, true));
     var names = List.of("a", "b purged", "c later epoch", "d older", "e empty", "f");
     for (var row : rows) {
@@ -854,7 +857,8 @@ abstract class StorageContract extends StorageFixture {
               start,
               0,
               start,
-              new DeferredTotals(1, 350, 1), true);
+              new DeferredTotals(1, 350, 1),
+              true);
       write(commit -> commit.paging.pagedOut.add(withJob));
     }
     var all = new PagedRows.Scan(id, Position.START, 9, summable, new StoredSize(0));

@@ -225,6 +225,4 @@ class ReplayOrderTest extends PagingFixture {
     long reads = counters.coldReads.sum() - before;
     assertTrue(reads <= 2 * ORDERS / 256, reads + " reads");
   }
-
-
 }

@@ -32,8 +32,8 @@ import java.util.function.Predicate;
  * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
  * since each group makes rows of its own, and are written at a pace for each tenant.
  *
- * <p>A cursor without room <em>starves</em>: it leaves its group's turns until one of its tenant's leases
- * ends, and then goes first.
+ * <p>A cursor without room <em>starves</em>: it leaves its group's turns until one of its tenant's
+ * leases ends, and then goes first.
  */
 public final class OpenBudget {
   /** A tenant may open this many messages even when other tenants have taken the memory. */
@@ -136,7 +136,8 @@ public final class OpenBudget {
     long max = terms.openMax();
     long leased = account == null ? 0 : account.leased;
     long ofPlan =
-        Math.max(max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages, 2 * max - leased));
+        Math.max(
+            max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages, 2 * max - leased));
     long ofHeap =
         Math.max(
             heapRoom(open, tenant),

@@ -240,7 +240,8 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   private int room() {
-    return budget.room(cursor.group, claims.pop.request.terms(), claims.redelivering) - claims.opening;
+    return budget.room(cursor.group, claims.pop.request.terms(), claims.redelivering)
+        - claims.opening;
   }
 
   /** Loads shelved messages if the pop will get as far as these; true when it waits for that. */

@@ -6,8 +6,8 @@ import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.paging.LapRefill;
+import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.GrowthLimits;
@@ -283,8 +283,7 @@ public final class PopMatch {
   }
 
   /**
-   * A lap may read any number of delayed partitions, so a pop that is no long poll stops
-   * waiting.
+   * A lap may read any number of delayed partitions, so a pop that is no long poll stops waiting.
    */
   private boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
     return !pop.waits

@@ -49,7 +49,7 @@ public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
   private static final long FETCH_BYTES_MAX = 4L * 1024 * 1024;
   private static final int SHORT_MESSAGES_MAX = 16;
-  
+
   /** Bounds the segments that short reads bring together. */
   public static final long BATCH_BYTES_MAX = 1024 * 1024;
 

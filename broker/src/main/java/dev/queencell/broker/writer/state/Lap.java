@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 
 /**
  * The round robin of a group whose backlog is partly paged out, so that its ready list can't hold
- * every partition's place in line. A lap goes through the partitions by id, which neither a push nor
- * paging changes, and gives each ready one a turn. The next lap starts again at the lowest id.
+ * every partition's place in line. A lap goes through the partitions by id, which neither a push
+ * nor paging changes, and gives each ready one a turn. The next lap starts again at the lowest id.
  *
  * <p>During a lap, a cursor that becomes ready <em>waits</em> until the lap reaches it. It is then
  * in the <em>window</em>, and in the ready list, until a pop has served it. {@code LapRefill} moves
