@@ -62,6 +62,7 @@ public record GroupState(
   /**
    * The position of the group in one partition.
    *
+   * @param isPlaced false where a group that pops by name has yet to pop
    * @param lag messages that the group has yet to complete
    * @param nextOffset the offset of the oldest of those messages
    * @param dueAt when that message was, or is, due; null unless its segment is in memory
@@ -71,6 +72,7 @@ public record GroupState(
   public record Cursor(
       String partition,
       PartitionId partitionId,
+      boolean isPlaced,
       long lag,
       long nextOffset,
       Instant dueAt,

@@ -62,9 +62,9 @@ public final class GroupView {
     return state.pagedOut();
   }
 
-  /** The partitions that the group reads. */
+  /** The partitions that the group reads, without those that it has yet to pop by name. */
   long cursorCount() {
-    return cursors.size() + pagedOut().count();
+    return cursors.stream().filter(cursor -> cursor.state.isPlaced()).count() + pagedOut().count();
   }
 
   public long lag() {

@@ -45,7 +45,8 @@ public record Groups(WriterCalls calls) {
 
   /** The cursors of a listed group that a filter chooses, also in paged-out partitions. */
   Stream<CursorView> cursors(UUID tenant, GroupView group, PartitionFilter filter) {
-    if (filter.equals(PartitionFilter.ALL) && group.pagedOut().count() == 0) {
+    if (filter.equals(PartitionFilter.ALL)
+        && group.pagedOut().equals(GroupState.PagedCursors.NONE)) {
       return group.cursors.stream()
           .sorted(Comparator.comparing(cursor -> cursor.state.partition(), Position::compareNames));
     }

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.engine.AckStatus;
+import dev.queencell.broker.engine.GroupState.Cursor;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
@@ -15,6 +16,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Retention and purges reach finished partitions, also paged-out ones. */
@@ -157,6 +159,59 @@ class PagedRetentionTest extends PagingFixture {
     simulation.pass(Duration.ofMinutes(1));
 
     assertEquals(List.of("1", "2", "3"), popByName("ann"));
+  }
+
+  /** Gives so many devices a command after their group's first pop; another group reads all. */
+  private void sendToNewDevices(String options, int devices) {
+    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':5," + options);
+    queue.pushTo("older", 0, "0");
+    simulation.pass(Duration.ofSeconds(1));
+    assertEquals(List.of(), popByName("ann"));
+    simulation.pass(Duration.ofSeconds(1));
+    queue.pushTo("ann", 0, "1", "2", "3");
+    push(1, devices);
+    drain("audit");
+    simulation.pass(Duration.ofSeconds(6));
+    runRetention();
+    simulation.pass(Duration.ofMinutes(1));
+  }
+
+  private long lagOfPhones() {
+    var state =
+        new GroupCalls(simulation.engine().calls())
+            .list(TENANT, "phones")
+            .toList()
+            .getFirst()
+            .getFirst();
+    return state.pagedOut().lag() + state.cursors().stream().mapToLong(Cursor::lag).sum();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"span, 1", "shared, 1", "ordered, 1", "span, 600", "shared, 600"})
+  void retentionWaitsForAGroupThatPopsByNameInPartitionsYoungerThanIt(
+      String delivery, int devices) {
+    sendToNewDevices("'delivery':'" + delivery + "'", devices);
+    assertEquals(devices > 1, simulation.pagedOutPartitions() > 0);
+    simulation.kill();
+    assertEquals(
+        List.of(devices + 2L, devices + 2L), List.of(queue.view().retained(), lagOfPhones()));
+
+    assertEquals(List.of("1", "2", "3"), popByName("ann"));
+
+    runRetention();
+    assertEquals(
+        List.of(devices - 1L, devices - 1L), List.of(queue.view().retained(), lagOfPhones()));
+    new GroupCalls(simulation.engine().calls()).delete(TENANT, "phones", "orders", true);
+    runRetention();
+    assertEquals(List.of(0L, 0L), List.of(queue.view().retained(), queue.view().pending()));
+  }
+
+  @Test
+  void retentionByAgeDoesNotWaitForAGroupThatPopsByName() {
+    sendToNewDevices("'retentionSeconds':3600", 600);
+    simulation.pass(Duration.ofHours(1));
+    runRetention();
+    assertEquals(List.of(0L, 0L), List.of(queue.view().retained(), lagOfPhones()));
   }
 
   private List<String> popByName(String partition) {

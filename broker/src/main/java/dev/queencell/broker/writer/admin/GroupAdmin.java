@@ -239,11 +239,9 @@ public record GroupAdmin(
         cursor.discard();
         partition.removeCursor(cursor);
       }
-      if (cursor != null || group.subscribes()) {
-        // What only this group had not completed is wanted by nobody.
-        retention.completed(partition);
-        deleted++;
-      }
+      // What only this group had not completed is wanted by nobody.
+      retention.completed(partition);
+      deleted += cursor != null || group.subscribes() ? 1 : 0;
     }
     group.lap.clear();
     group.seeding = false;

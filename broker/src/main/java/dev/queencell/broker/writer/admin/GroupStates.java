@@ -116,7 +116,7 @@ public record GroupStates(
     var paged = PagedQueue.of(group.queue);
     long count = paged.totals().readBy(group).partitions();
     var backlog = paged.totals().backlogOf(group);
-    return count == 0
+    return count == 0 && backlog.messages() == 0
         ? GroupState.PagedCursors.NONE
         : new GroupState.PagedCursors(
             count,
@@ -134,6 +134,7 @@ public record GroupStates(
     return new GroupState.Cursor(
         partition.name,
         new PartitionId(partition.queue.id, partition.id),
+        cursor.group.subscribes() || partition.cursor(cursor.group) != null,
         cursor.pending(),
         head.offset(),
         dueAt(cursor, head),

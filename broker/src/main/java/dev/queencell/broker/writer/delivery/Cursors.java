@@ -90,7 +90,7 @@ public record Cursors(
   /** The same for one partition; null if the group does not read it. */
   public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
-    return cursor == null && group.subscribes()
+    return cursor == null && (group.subscribes() || partition.pendingFor(group) > 0)
         ? create(group, partition, partition.firstOffset - 1)
         : cursor;
   }
@@ -452,9 +452,7 @@ public record Cursors(
       sinceMicros = group.subscribedFromMicros;
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from, commit.timeline());
-    } else if (!group.isQueueMode()
-        && request.fromNew()
-        && partition.createdAtMicros <= group.createdAtMicros) {
+    } else if (!group.isQueueMode() && request.fromNew() && !group.predates(partition)) {
       write(add(group, partition, partition.nextOffset - 1));
       return;
     }

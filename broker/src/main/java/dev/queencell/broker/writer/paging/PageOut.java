@@ -196,7 +196,8 @@ public record PageOut(
       return false;
     }
     var cursor = partition.cursor(group);
-    if (cursor != null && (cursor.equals(group.lastPagedIn) || cursor.equals(group.nextDue()))) {
+    if ((group.lastPagedIn != null && group.lastPagedIn.partition == partition)
+        || (cursor != null && cursor.equals(group.nextDue()))) {
       return true;
     }
     if (group.seeding || group.isBeingDeleted() || (cursor != null && cursor.isWaiting())) {

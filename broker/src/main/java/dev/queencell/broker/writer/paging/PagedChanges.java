@@ -99,7 +99,7 @@ public record PagedChanges(PagedQueue paged) {
     }
     var sums = paged.sums;
     boolean changesBacklog =
-        sums.readBy(group).partitions() > 0
+        sums.readBy(group).partitions() + sums.readBy(group).messages() > 0
             && !(paged.isCaughtUp(group) && sums.hasReaderOfAllBeside(group));
     boolean hadDeferred = paged.hasDeferred(group);
     if (hadDeferred) {

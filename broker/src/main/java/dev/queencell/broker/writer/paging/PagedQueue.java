@@ -91,6 +91,12 @@ public final class PagedQueue implements PagedOut {
   /** A change of the options has ended the backoffs of spans in earlier epochs. */
   long resumedEpoch;
 
+  /**
+   * Release 0.6 or an earlier one has paged out the partitions of earlier epochs, so the sums lack
+   * their backlog of the groups that {@linkplain Group#predates predate} them.
+   */
+  long byNameEpoch;
+
   long newestMicros;
 
   /** The partitions that have left since the last {@link PagedRows#countLoaded}. */

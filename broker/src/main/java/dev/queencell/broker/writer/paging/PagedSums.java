@@ -42,7 +42,10 @@ final class PagedSums implements PagedTotals {
 
   Tally backlog = Tally.NONE;
 
-  /** The bytes of these tallies are not kept up to date. */
+  /**
+   * The bytes of these tallies are not kept up to date. A partition that a group has yet to pop by
+   * name adds its messages, but not itself: a subscription or seek has to place a cursor there.
+   */
   final Map<Group, Tally> readByGroup = new HashMap<>();
 
   final Map<Group, Tally> backlogByGroup = new HashMap<>();
@@ -143,11 +146,22 @@ final class PagedSums implements PagedTotals {
         isRead = true;
         pending = Math.max(pending, ofGroup.messages());
         ready = Math.max(ready, ofGroup.ready());
+      } else if (messages > 0 && group.predates(partition) && countsByName(partition)) {
+        readByGroup.put(group, readBy(group).plus(new Tally(0, 1, messages, 0, 0), sign));
+        backlogByGroup.put(group, backlogOf(group).plus(own.unread(), sign));
+        isRead = true;
+        pending = Math.max(pending, messages);
+        ready = Math.max(ready, messages);
       }
     }
     long waiting = pending - ready;
     backlog =
         backlog.plus(isRead ? backlogIn(own, pending, waiting, waiting, 0) : own.unread(), sign);
+  }
+
+  private static boolean countsByName(Partition partition) {
+    var row = partition.pagedRow;
+    return row == null || row.epoch() >= PagedQueue.of(partition.queue).byNameEpoch;
   }
 
   private static Tally backlogIn(

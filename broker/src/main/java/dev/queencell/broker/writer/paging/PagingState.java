@@ -43,7 +43,7 @@ final class PagingState {
           out.text(group.name);
           group.saveTerms(out);
         });
-    out.number(paged.withWork).number(paged.resumedEpoch);
+    out.number(paged.withWork).number(paged.resumedEpoch).number(paged.byNameEpoch);
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -117,6 +117,7 @@ final class PagingState {
       paged.withWork = in.integer();
       paged.resumedEpoch = in.number();
     }
+    paged.byNameEpoch = in.hasMore() ? in.number() : ++paged.epoch;
     restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
     for (var own : paged.groups.values()) {

@@ -146,7 +146,9 @@ public record Walks(
       return PagedQueue.of(group.queue).of(group).addBacklog(partition, true);
     }
     pageIn.take(partition);
-    group.lastPagedIn = cursors.need(partition, group.name);
+    var _ = cursors.need(partition, group.name);
+    // A group that pops by name may have no cursor here.
+    group.lastPagedIn = cursors.view(group, partition);
     return true;
   }
 

@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Stream;
 
 /**
  * Schedules each partition for retention, by the age of its oldest segment. A partition in which
@@ -160,26 +159,12 @@ public final class RetentionSchedule {
 
   /** How long an empty partition stays after its last use. */
   public long cleanupMicros(Queue queue) {
-    long crowded = Math.max(CROWDED_SECONDS_MIN, queue.options.dedupWindowSeconds()) * MICROS;
-    return Math.min(usualCleanupMicros(queue), queue.isCrowded() ? crowded : Long.MAX_VALUE);
-  }
-
-  private long usualCleanupMicros(Queue queue) {
     var options = queue.options;
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
-    return options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
-  }
-
-  /**
-   * Only its cursor makes retention wait for a group that pops by name. If another group reads the
-   * partition too, a crowded queue therefore keeps it for the usual time. Otherwise this returns 0.
-   */
-  private long keptUntilMicros(Partition partition) {
-    boolean isShared = partition.cursors().length > 1 || partition.isUnread();
-    return isShared && Stream.of(partition.cursors()).anyMatch(one -> !one.group.registered)
-        ? partition.writtenMicros() + usualCleanupMicros(partition.queue)
-        : 0;
+    long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
+    long crowded = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds()) * MICROS;
+    return Math.min(usual, queue.isCrowded() ? crowded : Long.MAX_VALUE);
   }
 
   private long usedMicros(Partition partition) {
@@ -274,7 +259,7 @@ public final class RetentionSchedule {
       // An SQS queue keeps its messages for queue mode, also before the first receive.
       return 0;
     }
-    long below = partition.cursors().length == 0 || partition.isUnread() ? 0 : Long.MAX_VALUE;
+    long below = partition.cursors().length == 0 || partition.awaitsFirstPop() ? 0 : Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
       // A deletion relies on the segments that it has found, and requeues only other messages.
       // During a seeding, a cursor stands at the end until its start has been read.
@@ -416,16 +401,13 @@ public final class RetentionSchedule {
           directory.isThere(partition)
               && partition.isIdle(now)
               && usedMicros(partition) + cleanupMicros(partition.queue) <= now
-              && keptUntilMicros(partition) <= now
               && !stillNeeded.contains(partition.id);
       if (unusedStill) {
         remove(partition);
         removed++;
       } else if (directory.isThere(partition)) {
         long backoff = stillNeeded.contains(partition.id) ? backoffMicros(partition.queue) : 0;
-        long kept = keptUntilMicros(partition) - cleanupMicros(partition.queue);
-        partition.usedAtSeconds =
-            (int) Math.min(Integer.MAX_VALUE, Math.max(now + backoff, kept) / MICROS);
+        partition.usedAtSeconds = (int) Math.min(Integer.MAX_VALUE, (now + backoff) / MICROS);
         watch(partition);
       }
     }

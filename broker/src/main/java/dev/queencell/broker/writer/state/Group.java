@@ -216,6 +216,14 @@ public final class Group {
     return registered && seeded;
   }
 
+  /**
+   * Whether the group only pops partitions by name, and is older than this one. Its first pop there
+   * will get all messages, so they count as its lag, and retention waits for it.
+   */
+  public boolean predates(Partition partition) {
+    return !registered && createdAtMicros < partition.createdAtMicros;
+  }
+
   /** Whether a load has to resume the seeding, so that retention keeps what the group wants. */
   public boolean isSeedingInterrupted() {
     return wasSeeding && registered && !seeded;
@@ -280,7 +288,10 @@ public final class Group {
   /** Whether the group has a paged-out backlog of which no partition is in memory. */
   public boolean lacksSample() {
     return !queue.pagedOut.replayAfter(this).isEnd()
-        && (lastPagedIn == null || lastPagedIn.gone || lastPagedIn.isWaiting());
+        && (lastPagedIn == null
+            || lastPagedIn.gone
+            || lastPagedIn.partition.isPagedOut
+            || lastPagedIn.isWaiting());
   }
 
   /** The cursor that stands for the waiting deferred messages of paged-out partitions, or null. */

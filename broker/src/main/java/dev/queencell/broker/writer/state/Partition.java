@@ -193,13 +193,21 @@ public final class Partition {
     return isFresh;
   }
 
-  /** Whether some group stands at the partition's beginning without a cursor. */
+  /** Whether some subscriber stands at the partition's beginning without a cursor. */
   public boolean isUnread() {
     int without = queue.filled.subscribers;
     for (var cursor : cursors) {
       without -= cursor.group.subscribes() ? 1 : 0;
     }
     return without > 0;
+  }
+
+  /** The same for any group, also one that {@link Group#predates} the partition. */
+  public boolean awaitsFirstPop() {
+    return isUnread()
+        || (queue.groups.size() > queue.filled.subscribers
+            && queue.groups.values().stream()
+                .anyMatch(group -> group.predates(this) && cursor(group) == null));
   }
 
   /** Changes the dead-letter counts of the partition and its queue. */
@@ -221,7 +229,7 @@ public final class Partition {
 
   /** The messages behind the slowest cursor; all stored ones where no group reads. */
   public long pending() {
-    long pending = cursors.length == 0 || isUnread() ? nextOffset - firstOffset : 0;
+    long pending = cursors.length == 0 || awaitsFirstPop() ? nextOffset - firstOffset : 0;
     for (var cursor : cursors) {
       pending = Math.max(pending, cursor.pending());
     }
@@ -231,7 +239,10 @@ public final class Partition {
   /** The messages that a group has yet to complete; 0 if it does not read the partition. */
   public long pendingFor(Group group) {
     var cursor = cursor(group);
-    return cursor != null ? cursor.pending() : group.subscribes() ? nextOffset - firstOffset : 0;
+    if (cursor != null) {
+      return cursor.pending();
+    }
+    return group.subscribes() || group.predates(this) ? nextOffset - firstOffset : 0;
   }
 
   /** Whether the partition is empty, or has readers that have all completed all its messages. */
