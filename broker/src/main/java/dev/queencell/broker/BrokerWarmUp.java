@@ -172,13 +172,10 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
     // The writer stores a default retention other than 0, which its read-only session refuses.
     lines.append(PlanHeaders.DEFAULT_RETENTION_SECONDS).append(": 0\r\n");
     for (var limit :
-        List.of(
-            PlanHeaders.GROUPS_MAX,
-            PlanHeaders.PARTITIONS_MAX,
-            PlanHeaders.QUEUES_MAX,
-            PlanHeaders.RETAINED_BYTES_MAX)) {
+        List.of(PlanHeaders.GROUPS_MAX, PlanHeaders.PARTITIONS_MAX, PlanHeaders.QUEUES_MAX)) {
       lines.append(limit).append(": 100000000\r\n");
     }
+    lines.append(PlanHeaders.RETAINED_BYTES_MAX).append(": 100000000000\r\n");
     return lines.toString();
   }
 }
