@@ -258,6 +258,31 @@ class WriterPartsTest {
   }
 
   @Test
+  void aCommitTakesOneLargeBodyOfAllTenantsAndEverybodysSmallCommands()
+      throws InterruptedException {
+    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
+    for (var name : List.of("a", "b", "c")) {
+      var tenant = UUID.randomUUID();
+      inbox.put(new Item(tenant, "large " + name, 2 << 20));
+      inbox.put(new Item(tenant, "next " + name, 2 << 20));
+      inbox.put(new Item(tenant, "last " + name, 100));
+      inbox.put(new Item(tenant, "pop " + name));
+    }
+    inbox.put(new Item(UUID.randomUUID(), "light", 100));
+
+    assertEquals(List.of("large a", "pop b", "pop c", "light", "pop a"), nextCommit(inbox));
+    assertEquals(List.of("large b"), nextCommit(inbox));
+    assertEquals(List.of("large c"), nextCommit(inbox));
+    assertEquals(List.of("next a", "last a"), nextCommit(inbox));
+  }
+
+  private static List<String> nextCommit(Inbox inbox) throws InterruptedException {
+    var taken = new ArrayList<Command>();
+    inbox.gather(taken, 0, 100, 8 << 20);
+    return taken.stream().map(work -> ((Item) work).name).toList();
+  }
+
+  @Test
   void anAcknowledgementPassesAFloodOfItsTenantsPushesWhichKeepTheirOrder()
       throws InterruptedException {
     var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);

@@ -21,6 +21,9 @@ import java.util.function.Predicate;
  * within a tenant, {@link TenantCommands} has the order. Thread-safe for many producers and the
  * writer's thread.
  *
+ * <p>Turns end when the commit has about one large body. It then takes the small commands of every
+ * tenant too, so these wait for one commit, however many tenants send large bodies.
+ *
  * <p>The works of a tenant that is not in memory stay here, in their order, until it is loaded.
  *
  * <p>It is no {@code FairQueue}: a turn takes many works, a tenant's works may overtake its pushes,
@@ -34,11 +37,11 @@ public final class Inbox {
 
   private static final long TURN_BYTES = 256 * 1024;
 
-  /**
-   * After a turn of this size each other tenant gets one more turn, and the commit closes. Another
-   * large body would save nothing by sharing the commit, and would double everybody's wait.
-   */
-  private static final long LARGE_TURN_BYTES = 1024 * 1024;
+  /** Further bodies would save nothing by sharing the commit, and lengthen everybody's wait. */
+  private static final long TURNS_BYTES_MAX = 1024 * 1024;
+
+  /** What each tenant may add to a commit that is full of other bodies. */
+  private static final long SMALL_BYTES = 16 * 1024;
 
   /** With so much waiting, a commit's own cost is small beside that of its rows. */
   private static final int ENOUGH_WORKS = 128;
@@ -238,8 +241,8 @@ public final class Inbox {
   }
 
   /**
-   * Moves waiting work to {@code into}, up to the bounds; waits for the first at most {@code
-   * waitNanos} and returns empty-handed after that or when woken.
+   * Moves waiting work to the empty list {@code into}, up to the bounds; waits for the first at
+   * most {@code waitNanos} and returns empty-handed after that or when woken.
    */
   public void gather(List<Command> into, long waitNanos, int worksMax, long bytesMax)
       throws InterruptedException {
@@ -253,18 +256,17 @@ public final class Inbox {
       waiting = false;
       woken = false;
       long taken = 0;
-      int turnsLeft = Integer.MAX_VALUE;
-      while (turnsLeft > 0 && !turns.isEmpty() && into.size() < worksMax && taken < bytesMax) {
-        int otherTenants = turns.size() - 1;
-        long turnBytes = takeTurn(into, worksMax);
-        taken += turnBytes;
-        turnsLeft =
-            Math.min(turnsLeft - 1, turnBytes < LARGE_TURN_BYTES ? turnsLeft : otherTenants);
+      while (!turns.isEmpty() && into.size() < worksMax && taken < TURNS_BYTES_MAX) {
+        taken += takeTurn(into, worksMax);
       }
-      bytes -= taken;
-      urgent = works > 0;
+      takeSmall(into, worksMax, bytesMax);
       long now = into.isEmpty() ? 0 : clock.nanoTime();
-      into.forEach(work -> meters.admitted(work, now));
+      for (var work : into) {
+        works--;
+        bytes -= work.bytes();
+        meters.admitted(work, now);
+      }
+      urgent = works > 0;
     } finally {
       lock.unlock();
     }
@@ -285,15 +287,31 @@ public final class Inbox {
         break;
       }
       into.add(work);
-      works--;
       taken += work.bytes();
     }
+    endTurn(tenant, queue);
+    return taken;
+  }
+
+  /** Takes the small commands of all tenants, who keep their places in the rotation. */
+  private void takeSmall(List<Command> into, int worksMax, long bytesMax) {
+    long taken = 0;
+    for (int left = turns.size(); left > 0; left--) {
+      var tenant = turns.remove();
+      var queue = byTenant.get(tenant);
+      if (into.size() < worksMax && taken < bytesMax && admits.test(tenant)) {
+        taken += queue.pollSmall(into, Math.ceilDiv(worksMax - into.size(), left), SMALL_BYTES);
+      }
+      endTurn(tenant, queue);
+    }
+  }
+
+  private void endTurn(UUID tenant, TenantCommands queue) {
     if (queue.isEmpty()) {
       byTenant.remove(tenant);
     } else {
       turns.add(tenant);
     }
-    return taken;
   }
 
   private void count(TenantCommands queue, int sign) {

@@ -5,10 +5,10 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * One tenant's works in the {@link Inbox}. They leave in the order of their arrival, with one
- * exception: pushes beyond a bound wait at the side, and other works pass them. A pop or an
- * acknowledgement so waits for part of one commit, however many pushes its tenant has sent. Pushes
- * keep their order among themselves. Guarded by the inbox's lock.
+ * One tenant's commands in the {@link Inbox}. They leave in the order of their arrival, except that
+ * pops and acknowledgements pass the pushes that the next commit can't take. Pushes beyond a bound
+ * wait at the side, so that no commit has to search them. Pushes keep their order among themselves.
+ * Guarded by the inbox's lock.
  */
 final class TenantCommands {
   private static final int PUSHES_AHEAD_MAX = 256;
@@ -31,12 +31,41 @@ final class TenantCommands {
   /** Takes the next work; null when there is none. */
   Command poll() {
     var work = line.poll();
-    if (work != null && work.kind() == WorkKind.PUSH) {
-      pushesInLine--;
-      pushBytesInLine -= work.bytes();
+    if (work != null) {
+      countOut(work);
       lineUpPushes();
     }
     return work;
+  }
+
+  /**
+   * Takes commands of at most so many bytes together, and returns their bytes. Only a command
+   * without a body passes one that does not fit.
+   */
+  long pollSmall(List<Command> into, int worksMax, long bytesMax) {
+    long taken = 0;
+    boolean isBodyLeft = false;
+    int end = into.size() + worksMax;
+    for (var works = line.iterator(); works.hasNext() && into.size() < end; ) {
+      var work = works.next();
+      boolean hasBody = work.bytes() > 0 || work.kind() == WorkKind.PUSH;
+      isBodyLeft |= taken + work.bytes() > bytesMax;
+      if (!hasBody || !isBodyLeft) {
+        works.remove();
+        countOut(work);
+        into.add(work);
+        taken += work.bytes();
+      }
+    }
+    lineUpPushes();
+    return taken;
+  }
+
+  private void countOut(Command work) {
+    if (work.kind() == WorkKind.PUSH) {
+      pushesInLine--;
+      pushBytesInLine -= work.bytes();
+    }
   }
 
   private void lineUpPushes() {
