@@ -13,11 +13,12 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   list [--search TEXT] [--idle-days N] [--rows N] [--after SLUG]
                                     list all tenants by slug; with --rows, one page
   top [--search TEXT] [--sort COLUMN] [--troubled] [--idle-days N] [--rows N] [--offset N]
-                                    list clusters with backlog, message rate, dead letters and refused
-                                    requests, most severe first; COLUMN is trouble, load, tenant, cluster,
-                                    plan_code, backlog, msgs_per_sec, dead_letters, refusals,
-                                    retained_bytes or idle_days; rates and refusals cover this minute and
-                                    the last, and the brokers' figures are up to ten seconds old
+                                    list clusters with backlog, traffic, waiting time, dead letters and
+                                    refused requests, most severe first; TEXT may be a cluster's UUID;
+                                    COLUMN is trouble, load, tenant, cluster, plan_code, backlog,
+                                    msgs_per_sec, reqs_per_sec, bytes_per_sec, wait_ms, dead_letters,
+                                    refusals, retained_bytes or idle_days; rates and refusals cover this
+                                    minute and the last, and the brokers' figures are up to ten seconds old
   find EMAIL | SLUG                 find tenants, including deleted ones, with their billing contacts
                                     and accepted terms of service
   show SLUG                         show a tenant and its clusters

@@ -305,6 +305,30 @@ class MeteringIT {
     assertEquals(10 * 24 * 31, invoice("2026-03").get("stored_byte_hours").longValue());
   }
 
+  @Test
+  void standingsRankLoadByBytesAndRequestsAndCountWaitingAsNoRefusal() throws Exception {
+    var documents = state.tenant("acme");
+    state.usage(
+        UUID.randomUUID(),
+        List.of(
+            RunningState.row(documents, minute(), "push", 40)
+                .put("reqs", 40)
+                .put("bytes_in", 36_000_000),
+            RunningState.row(documents, minute(), "waited_ms", 0).put("reqs", 2_000),
+            RunningState.row(state.tenant("light"), minute(), "push", 100).put("bytes_in", 3_000),
+            RunningState.row(state.tenant("poller"), minute(), "delivery", 0).put("reqs", 800)));
+
+    var page = state.client().get("/api/cp/standings?sort=load").body();
+    assertEquals(List.of("acme", "poller", "light"), page.findValuesAsString("tenant"));
+    assertEquals(50, page.at("/standings/0/wait_ms").longValue());
+    assertEquals(0, page.at("/standings/0/refusals").longValue());
+    assertEquals(0, invoice(YearMonth.now(ZoneOffset.UTC).toString()).get("refusals").longValue());
+
+    var uuid = state.client().get("/api/cp/tenants/acme").body().findValue("broker_tenant_uuid");
+    var found = state.client().get("/api/cp/standings?search=" + uuid.stringValue()).body();
+    assertEquals(List.of("acme"), found.findValuesAsString("tenant"));
+  }
+
   private JsonNode invoice(String month) {
     return state.client().get("/api/cp/tenants/acme/usage?month=" + month).body().at("/clusters/0");
   }

@@ -26,19 +26,25 @@ record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
   private static final int ROWS_DEFAULT = 50;
   private static final int ROWS_MAX = 200;
 
+  /** A request costs about as much CPU as 4 KiB. */
+  private static final String LOAD = "bytes_per_sec + 4096 * reqs_per_sec";
+
   /** The SQL of each order; nothing of a request gets into the statement's text. */
   private static final Map<String, List<String>> ORDERS =
       Map.ofEntries(
           Map.entry(
               "trouble",
               List.of("push_block IS NOT NULL", "troubled_groups", "refusals", "dead_letters")),
-          Map.entry("load", List.of("msgs_per_sec", "backlog", "retained_bytes")),
+          Map.entry("load", List.of(LOAD, "wait_ms", "backlog", "retained_bytes")),
           Map.entry("tenant", List.of("tenant")),
           Map.entry("cluster", List.of("cluster")),
           Map.entry("idle_days", List.of("idle_days")),
           Map.entry("plan_code", List.of("plan_code")),
           Map.entry("backlog", List.of("backlog")),
           Map.entry("msgs_per_sec", List.of("msgs_per_sec")),
+          Map.entry("reqs_per_sec", List.of("reqs_per_sec")),
+          Map.entry("bytes_per_sec", List.of("bytes_per_sec")),
+          Map.entry("wait_ms", List.of("wait_ms")),
           Map.entry("dead_letters", List.of("dead_letters")),
           Map.entry("refusals", List.of("refusals")),
           Map.entry("retained_bytes", List.of("retained_bytes")));

@@ -11,18 +11,22 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Usage beside requests and messages: refusals, scanned bytes, and stored bytes over time. The
- * first two come as rows of the proxy's batches, and are kept apart from the other rows, so that a
- * refusal is no request on an invoice.
+ * Usage beside requests and messages: refusals, waiting time, scanned bytes, and stored bytes over
+ * time. The first three come as rows of the proxy's batches, and are kept apart from the other
+ * rows, so that a refusal is no request on an invoice.
  */
 public final class Tallies {
   private static final String SCANNED = "scanned";
+  private static final String WAITED_MS = "waited_ms";
   private static final String REFUSED = "refused_";
 
-  /** The classes of rows that are tallies. Refusals are counted in requests, scans in bytes out. */
+  /**
+   * The classes of rows that are tallies. Scans are counted in bytes out, the others in requests.
+   */
   public static final List<String> CLASSES =
       List.of(
           SCANNED,
+          WAITED_MS,
           REFUSED + "requests",
           REFUSED + "messages",
           REFUSED + "bytes",
@@ -75,7 +79,7 @@ public final class Tallies {
     for (var sum : tx.list("tallies/of_month", Sum.class, clusterId, first)) {
       if (sum.name.equals(SCANNED)) {
         scannedBytes = sum.amount;
-      } else {
+      } else if (sum.name.startsWith(REFUSED)) {
         refusals += sum.amount;
         byLimit.put(sum.name.substring(REFUSED.length()), sum.amount);
       }

@@ -5,12 +5,13 @@ SELECT slug FROM queen_proxy.cells ORDER BY slug LIMIT ?;
 -- Reads every cluster once, and the last two minutes of usage and refusals; takes no lock. The first four arrays are
 -- the brokers' sums, and the fifth names the cells that told theirs. The order is one of StandingRoutes.ORDERS.
 WITH recent AS (
-  SELECT cluster_id, sum(msgs) AS msgs
+  SELECT cluster_id, sum(msgs) AS msgs, sum(reqs) AS reqs, sum(bytes_in + bytes_out) AS bytes
   FROM queen_proxy.usage_minutes
   WHERE minute >= date_trunc('minute', now()) - interval '1 minute'
   GROUP BY cluster_id
 ), refused AS (
-  SELECT cluster_id, sum(refusals)::bigint AS refusals
+  SELECT cluster_id, sum(refusals) FILTER (WHERE reason <> 'waited_ms')::bigint AS refusals,
+         sum(refusals) FILTER (WHERE reason = 'waited_ms') AS waited_ms
   FROM queen_proxy.refusal_minutes
   WHERE minute >= date_trunc('minute', now()) - interval '1 minute'
   GROUP BY cluster_id
@@ -22,6 +23,9 @@ WITH recent AS (
          CASE WHEN l.slug = ANY (?5::text[]) THEN coalesce(b.dead_letters, 0) END AS dead_letters,
          CASE WHEN l.slug = ANY (?5::text[]) THEN coalesce(b.troubled_groups, 0) END AS troubled_groups,
          round(coalesce(r.msgs, 0) / (60 + extract(second FROM now())), 2)::float8 AS msgs_per_sec,
+         round(coalesce(r.reqs, 0) / (60 + extract(second FROM now())), 2)::float8 AS reqs_per_sec,
+         round(coalesce(r.bytes, 0) / (60 + extract(second FROM now())))::bigint AS bytes_per_sec,
+         round(coalesce(f.waited_ms / greatest(r.reqs, 1), 0))::bigint AS wait_ms,
          coalesce(f.refusals, 0) AS refusals,
          to_char(a.at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_activity_at,
          to_char(t.dormant_since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS dormant_since,
@@ -43,6 +47,7 @@ WITH recent AS (
   LEFT JOIN unnest(?1::uuid[], ?2::bigint[], ?3::bigint[], ?4::bigint[])
     AS b (namespace, backlog, dead_letters, troubled_groups) ON b.namespace = c.broker_tenant_uuid
   WHERE ?6::text IS NULL OR strpos(lower(concat_ws(' ', t.slug, t.name, c.slug)), lower(?6)) > 0 OR t.id = ANY (?11::uuid[])
+     OR lower(?6) IN (c.broker_tenant_uuid::text, c.id::text, t.id::text)
 )
 SELECT *, count(*) OVER () AS total
 FROM standings

@@ -8,11 +8,11 @@ ORDER BY 1, 2, 3
 ON CONFLICT (cluster_id, day, name) DO UPDATE SET amount = t.amount + excluded.amount;
 
 -- name: add_refusal_minutes
--- refusal_minutes_pkey, in key order. A slot holds twelve hours (RollUp).
+-- refusal_minutes_pkey, in key order. A slot holds twelve hours (RollUp). Waiting time is kept as the reason waited_ms.
 INSERT INTO queen_proxy.refusal_minutes AS m (cluster_id, minute, reason, refusals, slot)
-SELECT cluster_id, minute, substr(name, length('refused_') + 1), sum(amount), queen_proxy.slot_of(minute, 12)
+SELECT cluster_id, minute, replace(name, 'refused_', ''), sum(amount), queen_proxy.slot_of(minute, 12)
 FROM unnest(?::uuid[], ?::text[]::timestamptz[], ?::text[], ?::bigint[]) AS r (cluster_id, minute, name, amount)
-WHERE starts_with(name, 'refused_')
+WHERE name <> 'scanned'
 GROUP BY 1, 2, 3
 ORDER BY 1, 2, 3
 ON CONFLICT (cluster_id, minute, reason, slot) DO UPDATE SET refusals = m.refusals + excluded.refusals;
@@ -23,7 +23,7 @@ SELECT coalesce(jsonb_object_agg(reason, refusals), '{}') AS refusals
 FROM (
   SELECT reason, sum(refusals) AS refusals
   FROM queen_proxy.refusal_minutes
-  WHERE cluster_id = ? AND minute >= date_trunc('minute', now()) - interval '1 minute'
+  WHERE cluster_id = ? AND minute >= date_trunc('minute', now()) - interval '1 minute' AND reason <> 'waited_ms'
   GROUP BY reason
 ) AS reasons;
 
@@ -32,7 +32,7 @@ FROM (
 SELECT to_char(minute AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS minute, reason,
        sum(refusals)::bigint AS refusals
 FROM queen_proxy.refusal_minutes
-WHERE cluster_id = ? AND minute >= now() - make_interval(hours => ?::int)
+WHERE cluster_id = ? AND minute >= now() - make_interval(hours => ?::int) AND reason <> 'waited_ms'
 GROUP BY refusal_minutes.minute, reason
 ORDER BY refusal_minutes.minute, reason
 LIMIT ?;

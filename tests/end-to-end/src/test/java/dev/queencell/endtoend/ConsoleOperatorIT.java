@@ -55,7 +55,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
         "the broker is asked anew",
         () -> read(standing).at("/standings/0/troubled_groups").asInt(0) == 1);
     open(OPERATOR, "tenants");
-    field("Tenant, cluster or email").fill(cluster.slug());
+    field("Tenant, cluster, email or UUID").fill(cluster.slug());
     press("Search");
     assertThat(row("")).hasCount(1);
     assertThat(row("1 group stalled").locator("[data-title='Dead letters']")).hasText("3");

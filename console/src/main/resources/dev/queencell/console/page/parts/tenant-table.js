@@ -15,6 +15,9 @@ import { Status } from "./tenant-dialogs.js";
  * @property {number | null} troubled_groups
  * @property {number | null} backlog
  * @property {number} msgs_per_sec
+ * @property {number} reqs_per_sec
+ * @property {number} bytes_per_sec
+ * @property {number} wait_ms
  * @property {number | null} dead_letters
  * @property {number} refusals
  * @property {number | null} retained_bytes
@@ -91,6 +94,9 @@ const COLUMNS = [
   { title: "Plan", sort: "plan_code", kind: "number", cell: (row) => row.plan_code },
   figure("Backlog", "backlog"),
   figure("Messages/s", "msgs_per_sec"),
+  figure("Requests/s", "reqs_per_sec"),
+  figure("Bytes/s", "bytes_per_sec", bytes),
+  figure("Wait, ms", "wait_ms"),
   figure("Dead letters", "dead_letters"),
   figure("Refusals", "refusals"),
   figure("Stored", "retained_bytes", bytes),

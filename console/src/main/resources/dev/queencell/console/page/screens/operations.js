@@ -70,8 +70,8 @@ const troubled = (page) => html`
 
 /** @param {Page} page */
 const heaviest = (page) => html`
-  <${Section} title="Busiest tenants" about="By message rate, then by backlog."
-    actions=${html`<a href=${link("tenants", { sort: "msgs_per_sec", order: "desc" })}>All ${count(page.total)}</a>`}>
+  <${Section} title="Busiest tenants" about="By bytes and requests. Wait is a request's mean time in the proxy's queue."
+    actions=${html`<a href=${link("tenants", { sort: "load", order: "desc" })}>All ${count(page.total)}</a>`}>
     <${TenantTable} label="Busiest tenants" rows=${page.standings} />
   <//>`;
 

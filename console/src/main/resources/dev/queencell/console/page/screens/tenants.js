@@ -42,7 +42,7 @@ function TenantList({ query }) {
   last.current = load.data ?? last.current;
   return html`
     <${Filters} action="Search">
-      <${Field} label="Tenant, cluster or email" name="search" type="search" maxlength="200" value=${search} />
+      <${Field} label="Tenant, cluster, email or UUID" name="search" type="search" maxlength="200" value=${search} />
       <${Field} label="Minimum idle days" name="idle_days" type="number" min="0" value=${idle_days} />
     <//>
     <${Loaded} from=${{ ...load, data: last.current }}>${(page) => html`
