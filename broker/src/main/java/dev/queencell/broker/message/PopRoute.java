@@ -35,7 +35,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
       exchange.sendNothing();
     } else {
       var pop = start(exchange, query);
-      // A held pop would block a thread, or one of the permits of the proxy that names its lease.
+      // A held pop would block a thread, or one of the calls of the proxy that names its lease.
       if (!query.longPoll() && !exchange.hasThread() && request.leaseId() == null) {
         pop.allowHold();
       }

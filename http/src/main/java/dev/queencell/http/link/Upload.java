@@ -18,6 +18,7 @@ public final class Upload {
   private final InputStream body;
   private final long lengthBytes;
   private volatile boolean begun;
+  private Runnable onSent = () -> {};
 
   /**
    * @param lengthBytes -1 when it is not known
@@ -25,6 +26,12 @@ public final class Upload {
   public Upload(InputStream body, long lengthBytes) {
     this.body = body;
     this.lengthBytes = lengthBytes;
+  }
+
+  /** Names what runs on the sending thread once the whole body has passed. */
+  public Upload onSent(Runnable action) {
+    onSent = action;
+    return this;
   }
 
   /** True once reading the body has begun: the call can't be retried then. */
@@ -71,6 +78,7 @@ public final class Upload {
     if (lengthBytes < 0) {
       write(call, to, ascii("0\r\n\r\n"));
     }
+    onSent.run();
     return true;
   }
 

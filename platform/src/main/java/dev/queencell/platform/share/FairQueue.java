@@ -10,8 +10,6 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 
 /**
  * A queue in which tenants take turns, and each tenant's items keep their order. The next turn goes
@@ -76,21 +74,10 @@ public final class FairQueue<K, T> {
    * @return that item, now removed; null when there is none
    */
   public T poll(Predicate<T> ready) {
-    return pollCeding(ready, UnaryOperator.identity());
-  }
-
-  /**
-   * Like {@link #poll}, but serves the oldest item of the {@code preferred} key instead, if one
-   * waits. That item must be ready whenever the item in turn is. The key in turn keeps its place
-   * until the caller charges it.
-   */
-  public T pollCeding(Predicate<T> ready, UnaryOperator<K> preferred) {
     if (size > 0) {
-      for (var inTurn : turns) {
-        if (ready.test(inTurn.items.element())) {
-          var line = lines.getOrDefault(preferred.apply(inTurn.tenant), inTurn);
-          // The preferred line may cost more, which must not raise the cost at which tenants join.
-          return served(line, line.items.remove(), inTurn.cost);
+      for (var line : turns) {
+        if (ready.test(line.items.element())) {
+          return served(line, line.items.remove());
         }
       }
     }
@@ -104,16 +91,16 @@ public final class FairQueue<K, T> {
         var item = items.next();
         if (ready.test(item)) {
           items.remove();
-          return served(line, item, line.cost);
+          return served(line, item);
         }
       }
     }
     return null;
   }
 
-  private T served(Line<K, T> line, T item, long turnCost) {
+  private T served(Line<K, T> line, T item) {
     size--;
-    joiningCost = Math.max(joiningCost, turnCost);
+    joiningCost = Math.max(joiningCost, line.cost);
     if (!dropIfEmpty(line)) {
       turns.remove(line);
       line.sequence = nextSequence++;
@@ -129,16 +116,6 @@ public final class FairQueue<K, T> {
       turns.remove(line);
       line.cost += cost;
       turns.add(line);
-    }
-  }
-
-  /**
-   * Raises the cost at which tenants join, up to that of the costliest waiting tenant. Without
-   * this, a stream of tenants with one item each stays ahead of every tenant that has been charged.
-   */
-  public void raiseJoiningCost(long more) {
-    if (size > 0) {
-      joiningCost = Math.max(joiningCost, Math.min(joiningCost + more, turns.last().cost));
     }
   }
 
@@ -185,11 +162,6 @@ public final class FairQueue<K, T> {
   /** Each tenant's oldest item, in the order of the turns. */
   public List<T> heads() {
     return size == 0 ? List.of() : turns.stream().map(line -> line.items.element()).toList();
-  }
-
-  /** All waiting items, in no particular order. */
-  public Stream<T> items() {
-    return lines.values().stream().flatMap(line -> line.items.stream());
   }
 
   /** Whether any item of a tenant waits. */

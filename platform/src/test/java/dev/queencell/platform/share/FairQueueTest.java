@@ -93,31 +93,4 @@ class FairQueueTest {
     assertEquals(2, queue.size());
     assertFalse(queue.waits('d'));
   }
-
-  @Test
-  void aCostlierLaneIsServedInTheTurnOfTheLaneThatCedesToIt() {
-    var queue = queueOf("b1", "a1", "c1", "A1", "A2");
-    queue.charge('A', 100);
-
-    assertEquals("b1", queue.pollCeding(_ -> true, Character::toUpperCase));
-    assertEquals("A1", queue.pollCeding(_ -> true, Character::toUpperCase));
-    assertEquals(List.of("a1", "c1", "A2"), queue.heads());
-    assertEquals("c1", queue.pollCeding(item -> !item.equals("a1"), Character::toUpperCase));
-    assertEquals("A2", queue.pollCeding(_ -> true, Character::toUpperCase));
-    assertEquals("a1", queue.pollCeding(_ -> true, Character::toUpperCase));
-    assertTrue(queue.isEmpty());
-  }
-
-  @Test
-  void aTenantJoinsAtTheCostOfTheLaneThatCededItsTurn() {
-    var queue = queueOf("a1", "b1", "A1", "A2");
-    queue.charge('a', 10);
-    queue.charge('b', 11);
-    queue.charge('A', 100);
-
-    assertEquals("A1", queue.pollCeding(_ -> true, Character::toUpperCase));
-    queue.add("c1");
-
-    assertEquals(List.of("a1", "c1", "b1", "A2"), queue.heads());
-  }
 }

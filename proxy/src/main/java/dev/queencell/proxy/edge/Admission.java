@@ -11,6 +11,7 @@ import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.NotRememberedException;
+import dev.queencell.proxy.edge.Window.Kind;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.Denial;
@@ -147,7 +148,23 @@ public final class Admission {
       exchange.share = edge.memory.share(holder);
     } else {
       exchange.share.passTo(holder);
+      exchange.place.leave();
     }
+    exchange.place = edge.window.place(cluster.id(), kind());
+  }
+
+  private Kind kind() {
+    if (exchange.route.pops()) {
+      return Kind.POP;
+    }
+    if (exchange.lists()) {
+      return exchange.credential.session() == null ? Kind.LIST : Kind.LIST_OF_PERSON;
+    }
+    return switch (purpose()) {
+      case SETTLE -> Kind.SETTLE;
+      case PRODUCE -> Kind.PUSH;
+      case CONSUME, SCRAPE, OTHER -> Kind.OTHER;
+    };
   }
 
   private boolean acknowledgesMany() {

@@ -30,6 +30,9 @@ final class Attempts {
 
   private static final int EARLY_SHARE = 10;
 
+  /** A pop that has waited for its turn keeps this much time, in which a backlog can be read. */
+  private static final long DELAYED_POP_MS_MIN = 1_000;
+
   /**
    * A request during which the broker broke off so often may be what crashes it: no more retries.
    */
@@ -53,6 +56,7 @@ final class Attempts {
   private ClusterView cluster;
   private BrokerAddress owner;
   private boolean again;
+  private boolean isDelayed;
   private boolean inDoubt;
   private int breaks;
   private boolean tryHasBroken;
@@ -74,7 +78,10 @@ final class Attempts {
                 && !PopQuery.has(exchange.query, "again"));
     this.pushName = isNamed ? LeaseIds.nextWithTime() : null;
     this.body = body == null ? Exchange.NO_BODY : body;
-    this.upload = body == null ? new Upload(exchange.http.body(), exchange.bodyLength) : null;
+    this.upload =
+        body == null
+            ? new Upload(exchange.http.body(), exchange.bodyLength).onSent(exchange.place::uploaded)
+            : null;
   }
 
   private boolean isByName() {
@@ -135,8 +142,8 @@ final class Attempts {
       return "again=true";
     }
     var sent = exchange.query;
-    if (again && sharesItsWait()) {
-      sent = PopQuery.withTimeout(sent, Math.max(1, leftMs(popMs())));
+    if (hasShorterWait()) {
+      sent = PopQuery.withTimeout(sent, Math.max(1, popLeftMs()));
     }
     if (inDoubt && exchange.route.acksAndPops()) {
       sent = sent == null ? "again=true" : sent + "&again=true";
@@ -255,7 +262,7 @@ final class Attempts {
   long timeoutMs() {
     long restMs = exchange.leftMs() + EdgePolicy.ANSWER_MS_MIN;
     if (query.waits()) {
-      return (again && sharesItsWait() ? Math.max(0, leftMs(popMs())) : query.timeoutMs(policy))
+      return (hasShorterWait() ? Math.max(0, popLeftMs()) : query.timeoutMs(policy))
           + Math.min(policy.longPollMarginMs(), restMs);
     }
     // A management call may work for long, and its caller can't simply send it again.
@@ -306,12 +313,22 @@ final class Attempts {
     return query.waits() && exchange.route.waiting() == Route.Waiting.QUERY;
   }
 
+  private boolean hasShorterWait() {
+    return (again || isDelayed) && sharesItsWait();
+  }
+
+  /** The request waits for its turn in the proxy, and a pop's timeout runs meanwhile. */
+  void noteDelay() {
+    isDelayed = true;
+  }
+
   private long popMs() {
     long wholeMs = query.timeoutMs(policy);
     return wholeMs - Math.min(EARLY_MS_MAX, wholeMs / EARLY_SHARE);
   }
 
-  private long leftMs(long wholeMs) {
-    return wholeMs - exchange.elapsedMs();
+  private long popLeftMs() {
+    long leftMs = popMs() - exchange.elapsedMs();
+    return again ? leftMs : Math.max(leftMs, Math.min(popMs(), DELAYED_POP_MS_MIN));
   }
 }

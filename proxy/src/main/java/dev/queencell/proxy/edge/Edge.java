@@ -17,6 +17,7 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.StateClient;
 import dev.queencell.proxy.directory.UsedKeys;
+import dev.queencell.proxy.edge.WindowAccounts.Load;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.ClusterUse;
@@ -28,10 +29,14 @@ import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.upstream.Owners;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.ToDoubleFunction;
 
 /** The parts that all requests of one listener share, and their gauges. Thread-safe. */
 public final class Edge implements ChangeFollower.Listener {
+  private static final int BUSIEST_CLUSTERS = 20;
+
   public final EdgePolicy policy;
   final StateClient state;
   public final Directory directory;
@@ -49,7 +54,7 @@ public final class Edge implements ChangeFollower.Listener {
   final ConnectionShares connections;
   final Visitors visitors = new Visitors(System::nanoTime);
   final LongAdder heldRefusals = new LongAdder();
-  final CallGate gate = new CallGate();
+  final Window window = new Window();
   public final BodyMemory memory = new BodyMemory(OWN.bodyBytes(), this::overflowBytes);
   final LongAdder directRequests = new LongAdder();
   final LongAdder lateAcknowledgements = new LongAdder();
@@ -87,6 +92,9 @@ public final class Edge implements ChangeFollower.Listener {
     room = new WaitingRoom(owners, OWN.bodyBytes() / 2);
     showGauges();
     showBudgets();
+    showLoad("requests", "Requests per second", Load::requests);
+    showLoad("bytes", "Bytes of requests and responses per second", Load::bytes);
+    showLoad("waiting", "Mean number of requests that wait for their turn", Load::waitSeconds);
   }
 
   @Override
@@ -157,12 +165,28 @@ public final class Edge implements ChangeFollower.Listener {
     return OWN.overflowBytes(connections.use(), directory.clusters(), cell.clusters());
   }
 
+  private void showLoad(String name, String description, ToDoubleFunction<Load> figure) {
+    metrics.gauges(
+        "load_" + name,
+        description + ", of the busiest clusters",
+        (series, all) -> {
+          for (var load : window.loads(all ? Integer.MAX_VALUE : BUSIEST_CLUSTERS)) {
+            var use = cell.ofKnown(load.tenant());
+            if (use != null) {
+              var of = use.cluster();
+              var labels = List.of("cluster", of.slug(), "tenant", of.brokerTenantUuid());
+              series.add(figure.applyAsDouble(load), labels);
+            }
+          }
+        });
+  }
+
   private void showBudgets() {
     metrics.budget("heap_bytes", BudgetUse::ofHeap);
     metrics.budget("body_bytes", memory::use);
     metrics.budget("connections", connections::use);
     metrics.budget("parked_pops", () -> new BudgetUse(cell.parked(), policy.cellParkedMax()));
-    metrics.budget("broker_calls", gate::use);
+    metrics.budget("broker_calls", window::callUse);
     metrics.budget("broker_waits", room::requestUse);
     metrics.budget("broker_wait_bytes", room::byteUse);
     metrics.budget("known_clusters", directory::clusterUse);
@@ -179,8 +203,8 @@ public final class Edge implements ChangeFollower.Listener {
     metrics.gauge(
         "calls_running",
         "Requests in flight at a broker, without long polls",
-        () -> gate.use().used());
-    metrics.gauge("calls_waiting", "Requests waiting for a permit", gate::waiting);
+        () -> window.callUse().used());
+    metrics.gauge("calls_waiting", "Requests waiting for their turn", window::waiting);
     metrics.gauge(
         "direct_requests", "Requests served without a thread of their own", directRequests::sum);
     metrics.gauge("body_free_bytes", "Free memory for request bodies", memory::freeBytes);

@@ -43,6 +43,9 @@ public final class Exchange implements Deadline {
   /** The request's share of the memory for bodies, from its admission until {@link Reply}. */
   public BodyMemory.Share share;
 
+  /** The request's place in the window; null until its tenant is known. */
+  Window.Place place;
+
   /** The query that the broker gets; null for none. */
   public String query;
 
@@ -106,15 +109,19 @@ public final class Exchange implements Deadline {
   }
 
   /**
-   * Reads the whole body on the caller's thread. It stays in memory until the request is over.
+   * Reads the whole body on the caller's thread, a large one in its turn. It stays in memory until
+   * the request is over.
    *
-   * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no memory for it,
-   *     400 when it breaks off, 408 when it stands still
+   * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no turn or no
+   *     memory for it, 400 when it breaks off, 408 when it stands still
    */
   public byte[] readBody() {
     long bytesMax = bodyBytesMax();
     if (bodyLength > bytesMax) {
       throw Refusals.bodyTooLarge(bytesMax);
+    }
+    if (!hasSmallBody()) {
+      awaitPlace();
     }
     byte[] body;
     try {
@@ -138,6 +145,30 @@ public final class Exchange implements Deadline {
     }
     bytesIn = body.length;
     return body;
+  }
+
+  private void awaitPlace() {
+    if (!place.tryEnter(Window.Step.TRANSFER, expectedBodyBytes())) {
+      var isInTime = new CompletableFuture<Boolean>();
+      place.await(leftMs(), () -> isInTime.complete(true), () -> isInTime.complete(false));
+      if (!isInTime.join()) {
+        throw Refusals.overloaded();
+      }
+    }
+  }
+
+  /** The body's length; one that is not announced counts as one piece. */
+  long expectedBodyBytes() {
+    return bodyLength < 0 ? ONE_PIECE_BYTES_MAX : bodyLength;
+  }
+
+  /**
+   * Counts the body's memory and turn apart from the cluster's own, until the request is admitted:
+   * anybody may have sent it.
+   */
+  public void countAsUnverified(String clusterId) {
+    share = edge.memory.share(WindowAccounts.UNVERIFIED + clusterId);
+    place = edge.window.place(WindowAccounts.UNVERIFIED + clusterId, Window.Kind.PUSH);
   }
 
   /** Reads a small body without a thread. */

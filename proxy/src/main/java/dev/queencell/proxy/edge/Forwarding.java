@@ -7,7 +7,7 @@ import dev.queencell.http.link.Call;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.edge.CallGate.Kind;
+import dev.queencell.proxy.edge.Window.Step;
 import dev.queencell.proxy.upstream.WaitingRoom;
 import java.nio.ByteBuffer;
 
@@ -26,17 +26,14 @@ final class Forwarding implements AnswerReceiver {
 
   private enum Phase implements State {
     ADMITTED,
-    AWAITS_PERMIT,
+    AWAITS_PLACE,
     /** The request holds nothing, and late callbacks are ignored. */
     OVER
   }
 
   private record AwaitsBroker(WaitingRoom.Ticket ticket) implements State {}
 
-  /**
-   * @param lane of the call's permit; null for a call that takes none
-   */
-  private record Sent(Call call, CallGate.Lane lane, long sinceNs) implements State {}
+  private record Sent(Call call) implements State {}
 
   private record Answering(Call call, Relay answer) implements State {}
 
@@ -85,10 +82,10 @@ final class Forwarding implements AnswerReceiver {
     boolean isBetweenTries = state == Phase.ADMITTED || state instanceof AwaitsBroker;
     boolean isAllowed =
         switch (next) {
-          case Sent _ -> isBetweenTries || state == Phase.AWAITS_PERMIT;
+          case Sent _ -> isBetweenTries || state == Phase.AWAITS_PLACE;
           case Answering _ -> state instanceof Sent;
           case AwaitsBroker _ -> state != Phase.OVER;
-          case Phase _ -> next == Phase.OVER || (next == Phase.AWAITS_PERMIT && isBetweenTries);
+          case Phase _ -> next == Phase.OVER || (next == Phase.AWAITS_PLACE && isBetweenTries);
         };
     if (!isAllowed) {
       throw new IllegalStateException("a request can't go from " + state + " to " + next);
@@ -98,9 +95,12 @@ final class Forwarding implements AnswerReceiver {
     var answer = next instanceof Answering answering ? answering.answer : null;
     if (before instanceof AwaitsBroker waiting) {
       waiting.ticket.leave();
-    } else if (before instanceof Sent sent && sent.lane != null) {
-      long bytes = exchange.bytesIn + (answer == null ? 0 : answer.announcedBytes());
-      edge.gate.leave(sent.lane, System.nanoTime() - sent.sinceNs, bytes);
+    } else if (before instanceof Answering answered) {
+      exchange.place.leave(bodyBytes(), answered.answer.receivedBytes());
+    } else if (next instanceof AwaitsBroker) {
+      exchange.place.leave();
+    } else if (answer != null && !answer.isInOnePiece()) {
+      exchange.place.streams(answer.announcedBytes());
     }
     // An answer in one piece may turn out to be a refusal, after which another try follows.
     if (next == Phase.OVER || (answer != null && !answer.isInOnePiece())) {
@@ -119,7 +119,7 @@ final class Forwarding implements AnswerReceiver {
     return exchange.limits.isParked();
   }
 
-  /** Sends the request as soon as its broker is there and has a permit for it. */
+  /** Sends the request as soon as its broker is there, and the window has a place for it. */
   private void attempt() {
     if (state instanceof AwaitsBroker) {
       attempts.followCluster();
@@ -130,39 +130,36 @@ final class Forwarding implements AnswerReceiver {
       failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
     } else if (attempts.mayDouble()) {
       giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
-    } else if (isParked() || attempts.uploads()) {
-      // Long polls and streamed uploads take no permit: they would hold it for too long.
-      send(null);
+    } else if (exchange.place.tryEnter(step(), bodyBytes())) {
+      send();
     } else {
-      sendWithPermit(lane());
+      awaitPlace();
     }
   }
 
-  private CallGate.Lane lane() {
-    var kind = exchange.limits.pushItems() > 0 ? Kind.PUSH : Kind.OTHER;
-    if (exchange.lists()) {
-      kind = exchange.credential.session() == null ? Kind.LIST : Kind.LIST_OF_PERSON;
+  private Step step() {
+    if (attempts.uploads()) {
+      return Step.TRANSFER;
     }
-    return new CallGate.Lane(exchange.cluster().id(), kind);
+    return isParked() ? Step.LONG_POLL : Step.CALL;
   }
 
-  /** Nothing but the gate ends a wait for a permit, so no permit is granted in vain. */
-  private void sendWithPermit(CallGate.Lane lane) {
-    if (edge.gate.tryEnter(lane)
-        || edge.gate.enter(
-            lane,
-            exchange.leftMs(),
-            () -> onSelector(() -> send(lane)),
-            () -> onSelector(() -> giveUp(Trouble.SILENT, Refusals.brokerTimedOut())))) {
-      send(lane);
-    } else {
-      enter(Phase.AWAITS_PERMIT);
-    }
+  private long bodyBytes() {
+    return attempts.uploads() ? exchange.expectedBodyBytes() : attempts.bytesInMemory();
   }
 
-  private void send(CallGate.Lane lane) {
+  private void awaitPlace() {
+    enter(Phase.AWAITS_PLACE);
+    attempts.noteDelay();
+    exchange.place.await(
+        exchange.leftMs(),
+        () -> onSelector(this::send),
+        () -> onSelector(() -> giveUp(Trouble.REFUSED, Refusals.overloaded())));
+  }
+
+  private void send() {
     var call = attempts.call(attempts.timeoutMs(), this);
-    enter(new Sent(call, lane, System.nanoTime()));
+    enter(new Sent(call));
     if (isParked() || exchange.route.is(Operation.POP)) {
       watchClient();
     }
@@ -441,12 +438,12 @@ final class Forwarding implements AnswerReceiver {
             });
   }
 
-  /** A request that waits for a permit notices the client's end when it gets the permit. */
+  /** A request that waits for a place notices the client's end when it gets the place. */
   private void passOnClientEnd() {
     var call = openCall();
     if (call != null) {
       call.halfClose();
-    } else if (state instanceof AwaitsBroker) {
+    } else if (state instanceof AwaitsBroker || isWaitEnded) {
       cancel(null);
     }
   }

@@ -78,6 +78,10 @@ public final class Refusals {
     };
   }
 
+  static HttpProblem overloaded() {
+    return HttpProblem.unavailable("the cell is too busy for the request", "overloaded", null);
+  }
+
   static HttpProblem monthExceeded(YearMonth now) {
     return new HttpProblem(
         403,

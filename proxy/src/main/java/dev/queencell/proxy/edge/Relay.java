@@ -46,6 +46,7 @@ final class Relay {
   private ByteBuffer held;
 
   private boolean begun;
+  private long receivedBytes;
 
   /**
    * @param lengthBytes -1 when it is not announced
@@ -69,6 +70,10 @@ final class Relay {
     return Math.max(0, lengthBytes);
   }
 
+  long receivedBytes() {
+    return receivedBytes;
+  }
+
   /** Whether the answer is read whole before the client sees any of it. */
   boolean isInOnePiece() {
     return inOnePiece;
@@ -86,6 +91,7 @@ final class Relay {
           ByteBuffer.allocate(
               Math.max(inOnePiece ? (int) lengthBytes : PIECE_BYTES, bytes.remaining()));
     }
+    receivedBytes += bytes.remaining();
     copied.put(bytes);
   }
 
@@ -94,6 +100,7 @@ final class Relay {
     boolean goesOnNow = inOnePiece ? piece.remaining() == lengthBytes : !bill.needsEnd();
     if (goesOnNow && !isRefusal()) {
       lent = piece.slice();
+      receivedBytes += lent.remaining();
     } else {
       take(piece);
     }

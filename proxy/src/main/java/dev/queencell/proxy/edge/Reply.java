@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ways in which a request ends for its client. Each gives the body's memory back and counts the
- * request in the metrics. Serves one request.
+ * The ways in which a request ends for its client. Each gives its memory and place back, and counts
+ * the request in the metrics. Serves one request.
  */
 public final class Reply {
   private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
@@ -176,9 +176,15 @@ public final class Reply {
   private void finish() {
     if (exchange.share != null) {
       exchange.share.close();
+      exchange.place.leave();
     }
     if (exchange.limits != null) {
       exchange.limits.end();
+      long waitedMs = exchange.place.takeWaitedMs();
+      if (waitedMs > 0) {
+        edge.meter.add(
+            exchange.limits.use().clusterUuid(), UsageClass.WAITED_MS, waitedMs, 0, 0, 0);
+      }
     }
   }
 }

@@ -342,7 +342,7 @@ public final class ClusterUse {
     return uuid;
   }
 
-  ClusterView cluster() {
+  public ClusterView cluster() {
     return cluster;
   }
 

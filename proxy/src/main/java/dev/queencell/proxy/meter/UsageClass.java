@@ -13,6 +13,9 @@ public enum UsageClass {
   /** Bytes of stored messages that a search has read through, as bytes out. */
   SCANNED(6),
 
+  /** The milliseconds for which requests have waited for their turn, as requests. */
+  WAITED_MS(20),
+
   // Refusals, as requests, by what refused them.
   REFUSED_REQUESTS(7),
   REFUSED_MESSAGES(8),

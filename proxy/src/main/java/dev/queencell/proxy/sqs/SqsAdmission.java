@@ -31,9 +31,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>Serves one request, one step at a time.
  */
 final class SqsAdmission {
-  /** The prefix of the memory share that counts bodies whose signature is not checked yet. */
-  private static final String UNVERIFIED = "unverified ";
-
   private final Edge edge;
   private final HttpExchange http;
   private final SqsWire wire;
@@ -75,7 +72,7 @@ final class SqsAdmission {
     byte[] body = null;
     try {
       if (hasTinyBody()) {
-        exchange.share = edge.memory.share(UNVERIFIED);
+        exchange.countAsUnverified("");
         body = exchange.readBody();
       }
       if (isFromConsole()) {
@@ -178,7 +175,7 @@ final class SqsAdmission {
       throw Refusals.stateAway();
     }
     signature.checkScope(Instant.now());
-    exchange.share = edge.memory.share(UNVERIFIED + key.clusterId());
+    exchange.countAsUnverified(key.clusterId());
     return key;
   }
 

@@ -1,0 +1,218 @@
+package dev.queencell.proxy.edge;
+
+import dev.queencell.proxy.edge.Window.Kind;
+import dev.queencell.proxy.edge.Window.Place;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * What the {@link Window} knows of each tenant: the bytes that it has moved lately, which halve
+ * each second, and its waiting requests. A tenant is forgotten after a period without a request.
+ *
+ * <p>Guarded by the window's lock.
+ */
+final class WindowAccounts {
+  /** The prefix of a tenant's name for bodies that anybody may have sent. */
+  static final String UNVERIFIED = "unverified ";
+
+  private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Loads are averaged over this time, and a tenant is alone when no other has called in it. */
+  private static final long PERIOD_NS = 10 * SECOND_NS;
+
+  /** A lane that got no turn for so long goes first, so a backlog's pops can't starve pushes. */
+  private static final long LANE_WAIT_NS_MAX = 5 * SECOND_NS;
+
+  /** One empty response says little about the next, so a large one fades by this factor. */
+  private static final int RESPONSE_FADE = 4;
+
+  private static final int KINDS = Kind.values().length;
+
+  /** A tenant's requests, bytes and seconds of waiting, each per second. */
+  record Load(String tenant, double requests, double bytes, double waitSeconds) {}
+
+  /** One tenant. */
+  static final class Account {
+    long movedBytes;
+    long rank;
+
+    /** Orders accounts of equal rank; 0 while no request waits. */
+    long sequence;
+
+    private final String tenant;
+    private final Lane[] lanes = new Lane[KINDS];
+    private long seenNs;
+
+    // Of the present period.
+    private long requests;
+    private long bytes;
+    private long waitedNs;
+
+    private Account(String tenant) {
+      this.tenant = tenant;
+    }
+
+    /** The request that gets the tenant's next turn, among those that are ready; null for none. */
+    Place next(Predicate<Place> ready, long nowNs) {
+      Lane best = null;
+      for (var lane : lanes) {
+        if (lane != null && lane.first() != null && ready.test(lane.first())) {
+          boolean isOverdue = nowNs - lane.movedOnNs >= LANE_WAIT_NS_MAX;
+          if (best == null || (isOverdue && lane.movedOnNs - best.movedOnNs < 0)) {
+            best = lane;
+          }
+        }
+      }
+      return best == null ? null : best.first();
+    }
+
+    Stream<Place> waiting() {
+      return Arrays.stream(lanes)
+          .filter(lane -> lane != null && lane.first() != null)
+          .flatMap(lane -> lane.line.stream());
+    }
+
+    private boolean isBusy() {
+      return sequence > 0 || Arrays.stream(lanes).anyMatch(of -> of != null && of.passedBytes > 0);
+    }
+  }
+
+  /** A tenant's requests of one kind, which keep their order. */
+  static final class Lane {
+    final Account account;
+
+    /** The small requests in flight that have passed the window. */
+    long passedBytes;
+
+    /** The expected size of the next response; 0 for writes, whose bodies tell their size. */
+    long responseBytes;
+
+    private final boolean reads;
+
+    /** Null while no request waits. */
+    private ArrayDeque<Place> line;
+
+    private long movedOnNs;
+
+    private Lane(Account account, Kind kind) {
+      this.account = account;
+      this.reads = kind != Kind.PUSH && kind != Kind.SETTLE;
+    }
+
+    Place first() {
+      return line == null ? null : line.peek();
+    }
+
+    /** Queues a request; one that has had a place before goes to the front. */
+    void add(Place place, boolean returns, long nowNs) {
+      if (line == null) {
+        line = new ArrayDeque<>(2);
+        movedOnNs = nowNs;
+      }
+      if (returns) {
+        line.addFirst(place);
+      } else {
+        line.addLast(place);
+      }
+    }
+
+    void remove(Place place, long waitedNs, long nowNs) {
+      line.remove(place);
+      line = line.isEmpty() ? null : line;
+      movedOnNs = nowNs;
+      account.seenNs = nowNs;
+      account.waitedNs += waitedNs;
+    }
+
+    void responded(long bodyBytes, long bytes) {
+      responseBytes = reads ? Math.max(bytes, responseBytes / RESPONSE_FADE) : 0;
+      account.requests++;
+      account.bytes += bodyBytes + bytes;
+    }
+  }
+
+  private final Map<String, Account> accounts = new HashMap<>();
+  private List<Load> loads = List.of();
+  private long halvedNs;
+  private long periodStartNs;
+
+  /** The tenant of the last request, and the last request of any other. */
+  private Account last;
+
+  private long otherSeenNs;
+
+  WindowAccounts(long nowNs) {
+    halvedNs = nowNs;
+    periodStartNs = nowNs;
+    otherSeenNs = nowNs - PERIOD_NS;
+  }
+
+  /** Notes a request of a tenant, and returns its lane. */
+  Lane lane(String tenant, Kind kind, long nowNs) {
+    var account = accounts.computeIfAbsent(tenant, Account::new);
+    account.seenNs = nowNs;
+    if (!account.equals(last) && !tenant.startsWith(UNVERIFIED)) {
+      otherSeenNs = last == null ? otherSeenNs : last.seenNs;
+      last = account;
+    }
+    if (account.lanes[kind.ordinal()] == null) {
+      account.lanes[kind.ordinal()] = new Lane(account, kind);
+    }
+    return account.lanes[kind.ordinal()];
+  }
+
+  /** Whether more than one tenant has called lately. */
+  boolean isShared(long nowNs) {
+    return nowNs - otherSeenNs < PERIOD_NS;
+  }
+
+  /** Lets time pass; true when that has changed what the tenants have moved. */
+  boolean age(long nowNs) {
+    long seconds = (nowNs - halvedNs) / SECOND_NS;
+    if (seconds <= 0) {
+      return false;
+    }
+    halvedNs += seconds * SECOND_NS;
+    accounts.values().forEach(account -> account.movedBytes = halved(account.movedBytes, seconds));
+    if (nowNs - periodStartNs >= PERIOD_NS) {
+      endPeriod(nowNs);
+    }
+    return true;
+  }
+
+  static long halved(long bytes, long times) {
+    return bytes >> Math.min(times, Long.SIZE - 1);
+  }
+
+  private void endPeriod(long nowNs) {
+    double seconds = (double) (nowNs - periodStartNs) / SECOND_NS;
+    periodStartNs = nowNs;
+    loads =
+        accounts.values().stream()
+            .filter(account -> account.requests > 0 || account.waitedNs > 0)
+            .map(account -> takeLoad(account, seconds))
+            .toList();
+    accounts.values().removeIf(account -> nowNs - account.seenNs >= PERIOD_NS && !account.isBusy());
+  }
+
+  private static Load takeLoad(Account of, double seconds) {
+    double waitedSeconds = (double) of.waitedNs / SECOND_NS;
+    var load =
+        new Load(of.tenant, of.requests / seconds, of.bytes / seconds, waitedSeconds / seconds);
+    of.requests = 0;
+    of.bytes = 0;
+    of.waitedNs = 0;
+    return load;
+  }
+
+  /** The loads of the last whole period. */
+  List<Load> loads() {
+    return loads;
+  }
+}

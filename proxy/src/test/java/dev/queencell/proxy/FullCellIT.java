@@ -1,0 +1,115 @@
+package dev.queencell.proxy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.proxy.SqsRequest.Pair;
+import dev.queencell.proxy.TenantState.Tenant;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.SharedService;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tenants who send more at once than the proxy lets through. */
+@Timeout(180)
+class FullCellIT extends EdgeFixture {
+  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
+
+  /** The window grows with the CPUs. */
+  private static final int CPUS = Runtime.getRuntime().availableProcessors();
+
+  @BeforeEach
+  void startProxy() {
+    bench.broker.reset();
+    restart(Map.of("QUEEN_PROXY_ENFORCE", "true", "QUEEN_PROXY_METER_FLUSH_MS", "50"));
+  }
+
+  /** Counts, because times differ with the machine. A pause of the test spoils single trips. */
+  @Test
+  void aSmallPushWaitsForFewOfTheLargePushesOfTwelveTenants() {
+    state.useBroker(BROKER.get().awaitReady().getPort());
+    var light = state.tenant("bench");
+    var busy = Stream.generate(() -> state.tenant("bench")).limit(12).toList();
+    Stream.concat(busy.stream(), Stream.of(light)).forEach(each -> push(each, ONE));
+    var item = "{\"queue\":\"orders\",\"payload\":\"" + "x".repeat(200_000) + "\"}";
+    var large = "{\"items\":[" + String.join(",", Collections.nCopies(10, item)) + "]}";
+
+    var pushes = atOnce(36, n -> () -> push(busy.get(n % busy.size()), large));
+    var waitedFor = new ArrayList<Long>();
+    for (long done = 0; done < pushes.size(); ) {
+      long before = done;
+      assertEquals(201, push(light, ONE).status());
+      done = pushes.stream().filter(CompletableFuture::isDone).count();
+      waitedFor.add(done - before);
+    }
+
+    pushes.forEach(push -> assertEquals(201, push.join().status()));
+    long inLongWaits = waitedFor.stream().mapToLong(n -> n > 3 + CPUS ? n : 0).sum();
+    assertTrue(inLongWaits < pushes.size() / 2, "large pushes during each small one: " + waitedFor);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"push", "transaction", "kv", "ack/batch", "sqs"})
+  void largeBodiesWaitForTheirTurnAndTheWaitIsMetered(String route) {
+    state.useBroker(bench.broker.port());
+    tenant = state.tenant("bench");
+    var pair = Pair.of(client, tenant.key());
+    var other = state.tenant("bench");
+    var body = "{\"text\":\"" + "x".repeat(1_000_000) + "\"}";
+    Supplier<EdgeClient.Answer> large =
+        route.equals("sqs")
+            ? () -> SqsRequest.json("SendMessage", body).send(client, pair)
+            : () -> call("POST", "/api/v1/" + route).body(body).send();
+
+    // On a busy machine, the calls of one burst may come too far apart to meet.
+    Await.until(
+        "a wait is metered",
+        () -> {
+          bench.broker.reset();
+          push(other, ONE);
+          burst(large);
+          return waitedMs(tenant) > 0;
+        });
+  }
+
+  /** The broker responds after the last call, so each keeps its place for as long as it may. */
+  private static void burst(Supplier<EdgeClient.Answer> call) {
+    int count = 3 * CPUS;
+    var arrived = new CountDownLatch(count);
+    bench.broker.answerWith(
+        (ctx, _) -> {
+          arrived.countDown();
+          arrived.await();
+          RecordingBroker.json(ctx.header("x-amzn-RequestId", "1"), 200, "{}");
+        });
+    atOnce(count, _ -> call).forEach(sent -> assertEquals(200, sent.join().status()));
+  }
+
+  private static long waitedMs(Tenant whose) {
+    return bench.number(
+        "SELECT coalesce(sum(amount), 0) FROM queen_proxy.tally_days WHERE name = 'waited_ms' AND cluster_id = '%s'"
+            .formatted(whose.clusterId()));
+  }
+
+  private static List<CompletableFuture<EdgeClient.Answer>> atOnce(
+      int count, IntFunction<Supplier<EdgeClient.Answer>> call) {
+    return IntStream.range(0, count)
+        .mapToObj(n -> CompletableFuture.supplyAsync(call.apply(n), Thread::startVirtualThread))
+        .toList();
+  }
+}
