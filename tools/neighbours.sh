@@ -9,8 +9,8 @@ usage() {
   cat <<'END'
 Usage: tools/neighbours.sh [OPTIONS] [KIND…]
 
-For each kind of heavy neighbour, or the named ones: creates a tenant on a stock plan, lets it load the
-cell, and meanwhile measures three quiet tenants. Prints a line per kind and a verdict, and writes
+For each kind of heavy neighbour, or the named ones: creates one tenant or twenty on a stock plan, lets them
+load the cell, and meanwhile measures three quiet tenants. Prints a line per kind and a verdict, and writes
 neighbours.json and report.html. The script deletes its own tenants afterwards, and touches no others.
 All kinds together take about 15 minutes.
 

@@ -17,6 +17,7 @@ record Kind(String name, String does, Function<Trial, Runnable> prepare) {
     return Stream.of(
             List.of(NONE),
             HeavyWriters.KINDS,
+            BusyCrowds.KINDS,
             List.of(Midnight.KIND, FullPlans.KIND),
             HeavyReaders.KINDS,
             Leavers.KINDS,

@@ -1,0 +1,41 @@
+package dev.queencell.loader.neighbours;
+
+import static dev.queencell.loader.neighbours.Bodies.KIB;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Many neighbours at once, who each push and consume within their plan, and fill the cell. */
+final class BusyCrowds {
+  static final List<Kind> KINDS =
+      List.of(
+          new Kind(
+              "many-free",
+              "20 on free: each pushes and consumes batches of 2 MB",
+              trial -> crowd(trial, "free", 200 * KIB, 2, 2)),
+          new Kind(
+              "many-pro",
+              "20 on pro: each pushes and consumes batches of 200 KB",
+              trial -> crowd(trial, "pro", 20 * KIB, 15, 8)));
+
+  private static final int TENANTS = 20;
+  private static final int BATCH = 10;
+
+  private static final String POP =
+      "/api/v1/pop/queue/files?autoAck=true&wait=true&timeout=1000&batch=" + 2 * BATCH;
+
+  private BusyCrowds() {}
+
+  /** Each tenant has so many producers and as many consumers, who share the given rate. */
+  private static Runnable crowd(
+      Trial trial, String plan, int payloadBytes, double callsPerSecond, int workers) {
+    var push = Bodies.push("files", Bodies.compressible(payloadBytes), BATCH, 1);
+    var loads = new ArrayList<Runnable>();
+    for (int i = 0; i < TENANTS; i++) {
+      var api = trial.tenant(plan).api;
+      loads.add(trial.repeat(callsPerSecond, workers, _ -> api.post("/api/v1/push", push)));
+      loads.add(trial.repeat(callsPerSecond, workers, _ -> api.get(POP)));
+    }
+    return () -> loads.forEach(Thread::startVirtualThread);
+  }
+}
