@@ -45,12 +45,19 @@ final class BatchSender {
   /** Most messages in a request, as far as refusals have told the plan's bound. */
   private final AtomicInteger burst = new AtomicInteger(Integer.MAX_VALUE);
 
+  private volatile long storedNanos = System.nanoTime();
+
   BatchSender(Push push) {
     this.push = push;
   }
 
   long requests() {
     return requests.get();
+  }
+
+  /** When a message was last stored. */
+  long storedNanos() {
+    return storedNanos;
   }
 
   /** Settles every message, except those of the returned lanes, which back off. Never throws. */
@@ -176,7 +183,7 @@ final class BatchSender {
     return true;
   }
 
-  private static boolean settle(List<Message> batch, PushResult result, Set<Lane> backingOff) {
+  private boolean settle(List<Message> batch, PushResult result, Set<Lane> backingOff) {
     List<PushResult.Failure> errors = null;
     // A message that a later one of its partition has passed must not be sent again.
     Lane passed = null;
@@ -206,6 +213,7 @@ final class BatchSender {
       } else if (result.status(i) == PushStatus.FAILED) {
         message.fail(Reason.REFUSED, "refused: " + errors.get(i).text(), null);
       } else {
+        storedNanos = System.nanoTime();
         message.succeed(result.status(i));
       }
     }

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /** A producer's messages for one partition. The {@link Outbox}'s lock guards the lane. */
 final class Lane {
@@ -64,6 +65,11 @@ final class Lane {
      */
     boolean isAwaited;
 
+    /** When the producer last stored any message, which restarts the timeout; null if it doesn't. */
+    volatile LongSupplier progressNanos;
+
+    private volatile long restartedNanos = sentNanos;
+
     Lane lane;
     String transactionId;
     boolean outcomeUnknown;
@@ -93,7 +99,19 @@ final class Lane {
     }
 
     long leftMs(long nowNanos) {
-      return timeoutMs - TimeUnit.NANOSECONDS.toMillis(nowNanos - sentNanos);
+      return timeoutMs - TimeUnit.NANOSECONDS.toMillis(nowNanos - sinceNanos());
+    }
+
+    private long sinceNanos() {
+      var progress = progressNanos;
+      long last = progress == null ? restartedNanos : progress.getAsLong();
+      return last - sentNanos > 0 ? last : sentNanos;
+    }
+
+    /** For a message that its own queue holds back, and so does not just wait for its turn. */
+    void ignoreProgress() {
+      restartedNanos = sinceNanos();
+      progressNanos = null;
     }
 
     /** False when the message has been withdrawn, and must not leave. */

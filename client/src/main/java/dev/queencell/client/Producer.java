@@ -42,20 +42,28 @@ public final class Producer implements AutoCloseable {
 
   private final long bufferBytes;
   private final long timeoutMs;
+  private final boolean hasDefaultTimeout;
   private final LongSupplier shortfallMs;
   private final Outbox outbox;
   private final BatchSender sender;
   private final Instrumentation instrumentation;
 
-  /** Has a thread only while it has messages. {@code shortfallMs} is that of a {@link RatePace}. */
+  /**
+   * Has a thread only while it has messages.
+   *
+   * @param shortfallMs that of a {@link RatePace}
+   * @param hasDefaultTimeout whether progress restarts the delivery timeout
+   */
   Producer(
       BatchSender.Push push,
       LongSupplier shortfallMs,
       ProducerOptions options,
+      boolean hasDefaultTimeout,
       Instrumentation instrumentation) {
     this.instrumentation = instrumentation;
     bufferBytes = options.bufferBytes();
     timeoutMs = options.deliveryTimeoutMs();
+    this.hasDefaultTimeout = hasDefaultTimeout;
     this.shortfallMs = shortfallMs;
     outbox =
         new Outbox(options, () -> Thread.ofVirtual().name("queen-producer").start(this::dispatch));
@@ -113,13 +121,19 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  /** Sends a message that halts no partition, and withdraws it at a timeout or an interrupt. */
-  Receipt sendAndWait(NewMessage sent, long waitMs) {
+  /**
+   * Sends a message that halts no partition, and withdraws it at a timeout or an interrupt.
+   *
+   * @param isDefaultWait whether the wait restarts whenever another message is stored
+   */
+  Receipt sendAndWait(NewMessage sent, long waitMs, boolean isDefaultWait) {
     var key = Lane.Key.of(sent.queue, sent.partition);
     var message = new Message(key, sent.transactionId, sent.payload, sent.optionalFields(), waitMs);
     message.isAwaited = true;
+    message.progressNanos = isDefaultWait ? sender::storedNanos : null;
     try {
-      return enqueue(key, message).get(message.leftMs(System.nanoTime()), TimeUnit.MILLISECONDS);
+      enqueue(key, message);
+      return awaitReceipt(message);
     } catch (ExecutionException e) {
       throw (SendException) e.getCause().fillInStackTrace();
     } catch (TimeoutException e) {
@@ -128,6 +142,19 @@ public final class Producer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw message.withdraw(SendException.Reason.ABORTED, sent.queue + ": interrupted");
+    }
+  }
+
+  private static Receipt awaitReceipt(Message message)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    while (true) {
+      try {
+        return message.future.get(message.leftMs(System.nanoTime()), TimeUnit.MILLISECONDS);
+      } catch (TimeoutException e) {
+        if (message.leftMs(System.nanoTime()) <= 0) {
+          throw e;
+        }
+      }
     }
   }
 
@@ -141,10 +168,12 @@ public final class Producer implements AutoCloseable {
             payload,
             optionalFields,
             timeoutMs);
-    return enqueue(key, message);
+    message.progressNanos = hasDefaultTimeout ? sender::storedNanos : null;
+    enqueue(key, message);
+    return message.future;
   }
 
-  private CompletableFuture<Receipt> enqueue(Lane.Key key, Message message)
+  private void enqueue(Lane.Key key, Message message)
       throws InterruptedException {
     if (message.sizeBytes > bufferBytes) {
       throw new IllegalArgumentException(
@@ -156,7 +185,6 @@ public final class Producer implements AutoCloseable {
       throw new IllegalArgumentException("the payload is not one JSON value");
     }
     outbox.add(key, message);
-    return message.future;
   }
 
   /** Lets a halted partition take messages again. Those that were sent before still fail. */
@@ -216,7 +244,9 @@ public final class Producer implements AutoCloseable {
       return;
     }
     outbox.giveBack(batch.stream().filter(m -> !backingOff.contains(m.lane)).toList());
+    var heldBack = batch.stream().filter(m -> backingOff.contains(m.lane)).toList();
+    heldBack.forEach(Message::ignoreProgress);
     LockSupport.parkNanos(BACKOFF_NANOS);
-    outbox.giveBack(batch.stream().filter(m -> backingOff.contains(m.lane)).toList());
+    outbox.giveBack(heldBack);
   }
 }

@@ -137,11 +137,42 @@ public final class QueenClient implements Sender {
    */
   @Override
   public Receipt send(NewMessage message, Duration timeout) {
+    return sendAndWait(message, timeout, false);
+  }
+
+  /**
+   * A sender whose sends share pushes and retry also without a timeout. Such a send gives up when
+   * this client has stored no message for {@code patience}, or its own queue has held it back for
+   * so long. It throws as {@link #send(NewMessage)} does, or a {@link SendException}.
+   */
+  public Sender gathering(Duration patience) {
+    return new Sender() {
+      @Override
+      public Receipt send(NewMessage message) {
+        try {
+          return sendAndWait(message, patience, true);
+        } catch (SendException e) {
+          // The last request's failure can't stand for the send if an earlier one is in doubt.
+          throw e.getCause() instanceof QueenException last
+                  && last.outcomeUnknown() == e.outcomeUnknown()
+              ? last
+              : e;
+        }
+      }
+
+      @Override
+      public Receipt send(NewMessage message, Duration timeout) {
+        return sendAndWait(message, timeout, false);
+      }
+    };
+  }
+
+  private Receipt sendAndWait(NewMessage message, Duration timeout, boolean isDefault) {
     long waitMs = TimeUnit.MILLISECONDS.convert(timeout);
     var receipt =
         watched(
             message.queue,
-            context -> timedSends().sendAndWait(message.identified().headers(context), waitMs));
+            context -> timedSends().sendAndWait(message.identified().headers(context), waitMs, isDefault));
     if (message.isDelayed()
         && message.partition == null
         && warnings.isNew("delay " + message.queue)) {
@@ -153,7 +184,7 @@ public final class QueenClient implements Sender {
   private synchronized Producer timedSends() {
     if (timedSends == null) {
       timedSends =
-          new Producer(this::pushOnce, pace::shortfallMs, TIMED_SENDS, Instrumentation.NONE);
+          new Producer(this::pushOnce, pace::shortfallMs, TIMED_SENDS, false, Instrumentation.NONE);
     }
     return timedSends;
   }
@@ -212,11 +243,12 @@ public final class QueenClient implements Sender {
    * Starts a producer, whose {@code send} gathers single messages. Close it before the transport.
    */
   public Producer producer(ProducerOptions options) {
-    return new Producer(this::pushOnce, () -> 0, options, instrumentation);
+    return new Producer(this::pushOnce, () -> 0, options, false, instrumentation);
   }
 
+  /** The same with the default options, whose delivery timeout restarts at each stored message. */
   public Producer producer() {
-    return producer(ProducerOptions.DEFAULTS);
+    return new Producer(this::pushOnce, () -> 0, ProducerOptions.DEFAULTS, true, instrumentation);
   }
 
   /** Pops; nothing there is an empty result. */

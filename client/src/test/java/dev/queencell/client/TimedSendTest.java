@@ -14,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -74,6 +75,28 @@ class TimedSendTest {
         server.seen().stream().anyMatch(push -> push.body().matches(".*\"b\".*\"huge\".*\"c\".*")));
     queen.send(NewMessage.of("q", "d"), LONG);
     assertEquals(List.of("a", "b", "c", "d"), stored);
+  }
+
+  @Test
+  void aGatheringSendThrowsTheRefusalOfItsRequest() {
+    mayRespond.countDown();
+    var huge = NewMessage.of("q", "huge");
+    var refusal = assertThrows(QueenStatusException.class, () -> queen.gathering(LONG).send(huge));
+    assertEquals(413, refusal.status());
+  }
+
+  @Test
+  void progressRestartsADefaultTimeoutUntilTheMessagesQueueHoldsItBack() {
+    var message = new Lane.Message(Lane.Key.of("q", ""), "id", new byte[1], new byte[0], 5_000);
+    long second = 1_000_000_000;
+    long now = message.sentNanos + 60 * second;
+    assertEquals(-55_000, message.leftMs(now));
+    var stored = new AtomicLong(now - second);
+    message.progressNanos = stored::get;
+    assertEquals(4_000, message.leftMs(now));
+    message.ignoreProgress();
+    stored.set(now);
+    assertEquals(4_000, message.leftMs(now));
   }
 
   @Test

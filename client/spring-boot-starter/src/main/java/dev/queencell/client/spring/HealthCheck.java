@@ -6,7 +6,7 @@ import dev.queencell.client.QueenStatusException;
 import java.util.Map;
 
 /**
- * Whether the server is well and the listeners' pops are answered. Boot 3 and Boot 4 each have
+ * Whether the server is well and the listeners take messages. Boot 3 and Boot 4 each have
  * their own types for the answer.
  */
 record HealthCheck(QueenClient client, QueenListeners listeners) {
@@ -15,8 +15,7 @@ record HealthCheck(QueenClient client, QueenListeners listeners) {
   Result run() {
     var loops = listeners.loops();
     var problem =
-        loops.stream()
-            .flatMap(loop -> loop.pollFailure().stream())
+        listeners.failures()
             .filter(HealthCheck::isFault)
             .findFirst()
             .orElseGet(this::askServer);
@@ -42,6 +41,7 @@ record HealthCheck(QueenClient client, QueenListeners listeners) {
 
   /** A throttled application is not a broken one. */
   private static boolean isFault(RuntimeException e) {
-    return !(e instanceof QueenStatusException refusal && refusal.status() == 429);
+    var failure = e.getCause() instanceof QueenStatusException cause ? cause : e;
+    return !(failure instanceof QueenStatusException refusal && refusal.status() == 429);
   }
 }

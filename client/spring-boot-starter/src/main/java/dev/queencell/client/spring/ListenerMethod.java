@@ -80,6 +80,9 @@ record ListenerMethod(
     var settings =
         Consumption.Settings.of(pop, listener.leaseSeconds())
             .withThreads(Integer.parseInt(resolve.apply(listener.threads())));
+    if (listener.timeoutSeconds() < 0) {
+      throw new IllegalStateException("timeoutSeconds of a @QueenListener is negative: " + method);
+    }
     // Through the bean's proxy, so that @Transactional commits before the ack.
     var invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
     ReflectionUtils.makeAccessible(invocable);

@@ -13,7 +13,6 @@ import java.security.cert.CertificateFactory;
 import java.util.List;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.actuate.health.Status;
@@ -87,21 +86,17 @@ public class QueenAutoConfiguration {
 
   @Bean
   @ConditionalOnMissingBean
-  QueenTemplate queenTemplate(QueenClient client, PayloadCodecs codecs) {
-    return new QueenTemplate(client, codecs);
+  QueenTemplate queenTemplate(QueenClient client, PayloadCodecs codecs, Declarations declarations) {
+    return new QueenTemplate(client, codecs, declarations::await);
   }
 
-  /** The queues come first: a queue's options decide whether its schedules are stored encrypted. */
   @Bean
-  SmartInitializingSingleton queenQueueDeclarations(
+  Declarations queenQueueDeclarations(
       QueenClient client,
       PayloadCodecs codecs,
       ObjectProvider<QueenQueue> queues,
       ObjectProvider<QueenSchedule> schedules) {
-    return () -> {
-      queues.forEach(queue -> client.configure(queue.name(), queue.options()));
-      ScheduleDeclarations.apply(schedules.stream().toList(), client, codecs);
-    };
+    return new Declarations(client, codecs, queues, schedules);
   }
 
   @Bean
@@ -109,8 +104,9 @@ public class QueenAutoConfiguration {
       ConfigurableListableBeanFactory beans,
       QueenClient client,
       PayloadCodecs codecs,
+      Declarations declarations,
       QueenProperties properties) {
-    return new QueenListeners(beans, client, codecs, properties.listenersEnabled());
+    return new QueenListeners(beans, client, codecs, declarations, properties.listenersEnabled());
   }
 
   @Bean

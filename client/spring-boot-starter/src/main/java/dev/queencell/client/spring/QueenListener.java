@@ -9,7 +9,8 @@ import java.lang.annotation.Target;
 /**
  * Makes a bean's method the handler of a queue's messages. Its one parameter is the payload, or a
  * {@link dev.queencell.client.Message} of the payload. Returning completes the message; throwing
- * makes the broker deliver it again. Texts may hold {@code ${placeholders}}.
+ * makes the broker deliver it again, except for a {@link
+ * dev.queencell.client.PermanentFailureException}. Texts may hold {@code ${placeholders}}.
  *
  * <p>With {@code spring.main.lazy-initialization}, beans that may have a listener are still created
  * at startup. If a listener's class is outside the application's packages, make it the return type
@@ -42,6 +43,9 @@ public @interface QueenListener {
   /** How long the messages of a dead process stay leased. A living one renews its leases. */
   int leaseSeconds() default 60;
 
-  /** After so long a call is interrupted and its message fails; 0 sets no limit. */
+  /**
+   * After so long a call is interrupted and its message fails; 0 sets no limit. A call that goes on
+   * keeps its thread.
+   */
   int timeoutSeconds() default 0;
 }

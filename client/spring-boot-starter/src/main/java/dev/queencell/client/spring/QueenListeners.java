@@ -4,6 +4,8 @@ import dev.queencell.client.Consumption;
 import dev.queencell.client.QueenClient;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
@@ -11,36 +13,60 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Runs the {@link QueenListener} methods of all beans, and keeps the program alive meanwhile. The
- * listeners start last and stop first: a running handler finishes and acks while the beans that it
+ * listeners start last, once the queues are declared, and stop first: a running handler finishes and acks while the beans that it
  * uses are still there.
  */
 public final class QueenListeners implements SmartLifecycle {
   private final ConfigurableListableBeanFactory beans;
   private final QueenClient client;
   private final PayloadCodecs codecs;
+  private final Declarations declarations;
   private final boolean enabled;
   private volatile List<Consumption> loops = List.of();
   private volatile boolean running;
+
+  /** Completes at the stop that follows the last start. */
+  private CompletableFuture<Void> stop = new CompletableFuture<>();
 
   QueenListeners(
       ConfigurableListableBeanFactory beans,
       QueenClient client,
       PayloadCodecs codecs,
+      Declarations declarations,
       boolean enabled) {
     this.beans = beans;
     this.client = client;
     this.codecs = codecs;
+    this.declarations = declarations;
     this.enabled = enabled;
   }
 
   @Override
   public synchronized void start() {
-    if (!running) {
-      var started = find().stream().map(listener -> listener.start(client)).toList();
-      loops = started;
-      running = true;
-      Thread.ofPlatform().daemon(false).name("queen-keep-alive").start(() -> await(started));
+    if (running) {
+      return;
     }
+    var listeners = find();
+    var nextStop = new CompletableFuture<Void>();
+    stop = nextStop;
+    loops = List.of();
+    running = true;
+    if (listeners.isEmpty()) {
+      return;
+    }
+    var started =
+        CompletableFuture.anyOf(declarations.done(), nextStop)
+            .thenApply(first -> startUnlessStopped(listeners, nextStop));
+    Thread.ofPlatform().daemon(false).name("queen-keep-alive").start(() -> await(started.join()));
+  }
+
+  private synchronized List<Consumption> startUnlessStopped(
+      List<ListenerMethod> listeners, CompletableFuture<Void> nextStop) {
+    if (nextStop.isDone()) {
+      return List.of();
+    }
+    loops = listeners.stream().map(listener -> listener.start(client)).toList();
+    return loops;
   }
 
   private List<ListenerMethod> find() {
@@ -95,6 +121,7 @@ public final class QueenListeners implements SmartLifecycle {
 
   private synchronized List<Consumption> beginToStop() {
     running = false;
+    stop.complete(null);
     loops.forEach(Consumption::stop);
     return loops;
   }
@@ -107,6 +134,12 @@ public final class QueenListeners implements SmartLifecycle {
   @Override
   public boolean isAutoStartup() {
     return enabled;
+  }
+
+  /** Why listeners take no messages. */
+  Stream<RuntimeException> failures() {
+    var ofLoops = loops().stream().flatMap(loop -> loop.pollFailure().stream());
+    return Stream.concat(declarations.failure().stream(), ofLoops);
   }
 
   /** The loops that run now. */

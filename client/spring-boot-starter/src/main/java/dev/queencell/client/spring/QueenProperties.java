@@ -15,7 +15,7 @@ import org.springframework.core.io.Resource;
  * @param tenant tenant's UUID, for a broker that is reached directly
  * @param host value of the Host header, where it differs from the URL's
  * @param trustedCertificates PEM file of certificates to trust in place of the JDK's authorities
- * @param connectionsMax connections at once; each thread of a listener holds one while it waits
+ * @param connectionsMax connections at once; each listener holds one while it waits
  * @param connectTimeout for making a connection
  * @param responseTimeout silence that ends a request
  * @param listenersEnabled whether listener methods consume

@@ -4,7 +4,8 @@ import dev.queencell.client.QueueOptions;
 
 /**
  * A queue that the application declares as a bean. The starter configures the queue before any
- * listener pops, which needs a key with the scope {@code admin}. A failure stops the start, because
- * a listener's first pop would fix the queue's mode of delivery.
+ * listener pops, because the first pop fixes the queue's mode of delivery. A new or unchanged queue
+ * needs a key with the scopes {@code produce} and {@code consume}, and a change needs {@code
+ * admin}. A refusal stops the start, and a temporary error is retried in the background.
  */
 public record QueenQueue(String name, QueueOptions options) {}

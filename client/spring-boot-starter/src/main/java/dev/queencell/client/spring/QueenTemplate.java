@@ -6,14 +6,21 @@ import dev.queencell.client.Receipt;
 import dev.queencell.client.Sender;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /**
- * Sends objects as messages. A send returns when the message is durable, and throws as {@link
- * QueenClient#send} does. Thread-safe.
+ * Sends objects as messages. A send returns when the message is durable. Concurrent sends share
+ * requests, and retry temporary errors until none has been stored for a minute; see {@link
+ * QueenClient#gathering}. Thread-safe.
  */
 public class QueenTemplate {
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
+
   private final Sender client;
   private final PayloadCodecs codecs;
+
+  /** Waits at most so long until a send may begin, and returns the rest of the time. */
+  private final UnaryOperator<Duration> gate;
 
   public QueenTemplate(QueenClient client, PayloadCodecs codecs) {
     this((Sender) client, codecs);
@@ -21,8 +28,13 @@ public class QueenTemplate {
 
   /** Sends through any sender, such as a test's {@link dev.queencell.client.RecordingSender}. */
   public QueenTemplate(Sender client, PayloadCodecs codecs) {
-    this.client = client;
+    this(client, codecs, UnaryOperator.identity());
+  }
+
+  QueenTemplate(Sender client, PayloadCodecs codecs, UnaryOperator<Duration> gate) {
+    this.client = client instanceof QueenClient queen ? queen.gathering(PATIENCE) : client;
     this.codecs = codecs;
+    this.gate = gate;
   }
 
   /** Sends to the partition {@code Default}. */
@@ -35,12 +47,13 @@ public class QueenTemplate {
   }
 
   public Receipt send(NewMessage message) {
-    return client.send(message);
+    var left = gate.apply(PATIENCE);
+    return left.isPositive() ? client.send(message) : client.send(message, left);
   }
 
   /** Retries until a deadline, as {@link QueenClient#send(NewMessage, Duration)} does. */
   public Receipt send(NewMessage message, Duration timeout) {
-    return client.send(message, timeout);
+    return client.send(message, gate.apply(timeout));
   }
 
   /**
