@@ -61,6 +61,23 @@
           </archive>
         </configuration>
       </plugin>
+      <!-- A pom that needs no parent, for the Maven repositories of the proxy and the packages. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>${flatten-plugin.version}</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -90,7 +107,7 @@
         </dependency>
       </dependencies>
     </profile>
-    <!-- Sources, Javadoc, and a pom that needs no parent. -->
+    <!-- Sources and Javadoc. -->
     <profile>
       <id>dist</id>
       <build>
@@ -120,22 +137,6 @@
                 </goals>
                 <configuration>
                   <doclint>all,-missing</doclint>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>flatten-maven-plugin</artifactId>
-            <version>${flatten-plugin.version}</version>
-            <executions>
-              <execution>
-                <phase>package</phase>
-                <goals>
-                  <goal>flatten</goal>
-                </goals>
-                <configuration>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
                 </configuration>
               </execution>
             </executions>

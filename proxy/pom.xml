@@ -44,10 +44,58 @@
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
     </dependency>
+    <!-- Built first, with the client, so that their jars can be served. The proxy runs none of their code. -->
+    <dependency>
+      <groupId>dev.queencell</groupId>
+      <artifactId>client-spring-boot-starter</artifactId>
+      <version>${project.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>
     <plugins>
+      <!-- The files of the console's MavenRepository. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>java-libraries</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.outputDirectory}/dev/queencell/console/libraries/maven</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>../client/target</directory>
+                  <targetPath>client/${project.version}</targetPath>
+                  <includes>
+                    <include>client-${project.version}.jar</include>
+                    <include>.flattened-pom.xml</include>
+                  </includes>
+                </resource>
+                <resource>
+                  <directory>../client/spring-boot-starter/target</directory>
+                  <targetPath>client-spring-boot-starter/${project.version}</targetPath>
+                  <includes>
+                    <include>client-spring-boot-starter-${project.version}.jar</include>
+                    <include>.flattened-pom.xml</include>
+                  </includes>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>

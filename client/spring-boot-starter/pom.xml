@@ -82,6 +82,23 @@
           </archive>
         </configuration>
       </plugin>
+      <!-- A pom that needs no parent, for the Maven repositories of the proxy and the packages. -->
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>flatten-maven-plugin</artifactId>
+        <version>${flatten-plugin.version}</version>
+        <executions>
+          <execution>
+            <phase>package</phase>
+            <goals>
+              <goal>flatten</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
@@ -118,7 +135,7 @@
         </dependency>
       </dependencies>
     </profile>
-    <!-- Sources, and a pom that needs no parent. -->
+    <!-- Sources. -->
     <profile>
       <id>dist</id>
       <build>
@@ -133,22 +150,6 @@
                 <goals>
                   <goal>jar-no-fork</goal>
                 </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>flatten-maven-plugin</artifactId>
-            <version>${flatten-plugin.version}</version>
-            <executions>
-              <execution>
-                <phase>package</phase>
-                <goals>
-                  <goal>flatten</goal>
-                </goals>
-                <configuration>
-                  <outputDirectory>${project.build.directory}</outputDirectory>
-                </configuration>
               </execution>
             </executions>
           </plugin>

@@ -65,6 +65,7 @@ need_built() {
 stale_jar() {
   local module jar newer
   local -a sources=("$QUEENCELL_ROOT/pom.xml" "$QUEENCELL_ROOT"/*/pom.xml "$QUEENCELL_ROOT"/*/src/main)
+  sources+=("$QUEENCELL_ROOT"/client/spring-boot-starter/{pom.xml,src/main})
   sources+=("$QUEENCELL_ROOT"/client/python/{*.toml,queencell/*.py} "$QUEENCELL_ROOT"/client/typescript/{package.json,src})
   for module in "${JAR_MODULES[@]}"; do
     if [[ ! -f $(jar_path "$module") ]]; then

@@ -42,13 +42,17 @@ final class LibraryPackages {
   private static final LocalDateTime FILE_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
 
   private static final String PYPROJECT = source("python/pyproject.toml");
-  private static final String RELEASE = project("name") + "-" + project("version");
+  private static final String VERSION = project("version");
+  private static final String RELEASE = project("name") + "-" + VERSION;
   private static final String WHEEL = RELEASE + "-py3-none-any.whl";
   private static final String TARBALL = RELEASE + ".tgz";
 
   private LibraryPackages() {}
 
-  /** A package, or {@code index.json} with the packages' file names; 404 for any other name. */
+  /**
+   * A package, {@code index.json} with the packages' file names, or a file of the {@link
+   * MavenRepository}; 404 for any other name.
+   */
   static PageFile file(String name) {
     try {
       if (name.equals(WHEEL)) {
@@ -56,6 +60,9 @@ final class LibraryPackages {
       }
       if (name.equals(TARBALL)) {
         return PageFile.archive("application/gzip", tarball());
+      }
+      if (name.startsWith(MavenRepository.FOLDER)) {
+        return MavenRepository.file(name, VERSION);
       }
       if (name.equals("index.json")) {
         var index = Json.object().put("python", WHEEL).put("typescript", TARBALL);
