@@ -144,6 +144,7 @@ reach_changes() {
   reach_readers "$@"
   for path in "$@"; do
     case $path in
+      examples/*.java) ;;
       *.java) if [[ -f $path ]]; then reach spotless error-prone && CHANGED_JAVA+=("$path"); fi ;;
       *.sh | *.bash | *.bats) reach lint ;;
       *.js | *.mjs | *.cjs | *.ts | *.mts | *.py | *.go | console/*) reach languages ;;

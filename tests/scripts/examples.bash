@@ -89,3 +89,22 @@ express_example() {
   eventually 60 grep -q 'To: ann@example.com' "sent/$id.eml"
   stop_worker
 }
+
+# An empty local repository makes Maven take the starter from the cell.
+spring_boot_example() {
+  local jdk=$QUICK_JDK/real id version
+  local sql='import psycopg; psycopg.connect(dbname="postgres", autocommit=True).execute("CREATE DATABASE spring")'
+  enter_example spring-boot
+  version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
+  grep -qF "<queencell.version>$version<" pom.xml
+  install -m 0644 -- "$jdk/lib/security/cacerts" trusted
+  "$jdk/bin/keytool" -importcert -noprompt -file "$SSL_CERT_FILE" -keystore trusted -storepass changeit
+  JAVA_HOME=$jdk MAVEN_OPTS="-XX:TieredStopAtLevel=1 -Djavax.net.ssl.trustStore=$PWD/trusted -Djavax.net.ssl.trustStorePassword=changeit" \
+    "$ROOT/tools/lib/proxied-maven.sh" mvn -B -q --strict-checksums -Dmaven.repo.local="$PWD/repository" package
+  PGPORT=$(setting QUEENCELL_PORT_PG) PGUSER=$(setting QUEENCELL_PG_USER) PGPASSWORD=$(<"$(setting QUEENCELL_PG_PASSWORD_FILE)")
+  export PGHOST=127.0.0.1 PGPORT PGUSER PGPASSWORD PGDATABASE=spring
+  "$EXAMPLE_PYTHON" -c "$sql"
+  in_background "$jdk/bin/java" -XX:TieredStopAtLevel=1 -jar target/shop.jar --queen.trusted-certificates="file:$SSL_CERT_FILE"
+  id=$(submit orders -d customer=ann)
+  eventually 60 serves "orders/$id" .billed
+}

@@ -73,6 +73,26 @@ api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/$1" "${@:2}"
   has no_such_route
 }
 
+@test "the cell serves the Java client and the starter as a Maven repository" {
+  local repository=$QUEEN_URL/console/libraries/maven/dev/queencell module artifact version file
+  cd "$BATS_TEST_TMPDIR"
+  version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
+  for module in client client/spring-boot-starter; do
+    artifact=${module/\//-}
+    for file in "$version/$artifact-$version".{jar,pom} maven-metadata.xml; do
+      curl -fsSO "$repository/$artifact/$file"
+      [[ $(sha1sum <"${file#*/}") == "$(curl -fsS "$repository/$artifact/$file.sha1")  -" ]]
+    done
+    cmp "$artifact-$version.jar" "$ROOT/$module/target/$artifact-$version.jar"
+    grep -qF "<release>$version</release>" maven-metadata.xml
+    run cat "$artifact-$version.pom"
+    has "<artifactId>$artifact</artifactId>"
+    lacks '<parent>'
+  done
+  run curl -s "$repository/client/0.0.1/client-0.0.1.jar"
+  has no_such_route
+}
+
 # tutorial_worker COMMAND…
 tutorial_worker() {
   new_tenant
@@ -123,6 +143,8 @@ tutorial_worker() {
 @test "the FastAPI example passes its tests, and serves a job's result" { fastapi_example; }
 @test "the Django example passes its tests, and survives dropped database connections" { django_example; }
 @test "the Express example passes its tests and a type check, and writes a mail" { express_example; }
+# bats test_tags=breadth
+@test "the Spring Boot example is built from the cell's URL, passes its test, and bills an order" { spring_boot_example; }
 
 @test "the calls of the Python library" { python python_calls.py; }
 @test "the Python library shows no event loop to other greenlets" { new_tenant && python greenlets.py; }

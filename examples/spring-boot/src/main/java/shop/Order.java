@@ -1,0 +1,4 @@
+package shop;
+
+/** A row of the table, and the payload of its job. */
+record Order(long id, String customer, boolean billed) {}

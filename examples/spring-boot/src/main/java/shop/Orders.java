@@ -1,0 +1,42 @@
+package shop;
+
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.http.ResponseEntity;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+
+/** The web API. */
+@RestController
+class Orders {
+  private final JdbcClient database;
+  private final ApplicationEventPublisher events;
+
+  Orders(JdbcClient database, ApplicationEventPublisher events) {
+    this.database = database;
+    this.events = events;
+  }
+
+  @PostMapping("/orders")
+  @Transactional
+  Order place(@RequestParam String customer) {
+    var order =
+        database
+            .sql("INSERT INTO orders (customer) VALUES (?) RETURNING *")
+            .param(customer)
+            .query(Order.class)
+            .single();
+    events.publishEvent(order);
+    return order;
+  }
+
+  @GetMapping("/orders/{id}")
+  ResponseEntity<Order> find(@PathVariable long id) {
+    return ResponseEntity.of(
+        database.sql("SELECT * FROM orders WHERE id = ?").param(id).query(Order.class).optional());
+  }
+}
