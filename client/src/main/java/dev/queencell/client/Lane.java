@@ -65,7 +65,9 @@ final class Lane {
      */
     boolean isAwaited;
 
-    /** When the producer last stored any message, which restarts the timeout; null if it doesn't. */
+    /**
+     * When the producer last stored any message, which restarts the timeout; null if it doesn't.
+     */
     volatile LongSupplier progressNanos;
 
     private volatile long restartedNanos = sentNanos;

@@ -173,8 +173,7 @@ public final class Producer implements AutoCloseable {
     return message.future;
   }
 
-  private void enqueue(Lane.Key key, Message message)
-      throws InterruptedException {
+  private void enqueue(Lane.Key key, Message message) throws InterruptedException {
     if (message.sizeBytes > bufferBytes) {
       throw new IllegalArgumentException(
           "the message needs %d bytes; bufferBytes is %d"

@@ -172,7 +172,8 @@ public final class QueenClient implements Sender {
     var receipt =
         watched(
             message.queue,
-            context -> timedSends().sendAndWait(message.identified().headers(context), waitMs, isDefault));
+            context ->
+                timedSends().sendAndWait(message.identified().headers(context), waitMs, isDefault));
     if (message.isDelayed()
         && message.partition == null
         && warnings.isNew("delay " + message.queue)) {

@@ -6,8 +6,8 @@ import dev.queencell.client.QueenStatusException;
 import java.util.Map;
 
 /**
- * Whether the server is well and the listeners take messages. Boot 3 and Boot 4 each have
- * their own types for the answer.
+ * Whether the server is well and the listeners take messages. Boot 3 and Boot 4 each have their own
+ * types for the answer.
  */
 record HealthCheck(QueenClient client, QueenListeners listeners) {
   record Result(boolean up, Map<String, Object> details) {}
@@ -15,10 +15,7 @@ record HealthCheck(QueenClient client, QueenListeners listeners) {
   Result run() {
     var loops = listeners.loops();
     var problem =
-        listeners.failures()
-            .filter(HealthCheck::isFault)
-            .findFirst()
-            .orElseGet(this::askServer);
+        listeners.failures().filter(HealthCheck::isFault).findFirst().orElseGet(this::askServer);
     return problem == null
         ? new Result(true, Map.of("listeners", loops.size()))
         : new Result(

@@ -13,8 +13,8 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Runs the {@link QueenListener} methods of all beans, and keeps the program alive meanwhile. The
- * listeners start last, once the queues are declared, and stop first: a running handler finishes and acks while the beans that it
- * uses are still there.
+ * listeners start last, once the queues are declared, and stop first: a running handler finishes
+ * and acks while the beans that it uses are still there.
  */
 public final class QueenListeners implements SmartLifecycle {
   private final ConfigurableListableBeanFactory beans;

@@ -59,7 +59,8 @@ class UnavailableCellTest {
     cell = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     cell.createContext("/api/v1/", this::respond);
     cell.start();
-    Map<String, Object> url = Map.of("queen.url", "http://127.0.0.1:" + cell.getAddress().getPort());
+    Map<String, Object> url =
+        Map.of("queen.url", "http://127.0.0.1:" + cell.getAddress().getPort());
     application.getEnvironment().getPropertySources().addFirst(new MapPropertySource("url", url));
     application.register(QueenAutoConfiguration.class, Jobs.class);
   }
