@@ -1,7 +1,5 @@
 // HTTP requests and their retries.
 /** @import { Logger } from "./api.js" */
-/** @import { Reply, ReplyHeaders } from "./dispatch.js" */
-import { dispatch } from "./dispatch.js";
 import { QueenError, RateLimitedError, errorOf } from "./errors.js";
 import { hedged } from "./hedging.js";
 
@@ -159,10 +157,10 @@ class Transport {
    * @param {string} method
    * @param {string} path
    * @param {unknown} body
-   * @param {{ timeoutMs?: number, signal?: AbortSignal, isPop?: boolean }} options
+   * @param {{ timeoutMs?: number, signal?: AbortSignal }} options
    * @returns {Promise<any>}
    */
-  async attempt(method, path, body, { timeoutMs = RESPONSE_MS, signal, isPop } = {}) {
+  async attempt(method, path, body, { timeoutMs = RESPONSE_MS, signal } = {}) {
     const url = this.#url + (path.startsWith("/") ? path : `/api/v1/${path}`);
     const json = body == null ? null : JSON.stringify(body);
     /** @type {RequestInit} */
@@ -178,7 +176,7 @@ class Transport {
     signal?.addEventListener("abort", abort);
     let response, text;
     try {
-      response = await (isPop ? dispatch : fetch)(url, { ...request, signal: controller.signal });
+      response = await fetch(url, { ...request, signal: controller.signal });
       // A response that has begun may hold leased jobs, so only the time-out ends it.
       signal?.removeEventListener("abort", abort);
       text = await response.text();
@@ -215,7 +213,7 @@ class Transport {
   }
 }
 
-/** @param {ReplyHeaders} headers */
+/** @param {Headers} headers */
 function shortfallMs(headers) {
   const policy = headers.get("ratelimit-policy")?.match(/"requests";q=([1-9]\d*);w=(\d+)/);
   const state = headers.get("ratelimit")?.match(/"requests";r=(\d+);t=(\d+)/);
@@ -242,15 +240,15 @@ function connectionError(url, failure) {
 }
 
 /**
- * @param {Reply} response
+ * @param {Response} response
  * @param {string} text
  */
-function read({ status, headers }, text) {
+function read({ ok, status, headers }, text) {
   if (status === 200 && headers.get("content-type")?.startsWith("text/plain")) return text;
   let body;
   try {
     body = text ? JSON.parse(text) : null;
-    if (status >= 200 && status < 300) return body;
+    if (ok) return body;
   } catch {
     body = null;
   }

@@ -189,10 +189,7 @@ class Worker {
     const sentAt = performance.now();
     let result;
     try {
-      result = await this.#transport.attempt(acks ? "POST" : "GET", path, acks, {
-        signal,
-        isPop: true,
-      });
+      result = await this.#transport.attempt(acks ? "POST" : "GET", path, acks, { signal });
     } catch (error) {
       if (acks) this.#acks.send(acks, { repeated: true });
       throw error;

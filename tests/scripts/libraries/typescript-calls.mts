@@ -1,4 +1,5 @@
 // What the TypeScript library does beyond the shared scenarios. All tests share one tenant.
+import { fetched } from "./wrapped-fetch.mjs";
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -104,6 +105,12 @@ test("a slow response counts although a repeat of its call was refused", async (
   t.after(() => server.close().closeAllConnections());
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   await new queencell.Queen({ url, retrySeconds: 12 }).declare("p");
+});
+
+test("pops go through a fetch that the application has wrapped before the import", async () => {
+  await queen.send("s", 1);
+  await queen.work("s", () => {}, { maxJobs: 1 });
+  assert.ok(fetched.some((url) => url.includes("/pop/queue/s?")));
 });
 
 test("a raw call returns plain text", async () => {

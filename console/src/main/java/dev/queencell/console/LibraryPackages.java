@@ -35,7 +35,7 @@ final class LibraryPackages {
       """;
   private static final String NPM_FILES =
       """
-      package.json src/acks.js src/api.d.cts src/api.d.ts src/client.js src/dispatch.js
+      package.json src/acks.js src/api.d.cts src/api.d.ts src/client.js
       src/errors.js src/hedging.js src/index.cjs src/index.js src/lease.js src/messages.js
       src/producer.js src/push-queue.js src/signals.js src/testing.js src/transport.js src/worker.js
       """;
