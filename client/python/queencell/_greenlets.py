@@ -7,8 +7,9 @@ from contextlib import contextmanager
 from functools import cache
 from typing import Any
 
-# The greenlets that run a loop of the library, each with the loop that was running when it last yielded.
-_loops: dict[object, asyncio.AbstractEventLoop | None] = {}
+# The greenlets that run a loop of the library, each with the loop that is out of sight: the application's while the
+# greenlet runs, and its own while it does not.
+_hidden_loops: dict[object, asyncio.AbstractEventLoop | None] = {}
 
 
 def _threads_are_greenlets() -> bool:
@@ -18,15 +19,18 @@ def _threads_are_greenlets() -> bool:
     )
 
 
+def _swap_loops(greenlet: object) -> None:
+    shown = asyncio._get_running_loop()
+    asyncio._set_running_loop(_hidden_loops[greenlet])
+    _hidden_loops[greenlet] = shown
+
+
 @cache
 def _trace_switches() -> None:
     def trace(event: str, greenlets: tuple[object, object]) -> None:
-        origin, target = greenlets
-        if origin in _loops:
-            _loops[origin] = asyncio._get_running_loop()
-            asyncio._set_running_loop(None)
-        if target in _loops:
-            asyncio._set_running_loop(_loops[target])
+        for origin_or_target in greenlets:
+            if origin_or_target in _hidden_loops:
+                _swap_loops(origin_or_target)
         if previous:
             previous(event, greenlets)
 
@@ -40,13 +44,14 @@ def private_loop() -> Iterator[None]:
     asyncio records the running loop per OS thread. Other greenlets would take themselves for async code, in which
     Django refuses database queries and `asyncio.run` fails.
     """
-    if not _threads_are_greenlets():
+    current = sys.modules["greenlet"].getcurrent() if _threads_are_greenlets() else None
+    if current is None or current in _hidden_loops:
         yield
         return
     _trace_switches()
-    current = sys.modules["greenlet"].getcurrent()
-    _loops[current] = None
+    _hidden_loops[current] = None
+    _swap_loops(current)
     try:
         yield
     finally:
-        _loops.pop(current, None)
+        asyncio._set_running_loop(_hidden_loops.pop(current))
