@@ -1,4 +1,7 @@
-"""SIGTERM and SIGINT stop all workers of the main thread. A second signal ends the process at once."""
+"""SIGTERM and SIGINT stop all workers of the main thread. A second signal ends the process at once.
+
+The application's own signal handler runs when the workers have ended, because it may close what their jobs use.
+"""
 
 import asyncio
 import math
@@ -6,10 +9,11 @@ import os
 import signal
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from types import FrameType
-from typing import Any
+from typing import Any, TypeGuard
 
 # A launcher such as `uv run` forwards a signal that its child has also received.
 COPY_SECONDS = 1
@@ -23,13 +27,15 @@ class _Signals:
         self._stops: set[threading.Event] = set()
         self._previous: dict[int, Any] = {}
         self._copies_until = math.inf
-        self._raised: BaseException | None = None
+        self._forward: Callable[[], object] | None = None
 
     @contextmanager
     def stop_event(self) -> Iterator[threading.Event]:
         if threading.current_thread() is not threading.main_thread():
             raise ValueError("only the main thread receives signals; give this worker stop=threading.Event()")
         stop = threading.Event()
+        if self._forward:  # A worker that starts during the stop must not keep the application's handler waiting.
+            stop.set()
         self._stops.add(stop)
         if len(self._stops) == 1:
             self._loop = asyncio.get_running_loop()
@@ -39,10 +45,10 @@ class _Signals:
         finally:
             self._stops.discard(stop)
             if not self._stops:
-                raised = self._raised
+                forward = self._forward
                 self.restore()
-                if raised:
-                    raise raised
+                if forward:
+                    forward()
 
     def restore(self) -> None:
         """A handler that the application has installed meanwhile stays."""
@@ -57,7 +63,8 @@ class _Signals:
         if self._copies_until == math.inf:
             self._copies_until = time.monotonic() + COPY_SECONDS
             self._loop.call_soon_threadsafe(self._loop.call_later, COPY_SECONDS, self._stop_listening)
-            self._forward(number, frame)
+            if _is_of_application(handler := self._previous.get(number)):
+                self._forward = partial(handler, number, frame)
         elif time.monotonic() > self._copies_until:  # A handler blocks the event loop.
             self._stop_listening()
             signal.raise_signal(number)
@@ -68,15 +75,10 @@ class _Signals:
             for number in self._previous:
                 signal.signal(number, signal.SIG_DFL)
 
-    def _forward(self, number: int, frame: FrameType | None) -> None:
-        """Calls the application's handler. What it raises, such as `SystemExit`, waits for the running jobs."""
-        handler = self._previous.get(number)
-        is_of_asyncio = getattr(getattr(handler, "func", None), "__module__", "") == "asyncio.runners"
-        if callable(handler) and handler is not signal.default_int_handler and not is_of_asyncio:
-            try:
-                handler(number, frame)
-            except BaseException as error:
-                self._raised = error
+
+def _is_of_application(handler: object) -> TypeGuard[Callable[..., object]]:
+    is_of_asyncio = getattr(getattr(handler, "func", None), "__module__", "") == "asyncio.runners"
+    return callable(handler) and handler is not signal.default_int_handler and not is_of_asyncio
 
 
 signals = _Signals()

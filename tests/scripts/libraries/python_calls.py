@@ -202,16 +202,17 @@ class Calls(unittest.TestCase):
         self.queen.work("jobs", jobs.append, max_jobs=len(parents))
         self.assertEqual([job.headers.get("traceparent") for job in jobs], parents)
 
-    def test_a_doubled_signal_stops_once_and_reaches_the_application(self):
+    def test_a_doubled_signal_stops_once_and_reaches_the_application_after_the_job(self):
         async def handle(_):
             signal.raise_signal(signal.SIGTERM)
             signal.raise_signal(signal.SIGTERM)
+            received.append("job")
 
         received = []
         self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, lambda *_: received.append(1)))
         self.queen.send("jobs", 1)
         self.queen.work("jobs", handle)
-        self.assertEqual(received, [1])
+        self.assertEqual(received, ["job", 1])
         self.assertTrue(self.tenant.is_drained())
 
     def test_a_process_that_a_handler_forks_can_be_terminated(self):
