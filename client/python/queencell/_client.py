@@ -38,7 +38,7 @@ class _Client:
             url: The cell's URL; `QUEEN_URL` by default.
             key: The API key; `QUEEN_KEY` by default.
             ca_file: A PEM file with the certificates to trust.
-            retry_seconds: How long a call may take, with its waiting and its retries. With 0 it makes one attempt.
+            retry_seconds: How long a call may wait and retry without progress. With 0 it makes one attempt.
             encoder: Converts a value that `json` can't encode, like `default` of `json.dumps`. `str` suits a UUID, a
                 datetime and a Decimal.
         """
@@ -68,8 +68,8 @@ class Queen(_Client):
         """Sends one message, and returns when it is durable. `timeout_seconds` replaces `retry_seconds`.
 
         A message without a `transaction_id` gets a UUIDv7, so retries create no duplicates unless the queue's
-        deduplication is off. The time limit covers waiting and retries, and restarts only when part of a batch is
-        stored.
+        deduplication is off. The time limit covers waiting and retries. `retry_seconds` restarts whenever the sends
+        ahead are stored, and `timeout_seconds` only when part of the call's own batch is.
 
         Concurrent sends share one request, in the order of their calls. A rejected message fails only its own send, and
         a full queue delays no other queue. Sends of more than 50 messages or 1 MiB go separately, so smaller ones can

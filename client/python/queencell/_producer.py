@@ -54,7 +54,7 @@ class Producer:
         deadline = time.monotonic() + seconds
         size_bytes = sum(len(entry.json) for entry in entries)
         is_small = len(entries) <= SMALL_SEND_MESSAGES_MAX and size_bytes <= SMALL_SEND_BYTES_MAX
-        await (self._small if is_small else self._large).send(entries, seconds)
+        await (self._small if is_small else self._large).send(entries, seconds, is_strict=timeout_seconds is not None)
         delayed = (each.message for each in entries if each.message.delay_seconds and not each.message.partition)
         if (message := next(delayed, None)) and self.mark_checked(message.queue):
             lookup = asyncio.create_task(self._warn_if_delay_blocks(message.queue))

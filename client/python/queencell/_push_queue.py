@@ -38,17 +38,21 @@ class Entry:
 
 
 class Send:
-    """One call. Its deadline starts again whenever some of its messages are stored."""
+    """One call. Its deadline starts again whenever some of its messages are stored.
 
-    def __init__(self, entries: list[Entry], seconds: float) -> None:
+    Unless it `is_strict`, the deadline also starts again when the messages of other sends are stored.
+    """
+
+    def __init__(self, entries: list[Entry], seconds: float, is_strict: bool) -> None:
+        self.is_strict = is_strict
         self.waiting = deque(entries)
         self.queues = {entry.message.queue for entry in entries}
         self.in_flight = False
         self.outcome: asyncio.Future[Exception | None] = asyncio.Future()
         self._seconds = seconds
-        self._start_deadline()
+        self.start_deadline()
 
-    def _start_deadline(self) -> None:
+    def start_deadline(self) -> None:
         self.backoff = Backoff(self._seconds)
         self.deadline = time.monotonic() + (self._seconds if self._seconds > 0 else RESPONSE_SECONDS)
 
@@ -68,7 +72,7 @@ class Send:
                 errors[partition].temporary = False  # A retry would store the failed message out of order.
         self.waiting.extendleft(entry for entry in reversed(entries) if not entry.receipt)
         if any(entry.receipt for entry in entries):
-            self._start_deadline()
+            self.start_deadline()
         if not self.waiting:
             self.end(None)
         for error in errors.values():
@@ -106,8 +110,8 @@ class PushQueue:
         self._batch_max = BATCH_MESSAGES_MAX
         self._paced_until = 0.0
 
-    async def send(self, entries: list[Entry], seconds: float) -> None:
-        send = Send(entries, seconds)
+    async def send(self, entries: list[Entry], seconds: float, *, is_strict: bool) -> None:
+        send = Send(entries, seconds, is_strict)
         if not self._sends:
             self._start()
         self._sends[send] = None
@@ -192,6 +196,14 @@ class PushQueue:
                     self._hold(queue, error, send.backoff.delay(error))
             if self._takes_turns and send in self._sends:
                 self._sends[send] = self._sends.pop(send)
+        if stored := {entry.message.queue for entries in batch.values() for entry in entries if entry.receipt}:
+            self._restart_deadlines(stuck=self._held.keys() - stored)
+
+    def _restart_deadlines(self, stuck: set[str]) -> None:
+        """A send that only waits for its turn does not time out. One that waits for a `stuck` queue does."""
+        for send in self._sends:
+            if not send.is_strict and stuck.isdisjoint(send.queues):
+                send.start_deadline()
 
     async def _hedged(self, batch: Batch) -> tuple[Batch, list[dict[str, Any]]]:
         size_bytes = sum(len(entry.json) for entries in batch.values() for entry in entries)

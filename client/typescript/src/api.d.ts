@@ -9,8 +9,9 @@ export class Queen {
    * Sends one message, and resolves when it is durable.
    *
    * A message without a `transactionId` gets a UUIDv7, so retries create no duplicates unless the
-   * queue's deduplication is off. The time limit covers waiting and retries, and restarts only when
-   * part of a batch is stored.
+   * queue's deduplication is off. The time limit covers waiting and retries. `retrySeconds`
+   * restarts whenever the sends ahead are stored, and `timeoutSeconds` only when part of the call's
+   * own batch is.
    *
    * Concurrent sends share one request, in the order of their calls. A rejected message fails only
    * its own send, and a full queue delays no other queue. Sends of more than 50 messages or 1 MiB
@@ -105,7 +106,7 @@ export interface QueenOptions {
   url?: string;
   /** The API key; `QUEEN_KEY` by default. */
   key?: string;
-  /** How long a call may take, with waiting and retries; 60 by default. With 0 it makes one attempt. */
+  /** How long a call may wait and retry without progress; 60 by default. With 0 it makes one attempt. */
   retrySeconds?: number;
   /** Gets failed jobs, retries, lost leases and ignored fields; `console` by default. */
   logger?: Logger;

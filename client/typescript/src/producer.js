@@ -70,7 +70,8 @@ class Producer {
     if (entries.length === 0) return [];
     const chars = entries.reduce((sum, entry) => sum + entry.json.length, 0);
     const isSmall = entries.length <= SMALL_SEND_MESSAGES_MAX && chars <= SMALL_SEND_CHARS_MAX;
-    await (isSmall ? this.#small : this.#large).send(entries, seconds, options.signal);
+    const limit = { seconds, isStrict: options.timeoutSeconds != null };
+    await (isSmall ? this.#small : this.#large).send(entries, limit, options.signal);
     const delayed = entries.find(({ message }) => message.delaySeconds && !message.partition);
     if (delayed) {
       const ended = new AbortController();

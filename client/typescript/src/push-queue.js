@@ -25,24 +25,29 @@ const STATUSES_OF_ONE_MESSAGE = [400, 403, 413];
  * `json` is the item as it was at the call, whatever the caller changes afterwards.
  * @typedef {{ message: Message, json: string, receipt?: Receipt, inDoubt?: boolean }} Entry
  * @typedef {Map<Send, Entry[]>} Batch
+ * @typedef {{ seconds: number, isStrict: boolean }} TimeLimit
  */
 
 /** @param {Entry} entry */
 const partitionOf = ({ message }) => `${message.queue}\n${message.partition || "Default"}`;
 
-/** One call. Its deadline starts again whenever some of its messages are stored. */
+/**
+ * One call. Its deadline starts again whenever some of its messages are stored. Unless it
+ * `isStrict`, the deadline also starts again when the messages of other sends are stored.
+ */
 class Send {
   inFlight = false;
   #ended = false;
   #transport;
   #options;
+  #deadline = 0;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
-  #deadline;
+  #timer;
 
   /**
    * @param {Transport} transport
    * @param {Entry[]} entries
-   * @param {{ seconds: number, onDeadline: () => void, onEnd: (error: unknown) => void }} options
+   * @param {TimeLimit & { onDeadline: () => void, onEnd: (error: unknown) => void }} options
    */
   constructor(transport, entries, options) {
     this.#transport = transport;
@@ -50,13 +55,26 @@ class Send {
     this.waiting = [...entries];
     this.queues = [...new Set(entries.map((entry) => entry.message.queue))];
     this.backoff = this.#startDeadline();
+    this.#watchDeadline();
   }
 
   #startDeadline() {
-    const { seconds, onDeadline } = this.#options;
-    clearTimeout(this.#deadline);
-    this.#deadline = startTimer(onDeadline, seconds > 0 ? seconds * 1000 : RESPONSE_MS);
+    const { seconds } = this.#options;
+    this.#deadline = performance.now() + (seconds > 0 ? seconds * 1000 : RESPONSE_MS);
     return new Backoff(this.#transport, seconds);
+  }
+
+  /** A restart sets no timer, because one push can restart thousands of deadlines. */
+  #watchDeadline() {
+    const watched = this.#deadline;
+    this.#timer = startTimer(
+      () => (this.#deadline > watched ? this.#watchDeadline() : this.#options.onDeadline()),
+      Math.max(0, watched - performance.now()),
+    );
+  }
+
+  noteOthersProgress() {
+    if (!this.#options.isStrict) this.backoff = this.#startDeadline();
   }
 
   /**
@@ -101,7 +119,7 @@ class Send {
   end(error) {
     if (this.#ended) return;
     this.#ended = true;
-    clearTimeout(this.#deadline);
+    clearTimeout(this.#timer);
     if (!(error instanceof QueenError)) return this.#options.onEnd(error);
     const own = copyOf(error);
     own.inDoubt = this.inFlight || this.waiting.some((entry) => entry.inDoubt);
@@ -140,11 +158,11 @@ class PushQueue {
 
   /**
    * @param {Entry[]} entries
-   * @param {number} seconds
+   * @param {TimeLimit} limit
    * @param {AbortSignal} [signal]
    * @returns {Promise<void>}
    */
-  send(entries, seconds, signal) {
+  send(entries, limit, signal) {
     return new Promise((resolve, reject) => {
       const cancel = () => {
         const error = errorOf(0, { code: "cancelled", error: "the send was cancelled" });
@@ -152,7 +170,7 @@ class PushQueue {
       };
       signal?.addEventListener("abort", cancel);
       const send = new Send(this.#transport, entries, {
-        seconds,
+        ...limit,
         onDeadline: () => {
           const timeout = { code: "timeout", error: "the cell did not confirm the send in time" };
           send.end(this.#heldBy(send) ?? this.#failure?.error ?? errorOf(0, timeout));
@@ -249,6 +267,19 @@ class PushQueue {
           this.#hold(queue, error, send.backoff.delayMs(error));
       }
       if (this.#options.takesTurns && this.#sends.delete(send)) this.#sends.add(send);
+    }
+    const stored = sent.flatMap(([, entries]) => entries).filter((entry) => entry.receipt);
+    if (stored.length > 0) this.#restartDeadlines(new Set(stored.map((one) => one.message.queue)));
+  }
+
+  /**
+   * A send that only waits for its turn does not time out. One that waits for a stuck queue does.
+   * @param {Set<string>} moving the queues that have just stored messages
+   */
+  #restartDeadlines(moving) {
+    for (const send of this.#sends) {
+      const isStuck = send.queues.some((queue) => this.#held.has(queue) && !moving.has(queue));
+      if (!isStuck) send.noteOthersProgress();
     }
   }
 

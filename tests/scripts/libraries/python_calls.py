@@ -173,6 +173,22 @@ class Calls(unittest.TestCase):
         asyncio.run(main())
         self.assertEqual(self.tenant.stored("jobs"), ["first", "last"])
 
+    def test_the_progress_of_other_sends_restarts_only_the_default_time_limit(self):
+        """The plan takes 100 messages at once and then 20 a second, so the line needs 15 s."""
+
+        async def main():
+            async with AsyncQueen(key=self.tenant.key, retry_seconds=12) as queen:
+                line = [queen.send_many([Message("other", 1)] * 20) for _ in range(20)]
+                sends = [queen.send("jobs", "stuck"), *line, queen.send("other", 2, timeout_seconds=1)]
+                return await asyncio.gather(*sends, return_exceptions=True)
+
+        self.tenant.configure(maxSize=1, backPressure=True)
+        self.tenant.push("first")
+        stuck, *line, strict = asyncio.run(main())
+        self.assertEqual([each for each in line if isinstance(each, Exception)], [])
+        self.assertIsInstance(stuck, queencell.QueenError)
+        self.assertIsInstance(strict, queencell.QueenError)
+
     def test_a_send_that_waits_for_a_full_queue_is_not_overtaken_in_another(self):
         async def main():
             async with AsyncQueen(key=self.tenant.key) as queen:

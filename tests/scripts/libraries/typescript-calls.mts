@@ -204,3 +204,11 @@ test("many concurrent sends all pass the rate limit", async () => {
   await Promise.all(Array.from({ length: 30 }, (_, n) => queen.send("i", n)));
   assert.equal((await stored("i")).length, 30);
 });
+
+// The plan takes 100 messages at once and then 20 a second, so the line needs 15 s.
+test("the progress of other sends restarts only the default time limit", async () => {
+  const client = new queencell.Queen({ retrySeconds: 12, logger: { warn() {} } });
+  const line = Array.from({ length: 400 }, (_, n) => client.send("i", n));
+  await assert.rejects(client.send("i", 0, { timeoutSeconds: 1 }), queencell.QueenError);
+  await Promise.all(line);
+});
