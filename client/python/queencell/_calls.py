@@ -13,6 +13,7 @@ from ._options import QueueOptions, ScheduleOptions, camel_case, check_names
 from ._producer import Producer, uuid7
 from ._push_queue import Entry
 from ._transport import Backoff, Transport
+from ._worker import Worker
 
 KvOperations = Sequence[Mapping[str, Any]]
 
@@ -20,7 +21,12 @@ KvOperations = Sequence[Mapping[str, Any]]
 class Calls:
     def __init__(self, transport: Transport) -> None:
         self.transport = transport
+        self.workers: set[Worker] = set()
         self._producer = Producer(transport)
+
+    def is_healthy(self) -> bool:
+        """Any thread may call this."""
+        return not any(worker.handlers.all_hang for worker in self.workers.copy())
 
     async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
         return await self._producer.send(entries, timeout_seconds)

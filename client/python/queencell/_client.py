@@ -58,6 +58,10 @@ class _Client:
         pid = os.getpid()
         return self._by_process.get(pid) or self._by_process.setdefault(pid, Calls(Transport(*self._settings)))
 
+    def is_healthy(self) -> bool:
+        """For a liveness probe: false while all handlers of a worker hang beyond their time limit. Sends no request."""
+        return self._calls.is_healthy()
+
 
 class Queen(_Client):
     """A client whose calls block. Threads may share it, and it survives a fork. A failed call raises `QueenError`."""
@@ -105,8 +109,11 @@ class Queen(_Client):
         five.
 
         When a lease is lost, `job.lease_lost` is set for every job of its pop. The handler should then raise, which
-        uses up no retry. If it returns, the job is completed provided its lease is still valid. A handler that ignores
-        its time limit keeps running beside its own retry. Without a limit, a job is logged after five lease times.
+        uses up no retry. If it returns, the job is completed provided its lease is still valid.
+
+        A handler that outlasts its time limit keeps its place until it ends, and the worker starts no other job of its
+        `span` or `ordered` partition meanwhile. Another worker can. A stop does not wait for such a handler. See also
+        `is_healthy`. Without a limit, a job is logged after five lease times.
 
         During an outage, pops are retried indefinitely, and acknowledgements for `lease_seconds`, even at a stop. Jobs
         that are on the network when a stop closes the long poll wait for their lease to expire. The application's own
@@ -117,7 +124,7 @@ class Queen(_Client):
         """
         # With a factory, the runner leaves the thread's current event loop as it is.
         with private_loop(), asyncio.Runner(loop_factory=asyncio.new_event_loop) as runner:
-            runner.run(work(self._calls.transport, queue, handler, options))
+            runner.run(work(self._calls, queue, handler, options))
 
     def complete(self, job: Job[Any], results: Iterable[Message] = (), *, kv: KvOperations = ()) -> None:
         """In a handler: completes the job, pushes its results and writes keys, all in one transaction.
@@ -171,7 +178,7 @@ class AsyncQueen(_Client):
 
     async def work(self, queue: str, handler: Handler, **options: Unpack[WorkOptions]) -> None:
         """See `Queen.work`. Cancelling the task also stops the worker, after its running handlers."""
-        await work(self._calls.transport, queue, handler, options)
+        await work(self._calls, queue, handler, options)
 
     async def complete(self, job: Job[Any], results: Iterable[Message] = (), *, kv: KvOperations = ()) -> None:
         """See `Queen.complete`."""

@@ -7,7 +7,7 @@ from queue import SimpleQueue
 
 
 class DaemonThreads:
-    """Unlike in a `ThreadPoolExecutor`, a hung call holds up neither later calls nor the end of the process."""
+    """Unlike in a `ThreadPoolExecutor`, a hung call does not hold up the end of the process."""
 
     def __init__(self) -> None:
         self._calls: SimpleQueue[tuple[Callable[[], object], Future[object]] | None] = SimpleQueue()

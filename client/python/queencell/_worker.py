@@ -2,21 +2,21 @@
 
 One pop at a time fetches work for all idle handlers. Its messages are split into lanes that run concurrently: a lane is
 one job of a `shared` queue, or the jobs of one partition of any other queue. A pop asks for no more lanes than can
-start at once, so no job waits here while another worker could run it.
+start at once, so no job waits here while another worker could run it. The exception is a lane whose partition still
+has a handler running here: it is parked for a few seconds, and then given back.
 """
 
 import asyncio
 import math
 import sys
 import time
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from typing import Any
 from urllib.parse import quote, urlencode
 
 from ._acks import Ack, Acks, completed, failed, given_back, log_refused
 from ._errors import QueenError, Unauthorized
-from ._lease import Delivery, Job, Lease
+from ._handlers import Call, Handlers, Invoke
+from ._lease import Delivery, Lease
 from ._messages import encode
 from ._options import WorkOptions
 from ._transport import Backoff, Transport, log
@@ -31,15 +31,14 @@ STOP_GRACE_SECONDS = 1
 LAST_ACKS_SECONDS = 3
 PAUSE_SECONDS_MAX = 4
 LONG_JOB_LEASES = 5
-
-Invoke = Callable[[Job[Any]], Awaitable[BaseException | None]]
+# A lane that was given back at once would return with the next pop.
+PARK_SECONDS = 5
 
 
 class Worker:
     def __init__(self, transport: Transport, queue: str, invoke: Invoke, options: WorkOptions) -> None:
         self._transport = transport
         self._queue = queue
-        self._invoke = invoke
         self._group = options.get("group") or None
         self._batch = options.get("batch", 10)
         self._lease_seconds = options.get("lease_seconds", 60)
@@ -52,6 +51,7 @@ class Worker:
         self._job_limits: set[asyncio.Timeout] = set()
         self._abandoned = False
         self._lanes: set[asyncio.Task[None]] = set()
+        self._parked: set[asyncio.Task[None]] = set()
         self._pause_seconds = 0.0
         self._stop_requested = options["stop"]
         self._keeps_order = False
@@ -62,6 +62,7 @@ class Worker:
         self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
         self._acks = Acks(transport, self._group, self._lease_seconds)
+        self.handlers = Handlers(queue, invoke, self._concurrency, self._lane_ended.set)
 
     async def stop(self) -> None:
         self._stopped.set()
@@ -76,7 +77,7 @@ class Worker:
                 limit.reschedule(0)
 
     async def run(self) -> None:
-        """Returns after a stop, once all handlers have ended and their acknowledgements are sent."""
+        """Returns after a stop, once all jobs have ended and their acknowledgements are sent."""
         try:
             async with asyncio.timeout(None) as self._stop_limit:
                 await self._work()
@@ -86,21 +87,22 @@ class Worker:
             log.warning("stopped without a response from the cell, so jobs of queue %s may run again", self._queue)
         finally:
             self._stop_limit = None
+            self.handlers.clear_alarm()
         if self._fatal:
             raise self._fatal
 
     async def _work(self) -> None:
         async with self._tasks:
-            polling = self._tasks.create_task(self._poll())
+            self._polling = self._tasks.create_task(self._poll())
             await self._stopped.wait()
             self._lane_ended.set()
-            await asyncio.wait([polling], timeout=STOP_GRACE_SECONDS)
+            await asyncio.wait([self._polling], timeout=STOP_GRACE_SECONDS)
             await self._between_responses.wait()  # A response that has begun may hold leased jobs.
-            polling.cancel()
+            self._polling.cancel()
 
     @property
     def _idle(self) -> int:
-        return self._concurrency - len(self._lanes)
+        return max(0, self._concurrency - len(self._lanes) - self.handlers.overdue_count)
 
     def _is_stopping(self) -> bool:
         return self._stopped.is_set() or self._stop_requested.is_set()
@@ -137,7 +139,7 @@ class Worker:
 
     async def _pop(self) -> None:
         acks = self._acks.take_for_pop()
-        wanted, may_be_last = self._idle, self._until_empty and not self._lanes and not acks
+        wanted, may_be_last = self._idle, self._until_empty and not (self._lanes or self._parked or acks)
         if may_be_last:
             await self._acks.flush()  # An acknowledgement can make further jobs due.
         path = self._pop_path(wait=not self._until_empty and len(encode(acks)) <= LONG_POLL_BODY_BYTES_MAX)
@@ -162,7 +164,7 @@ class Worker:
         elif may_be_last:
             self._stopped.set()
         elif self._until_empty:
-            await self._wait_for_lanes(self._lanes, EMPTY_POLL_INTERVAL_SECONDS)
+            await self._wait_for_lanes(self._lanes | self._parked, EMPTY_POLL_INTERVAL_SECONDS)
         elif not acks:
             await asyncio.sleep(sent_at + EMPTY_POLL_INTERVAL_SECONDS - time.monotonic())
         await self._pause()
@@ -197,7 +199,14 @@ class Worker:
         """Starts the lanes of a pop, and returns when the next pop may follow."""
         lanes = self._split(deliveries)
         lease = Lease(self._transport, deliveries, self._lease_seconds, popped_at)
-        is_suspect = lanes[0][0].suspect
+        stragglers = self.handlers.stragglers()
+        parked = {
+            self._tasks.create_task(self._park(lane, straggler))
+            for lane in lanes
+            if (straggler := stragglers.get(lane[0].ids["partitionId"]))
+        }
+        lanes = [lane for lane in lanes if lane[0].ids["partitionId"] not in stragglers]
+        is_suspect = bool(lanes) and lanes[0][0].suspect
         # There are also too many lanes if the queue was recreated as `shared` since the last pop.
         count = 1 if is_suspect else self._idle
         for lane in lanes[count:]:
@@ -205,18 +214,27 @@ class Worker:
         run = self._run_alone if is_suspect else self._run_lane
         running = {self._tasks.create_task(run(lane, lease)) for lane in lanes[:count]}
         self._lanes |= running
+        self._parked |= parked
+        leased = running | parked
 
         def end(task: asyncio.Task[None]) -> None:
-            self._lanes.remove(task)
+            for tasks in (self._lanes, self._parked, leased):
+                tasks.discard(task)
             self._lane_ended.set()
-            running.remove(task)
-            if not running:
+            if not leased:
                 lease.close()
 
-        for task in running:
+        for task in leased:
             task.add_done_callback(end)
+        if not leased:
+            lease.close()
         if is_suspect:
             await self._wait_for_lanes(running, LONG_JOB_LEASES * self._lease_seconds)
+
+    async def _park(self, lane: list[Delivery], straggler: Call) -> None:
+        self._transport.warn_once(f"a partition of queue {self._queue} waits for a handler that has lost its job")
+        await asyncio.wait([straggler, self._polling], timeout=PARK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+        self._settle(lane, [given_back(each) for each in lane])
 
     async def _run_alone(self, lane: list[Delivery], lease: Lease) -> None:
         """If a suspect kills the process, no other job may lose a retry. A hung job must not block it for ever."""
@@ -251,7 +269,7 @@ class Worker:
         if self._jobs_left == 0:
             self._stopped.set()
         try:
-            error = await self._invoke_in_time(job)
+            error = await self._invoke_in_time(delivery)
         except TimeoutError:
             return self._give_up(delivery)
         except RuntimeError as cause:  # No handler can start, as after the end of the main thread.
@@ -263,8 +281,8 @@ class Worker:
         log.warning("job %s of queue %s failed", job.transaction_id, job.queue, exc_info=error)
         return given_back(delivery) if job.lease_lost.is_set() else failed(delivery, error)
 
-    async def _invoke_in_time(self, job: Job[Any]) -> BaseException | None:
-        seconds = LONG_JOB_LEASES * self._lease_seconds
+    async def _invoke_in_time(self, delivery: Delivery) -> BaseException | None:
+        job, seconds = delivery.job, LONG_JOB_LEASES * self._lease_seconds
         text = "job %s of queue %s is still running after %d s; timeout_seconds sets a time limit"
         warning = asyncio.get_running_loop().call_later(
             seconds, log.warning, text, job.transaction_id, job.queue, seconds
@@ -274,7 +292,7 @@ class Worker:
         async with asyncio.timeout(self._timeout_seconds) as limit:
             self._job_limits.add(limit)
             try:
-                return await self._invoke(job)
+                return await self.handlers.run(delivery)
             finally:
                 self._job_limits.remove(limit)
                 warning.cancel()

@@ -24,6 +24,9 @@ class _RecordedCalls(Calls):
     def __getattr__(self, name: str) -> Any:
         raise AttributeError(f"a recording client has no {name}: work and request need a cell")
 
+    def is_healthy(self) -> bool:
+        return True
+
     async def send(self, entries: list[Entry], timeout_seconds: float | None) -> list[Receipt]:
         self._client.sent += [replace(each.message, data=json.loads(each.json)["payload"]) for each in entries]
         return [Receipt(str(each.message.transaction_id), "queued") for each in entries]

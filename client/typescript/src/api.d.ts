@@ -56,9 +56,12 @@ export class Queen {
    *
    * When a lease is lost, `job.signal` aborts for every job of its pop. The handler should then
    * throw, which uses up no retry. If it returns, the job is completed provided its lease is still
-   * valid. A handler that ignores its time limit keeps running beside its own retry, and can keep
-   * the process alive until `process.exit()`. Without a limit, a job is logged after five lease
-   * times.
+   * valid.
+   *
+   * A handler that outlasts its time limit keeps its place until it ends, and the worker starts no
+   * other job of its `span` or `ordered` partition meanwhile. Another worker can. A stop does not
+   * wait for such a handler, but it can keep the process alive until `process.exit()`. See also
+   * {@link isHealthy}. Without a limit, a job is logged after five lease times.
    *
    * During an outage, pops are retried indefinitely, and acknowledgements for `leaseSeconds`, even
    * at a stop. Jobs that are on the network when a stop closes the long poll wait for their lease
@@ -66,6 +69,9 @@ export class Queen {
    * second later ends the process.
    */
   work<T = any>(queue: string, handler: Handler<T>, options?: WorkOptions): Promise<void>;
+
+  /** For a liveness probe: false while all handlers of a worker hang beyond their time limit. Sends no request. */
+  isHealthy(): boolean;
 
   /**
    * In a handler: completes the job, pushes its results and writes keys, all in one transaction.

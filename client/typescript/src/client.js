@@ -18,6 +18,8 @@ const unquoted = (value) => value.replace(/^[\s"']+|[\s"']+$/g, "");
 class Queen {
   #transport;
   #producer;
+  /** @type {Set<Worker>} */
+  #workers = new Set();
 
   /** @param {api.QueenOptions} options */
   constructor(options = {}) {
@@ -76,7 +78,13 @@ class Queen {
 
   /** @type {api.Queen["work"]} */
   async work(queue, handler, options = {}) {
-    await new Worker(this.#transport, queue, handler, options).run();
+    const worker = new Worker(this.#transport, queue, handler, options);
+    this.#workers.add(worker);
+    await worker.run().finally(() => this.#workers.delete(worker));
+  }
+
+  isHealthy() {
+    return ![...this.#workers].some((worker) => worker.allHandlersHang);
   }
 
   /** @type {api.Queen["complete"]} */

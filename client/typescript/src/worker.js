@@ -3,13 +3,15 @@
 // One pop at a time fetches work for all idle handlers. Its messages are split into lanes that run
 // concurrently: a lane is one job of a `shared` queue, or the jobs of one partition of any other
 // queue. A pop asks for no more lanes than can start at once, so no job waits here while another
-// worker could run it.
+// worker could run it. The exception is a lane whose partition still has a handler running here:
+// it is parked for a few seconds, and then given back.
 /** @import { Ack } from "./acks.js" */
 /** @import { Handler, WorkOptions } from "./api.js" */
 /** @import { PoppedMessage } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
 import { Acks, completed, failed, givenBack } from "./acks.js";
 import { QueenError, UnauthorizedError } from "./errors.js";
+import { Handlers } from "./handlers.js";
 import { Delivery, Lease } from "./lease.js";
 import { checkNames, encode } from "./messages.js";
 import { subscribe, unsubscribe } from "./signals.js";
@@ -27,6 +29,8 @@ const LAST_READ_MS = 20;
 const LAST_ACKS_MS = 3000;
 const PAUSE_MS_MAX = 4000;
 const LONG_JOB_LEASES = 5;
+// A lane that was given back at once would return with the next pop.
+const PARK_MS = 5000;
 const COUNTS = /** @type {const} */ (["concurrency", "batch", "leaseSeconds", "maxJobs"]);
 const LIMITS = /** @type {const} */ (["timeoutSeconds", "stopTimeoutSeconds"]);
 
@@ -67,10 +71,13 @@ class Worker {
   #handler;
   #options;
   #acks;
+  #handlers;
   #jobsLeft;
   #keepsOrder = false;
   /** @type {Set<Promise<void>>} */
   #lanes = new Set();
+  /** @type {Map<Promise<void>, AbortController>} Each parked lane, and how to end its wait. */
+  #parked = new Map();
   /** @type {(value?: unknown) => void} */
   #laneEnded = () => {};
   #stopped = new AbortController();
@@ -97,9 +104,16 @@ class Worker {
     this.#handler = handler;
     this.#acks = new Acks(transport, options.group || undefined, this.#options.leaseSeconds);
     this.#jobsLeft = this.#options.maxJobs;
+    const { concurrency } = this.#options;
+    const onFreePlace = () => this.#laneEnded();
+    this.#handlers = new Handlers(transport, { queue, concurrency, onFreePlace });
   }
 
-  /** Settles after a stop, once all handlers have ended and their acknowledgements are sent. */
+  get allHandlersHang() {
+    return this.#handlers.allHang;
+  }
+
+  /** Settles after a stop, once all jobs have ended and their acknowledgements are sent. */
   async run() {
     const { signal } = this.#options;
     if (signal?.aborted) return;
@@ -110,7 +124,9 @@ class Worker {
     } finally {
       this.#stop();
       clearTimeout(this.#grace);
-      await Promise.all(this.#lanes);
+      for (const wait of this.#parked.values()) wait.abort();
+      await Promise.all([...this.#lanes, ...this.#parked.keys()]);
+      this.#handlers.clearAlarm();
       await this.#acks.flush();
       clearTimeout(this.#stopLimit);
       signal?.removeEventListener("abort", this.#stopInTime);
@@ -132,6 +148,7 @@ class Worker {
 
   #stop() {
     this.#stopped.abort();
+    this.#laneEnded();
     this.#grace ??= setTimeout(() => {
       // Timers run before I/O: after a blocking handler, a response may still lie unread.
       this.#grace = setTimeout(() => this.#hangUp.abort(), LAST_READ_MS);
@@ -139,7 +156,7 @@ class Worker {
   }
 
   get #idle() {
-    return this.#options.concurrency - this.#lanes.size;
+    return Math.max(0, this.#options.concurrency - this.#lanes.size - this.#handlers.overdueCount);
   }
 
   async #poll() {
@@ -158,7 +175,9 @@ class Worker {
         if (!mayPass || error instanceof UnauthorizedError) throw error;
         await sleep(backoff.delayMs(error), signal);
       }
-      if (this.#idle === 0) await new Promise((resolve) => (this.#laneEnded = resolve));
+      while (this.#idle === 0 && !signal.aborted) {
+        await new Promise((resolve) => (this.#laneEnded = resolve));
+      }
       await nextTurn(); // Jobs that end at the same moment share the next pop.
     }
   }
@@ -181,7 +200,7 @@ class Worker {
     const acks = this.#acks.takeForPop();
     const { untilEmpty } = this.#options;
     const wanted = this.#idle;
-    const mayBeLast = untilEmpty && this.#lanes.size === 0 && !acks;
+    const mayBeLast = untilEmpty && this.#lanes.size + this.#parked.size === 0 && !acks;
     if (mayBeLast) await this.#acks.flush(); // An acknowledgement can make further jobs due.
     if (mayBeLast && this.#stopped.signal.aborted) return;
     const path = this.#popPath(!untilEmpty && encode(acks).length <= LONG_POLL_BODY_BYTES_MAX);
@@ -202,8 +221,9 @@ class Worker {
     this.#pauseMs = Math.min(pauseMs, PAUSE_MS_MAX);
     if (messages.length > 0) await this.#start(messages, sentAt);
     else if (mayBeLast) this.#stop();
-    else if (untilEmpty) await waitForLanes(this.#lanes, EMPTY_POLL_INTERVAL_MS);
-    else if (!acks) {
+    else if (untilEmpty) {
+      await waitForLanes([...this.#lanes, ...this.#parked.keys()], EMPTY_POLL_INTERVAL_MS);
+    } else if (!acks) {
       await sleep(sentAt + EMPTY_POLL_INTERVAL_MS - performance.now(), this.#stopped.signal);
     }
     await sleep(this.#pauseMs, this.#stopped.signal);
@@ -243,9 +263,16 @@ class Worker {
   async #start(messages, poppedAt) {
     const { leaseSeconds } = this.#options;
     const deliveries = messages.map((message) => new Delivery(this.#queue, message));
-    const lanes = this.#split(deliveries);
     const lease = new Lease(this.#transport, deliveries, leaseSeconds, poppedAt);
-    const { suspect } = lanes[0][0];
+    const stragglers = this.#handlers.stragglers();
+    const lanes = [];
+    const parked = [];
+    for (const lane of this.#split(deliveries)) {
+      const straggler = stragglers.get(lane[0].ids.partitionId);
+      if (straggler) parked.push(this.#park(lane, straggler));
+      else lanes.push(lane);
+    }
+    const suspect = lanes[0]?.[0].suspect;
     // There are also too many lanes if the queue was recreated as `shared` since the last pop.
     for (const lane of lanes.splice(suspect ? 1 : this.#idle)) {
       this.#settle(lane, lane.map(givenBack));
@@ -259,8 +286,26 @@ class Worker {
       this.#lanes.add(task);
       return task;
     });
-    void Promise.all(running).finally(() => lease.close());
+    void Promise.all([...running, ...parked]).finally(() => lease.close());
     if (suspect) await waitForLanes(running, LONG_JOB_LEASES * leaseSeconds * 1000);
+  }
+
+  /**
+   * @param {Delivery[]} lane
+   * @param {Promise<unknown>} straggler
+   */
+  #park(lane, straggler) {
+    this.#transport.warnOnce(
+      `a partition of queue ${this.#queue} waits for a handler that has lost its job`,
+    );
+    const wait = new AbortController();
+    void Promise.allSettled([straggler]).then(() => wait.abort());
+    const task = sleep(PARK_MS, wait.signal).then(() => {
+      this.#parked.delete(task);
+      this.#settle(lane, lane.map(givenBack));
+    });
+    this.#parked.set(task, wait);
+    return task;
   }
 
   /**
@@ -315,7 +360,7 @@ class Worker {
     try {
       return await new Promise((resolve, reject) => {
         this.#running.set(delivery, resolve);
-        this.#invoke(delivery).then(resolve, reject);
+        this.#handlers.track(delivery, this.#invoke(delivery)).then(resolve, reject);
       });
     } finally {
       this.#running.delete(delivery);
@@ -343,6 +388,7 @@ class Worker {
   #giveUp(delivery, limit, ackOf) {
     const error = new DOMException(`the job exceeded ${limit}`, "TimeoutError");
     this.#transport.warn(`${delivery} exceeded ${limit}`);
+    this.#handlers.markOverdue(delivery);
     this.#running.get(delivery)?.(ackOf(delivery, String(error)));
     delivery.lost.abort(error);
   }
