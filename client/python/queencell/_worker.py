@@ -61,7 +61,7 @@ class Worker:
         self._between_responses = asyncio.Event()
         self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
-        self._acks = Acks(transport, self._group, self._lease_seconds)
+        self._acks = Acks(transport, queue, self._group, self._lease_seconds)
         self.handlers = Handlers(queue, invoke, self._concurrency, self._lane_ended.set)
 
     async def stop(self) -> None:
@@ -153,8 +153,10 @@ class Worker:
             raise
         finally:
             self._between_responses.set()
-        if acks and not result["acknowledged"].get("repeated"):
-            log_refused(result["acknowledged"]["refused"])
+        if acks:
+            self._acks.note_dead_letters(acks, result["acknowledged"]["deadLettered"])
+            if not result["acknowledged"].get("repeated"):
+                log_refused(result["acknowledged"]["refused"])
         deliveries = [Delivery(self._queue, message) for message in (result["messages"] if result else ())]
         # Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.
         pause = self._transport.shortfall_seconds * (1 if len(deliveries) >= wanted else 2)

@@ -102,7 +102,7 @@ class Worker {
     this.#transport = transport;
     this.#queue = queue;
     this.#handler = handler;
-    this.#acks = new Acks(transport, options.group || undefined, this.#options.leaseSeconds);
+    this.#acks = new Acks(transport, queue, options.group || undefined, this.#options.leaseSeconds);
     this.#jobsLeft = this.#options.maxJobs;
     const { concurrency } = this.#options;
     const onFreePlace = () => this.#laneEnded();
@@ -213,6 +213,7 @@ class Worker {
       if (acks) this.#acks.send(acks, { repeated: true });
       throw error;
     }
+    if (acks) this.#acks.noteDeadLetters(acks, result.acknowledged.deadLettered);
     if (acks && !result.acknowledged.repeated) this.#acks.logRefused(result.acknowledged.refused);
     /** @type {PoppedMessage[]} */
     const messages = result?.messages ?? [];
