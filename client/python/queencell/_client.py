@@ -104,9 +104,9 @@ class Queen(_Client):
 
         A pop takes one job of a `shared` queue, or one partition of any other, for each idle handler. In a `span` queue
         a partition's batch is acknowledged at once, so up to `batch` jobs run again after a crash; `attempt` counts
-        deliveries of the batch, and jobs that use `complete` share its retry count. A job that may have crashed its
-        last worker runs alone: the worker waits up to one lease time for running jobs, and pops no others for up to
-        five.
+        deliveries of the batch, and jobs that use `complete` share its retry count. A job whose lease has expired twice
+        in a row may have crashed its workers, and runs alone: the worker waits up to one lease time for running jobs,
+        and pops no others for up to five.
 
         When a lease is lost, `job.lease_lost` is set for every job of its pop. The handler should then raise, which
         uses up no retry. If it returns, the job is completed provided its lease is still valid.

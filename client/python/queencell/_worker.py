@@ -240,6 +240,8 @@ class Worker:
 
     async def _run_alone(self, lane: list[Delivery], lease: Lease) -> None:
         """If a suspect kills the process, no other job may lose a retry. A hung job must not block it for ever."""
+        text = "job %s of queue %s runs alone, because it may have crashed a worker"
+        log.warning(text, lane[0].job.transaction_id, self._queue)
         await self._wait_for_lanes(self._lanes - {asyncio.current_task()}, self._lease_seconds)
         await self._acks.flush()
         await self._run_lane(lane, lease)

@@ -316,6 +316,7 @@ class Worker {
    * @param {Lease} lease
    */
   async #runAlone(lane, lease) {
+    this.#transport.warn(`${lane[0]} runs alone, because it may have crashed a worker`);
     await waitForLanes(this.#lanes, this.#options.leaseSeconds * 1000);
     if (!this.#stopped.signal.aborted) await this.#acks.flush();
     await this.#runLane(lane, lease);

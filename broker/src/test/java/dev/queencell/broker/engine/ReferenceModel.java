@@ -157,7 +157,7 @@ final class ReferenceModel {
     boolean all = "deliveries".equals(counts);
     boolean wide = "".equals(counts) && deadLetters;
     int most = Math.max(6, 2 * retryLimit + 2);
-    cursor.unanswered = wide ? Math.min(cursor.unanswered + 1, most) : 0;
+    cursor.unanswered = Math.min(cursor.unanswered + 1, wide ? most : all ? 2 : 0);
     if (!single) {
       cursor.singlyUpTo =
           all || (wide && cursor.unanswered >= most - 1) ? cursor.leaseEnd : cursor.singlyUpTo;

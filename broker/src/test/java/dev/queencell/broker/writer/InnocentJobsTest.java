@@ -6,12 +6,14 @@ import static dev.queencell.broker.engine.AckStatus.GIVE_BACK;
 import static dev.queencell.broker.engine.AckStatus.RETRY;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
+import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -125,6 +127,48 @@ class InnocentJobsTest {
           }
           simulation.pass(Duration.ofSeconds(11));
         });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "shared,5,,2",
+    "ordered,5,,2",
+    "span,5,,2",
+    "shared,5,deliveries,2",
+    "span,5,deliveries,2",
+    "shared,0,deliveries,1",
+    "span,0,deliveries,1"
+  })
+  void aJobIsASuspectFromItsSecondExpiryOrBeforeItsLastTry(
+      String delivery, int retryLimit, String counts, int expiries) {
+    queue.configure(
+        "'delivery':'%s','leaseTime':10,'retryLimit':%d,'retryLimitCounts':%s"
+            .formatted(delivery, retryLimit, counts == null ? null : "'" + counts + "'"));
+    queue.push("a", "b");
+    for (int i = 0; i < expiries; i++) {
+      assertFalse(popsSuspect());
+      simulation.pass(Duration.ofSeconds(11));
+      simulation.kill();
+    }
+    assertTrue(popsSuspect());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared", "ordered"})
+  void failuresMakeNoSuspect(String delivery) {
+    queue.configure("'delivery':'%s','retryLimitCounts':'deliveries'".formatted(delivery));
+    queue.push("a", "b");
+    queue.ack(queue.pop(10), FAILED);
+    queue.ack(queue.pop(10), FAILED);
+    assertFalse(popsSuspect());
+  }
+
+  private boolean popsSuspect() {
+    var request =
+        PopRequest.ofMessages(
+            queue.tenant(), "q", 10, 0, null, Caller.UNKNOWN, SimulatedQueue.ORDINARY);
+    var result = Answers.await(simulation.engine().pop(request).result());
+    return result.claims().getFirst().runs().getFirst().suspect();
   }
 
   @Test

@@ -13,7 +13,9 @@ import dev.queencell.broker.store.QueueOptions;
  * @param oneByOne the lease's messages come again in a lease each
  * @param givesUp the lease's only message is given up
  */
-record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean givesUp) {
+public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean givesUp) {
+  /** One expiry is ordinary: a killed worker causes it for all of its healthy jobs. */
+  private static final int SUSPECT_EXPIRIES = 2;
 
   /**
    * The counts after the expiry of a lease, which was for a {@code single} message or for several.
@@ -21,9 +23,10 @@ record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean givesU
   static LeaseExpiry decide(QueueOptions options, boolean single, int retries, int unanswered) {
     if (options.countsDeliveries()) {
       boolean spent = retries >= options.retryLimit();
+      int expiries = Math.min(unanswered + 1, SUSPECT_EXPIRIES);
       return single
-          ? new LeaseExpiry(spent ? retries : retries + 1, 0, false, spent)
-          : new LeaseExpiry(retries, 0, true, false);
+          ? new LeaseExpiry(spent ? retries : retries + 1, expiries, false, spent)
+          : new LeaseExpiry(retries, expiries, true, false);
     }
     int most = options.unansweredMax();
     if (most == 0) {
@@ -31,6 +34,22 @@ record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean givesU
     }
     int now = Math.min(unanswered + 1, most);
     return new LeaseExpiry(retries, now, !single && now >= most - 1, single && now == most);
+  }
+
+  /**
+   * Whether a consumer should run nothing beside a message, in case the message crashes it. That
+   * holds from the second expiry on, and after the first if another would make it a dead letter.
+   *
+   * @param expiries the message's leases that have expired in a row
+   */
+  public static boolean isSuspect(QueueOptions options, int retries, int expiries) {
+    boolean isLastTry = options.countsDeliveries() && retries >= options.retryLimit();
+    return expiries >= (isLastTry ? 1 : SUSPECT_EXPIRIES);
+  }
+
+  /** The retry count of a dead letter that its expired leases have made. */
+  static int countedLeases(QueueOptions options, int retries, int unanswered) {
+    return (options.countsDeliveries() ? retries : Math.max(retries, unanswered)) + 1;
   }
 
   /** The error of a dead letter that its expired leases have made. */

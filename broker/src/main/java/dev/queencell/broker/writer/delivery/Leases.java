@@ -156,7 +156,7 @@ public final class Leases {
     if (!files) {
       cursor.pass(lease.end);
     } else if (poison.holds(lease.end)) {
-      int leases = Math.max(cursor.retries, cursor.unanswered) + 1;
+      int leases = LeaseExpiry.countedLeases(cursor.options(), cursor.retries, cursor.unanswered);
       var cause = LeaseExpiry.cause(cursor.options(), cursor.unanswered);
       deadLetters.file(cursor, poison.segment, lease.end, cause, leases);
       cursor.pass(lease.end);

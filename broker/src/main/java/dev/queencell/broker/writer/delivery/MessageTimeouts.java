@@ -161,8 +161,7 @@ public final class MessageTimeouts {
       state = State.VISIBLE;
       message.failures = decision.retries();
       message.unanswered = decision.unanswered();
-      message.alone |=
-          cursor.singlesOut() && (options.countsDeliveries() || message.unanswered > 0);
+      message.alone |= cursor.singlesOut() && message.unanswered > 0;
     }
     cursor.place(message, state, message.leaseId, message.dueMicros);
   }
@@ -266,7 +265,7 @@ public final class MessageTimeouts {
     }
     if (options.deadLetters()) {
       var cause = LeaseExpiry.cause(options, message.unanswered);
-      int leases = Math.max(message.failures, message.unanswered) + 1;
+      int leases = LeaseExpiry.countedLeases(options, message.failures, message.unanswered);
       deadLetters.file(cursor, alone, message.offset, cause, leases);
     }
     cursor.close(message);

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
+import dev.queencell.broker.writer.delivery.LeaseExpiry;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.MessageTimeouts;
 import dev.queencell.broker.writer.delivery.OpenBudget;
@@ -463,7 +464,10 @@ public final class MessageOffer implements PopClaims.Offer {
       } else if (!piece.isNew()) {
         cursor.close(message);
       }
-      extend(runs, message, piece.segment());
+      boolean suspect =
+          message.alone
+              && LeaseExpiry.isSuspect(cursor.options(), message.failures, message.unanswered);
+      extend(runs, message, piece.segment(), suspect);
     }
     cursor.delivered(pieces.size(), now);
     pass();
@@ -484,7 +488,7 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   /** Adds a message to the last run if it continues that run, else as a run of its own. */
-  public static void extend(List<Run> runs, OpenMessage message, Segment segment) {
+  public static void extend(List<Run> runs, OpenMessage message, Segment segment, boolean suspect) {
     var last = runs.isEmpty() ? null : runs.getLast();
     int skip = (int) (message.offset - segment.base());
     int before =
@@ -497,6 +501,6 @@ public final class MessageOffer implements PopClaims.Offer {
             : 0;
     runs.add(
         Run.of(segment, skip - before, before + 1)
-            .delivered(message.deliveries, message.firstDeliveredMicros, message.alone));
+            .delivered(message.deliveries, message.firstDeliveredMicros, suspect));
   }
 }

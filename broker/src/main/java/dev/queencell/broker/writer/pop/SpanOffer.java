@@ -4,6 +4,7 @@ import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.Lease;
+import dev.queencell.broker.writer.delivery.LeaseExpiry;
 import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.ColdReader;
@@ -260,13 +261,21 @@ final class SpanOffer implements PopClaims.Offer {
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
     cursor.markReady();
-    // A span that counts deliveries does not record whether its last one failed or expired.
-    boolean suspect =
-        start <= cursor.singlyUpTo
-            || cursor.unanswered > 1
-            || (attempt > 1 && cursor.options().countsDeliveries());
+    boolean suspect = isSuspect(start);
     return attempt == 1 && !suspect
         ? runs
         : runs.stream().map(run -> run.delivered(attempt, 0, suspect)).toList();
+  }
+
+  /**
+   * Only the first message of an expired span keeps its count of expiries. The others come singly
+   * after one expiry where deliveries count, and after several elsewhere.
+   */
+  private boolean isSuspect(long start) {
+    var options = cursor.options();
+    boolean singly = start <= cursor.singlyUpTo;
+    int expiries = Math.max(cursor.unanswered, singly ? 1 : 0);
+    return (singly && !options.countsDeliveries())
+        || LeaseExpiry.isSuspect(options, cursor.retries, expiries);
   }
 }

@@ -134,7 +134,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
           var runs = new ArrayList<Run>();
           for (var message : messages) {
             cursor.place(message, OpenMessage.State.LEASED, leaseId, due);
-            MessageOffer.extend(runs, message, read.get(message));
+            MessageOffer.extend(runs, message, read.get(message), false);
           }
           cursor.settle();
           claims.add(PopClaims.claimOf(cursor, runs));

@@ -57,7 +57,7 @@ class LeaseExpiryTest {
   @Test
   void aLeaseForSeveralAccusesNobodyAndHasThemComeOneByOne() {
     var deliveries = options("{\"retryLimit\":2,\"retryLimitCounts\":\"deliveries\"}");
-    assertEquals(new LeaseExpiry(2, 0, true, false), LeaseExpiry.decide(deliveries, false, 2, 0));
+    assertEquals(new LeaseExpiry(2, 1, true, false), LeaseExpiry.decide(deliveries, false, 2, 0));
     var wide = options("{\"retryLimit\":2}");
     assertEquals(new LeaseExpiry(0, 4, false, false), LeaseExpiry.decide(wide, false, 0, 3));
     assertEquals(new LeaseExpiry(0, 5, true, false), LeaseExpiry.decide(wide, false, 0, 4));
