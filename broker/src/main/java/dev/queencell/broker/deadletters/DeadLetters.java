@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
  * Messages that a group gave up on. They stay until somebody deletes them, moves them back or
@@ -42,7 +43,7 @@ public record DeadLetters(WriterCalls calls) {
    * A dead letter.
    *
    * @param partition null when the partition is gone
-   * @param signature its cause: the error without ids and numbers
+   * @param signature its cause: the error without ids, numbers and stack frames
    * @param payload as it is stored: perhaps sealed
    * @param traceId null for none
    * @param producer null for nobody
@@ -100,6 +101,9 @@ public record DeadLetters(WriterCalls calls) {
 
   /** The greatest length of the column {@code signature}. */
   private static final int SIGNATURE_CHARS_MAX = 300;
+
+  /** What the column {@code signature} cuts off an error. */
+  private static final Pattern FIRST_FRAME = Pattern.compile("\n[ \t]+at ");
 
   private static final int PURGE_ROWS = 1_000;
 
@@ -313,15 +317,18 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
-   * Returns a client's filter by cause; null stays null.
+   * Returns a client's filter by cause, without stack frames; null stays null.
    *
    * @throws HttpProblem 400 when no letter can have this cause
    */
-  static String checkedSignature(String text) {
-    if (text != null
-        && (text.codePointCount(0, text.length()) > SIGNATURE_CHARS_MAX
-            || text.indexOf('\0') >= 0
-            || Utf8.encodedLength(text) < 0)) {
+  static String checkedSignature(String filter) {
+    if (filter == null) {
+      return null;
+    }
+    var text = FIRST_FRAME.split(filter, 2)[0];
+    if (text.codePointCount(0, text.length()) > SIGNATURE_CHARS_MAX
+        || text.indexOf('\0') >= 0
+        || Utf8.encodedLength(text) < 0) {
       throw HttpProblem.badRequest(
           ("signature must be a value returned by dlq-signatures: at most %d characters, without"
                   + " U+0000")

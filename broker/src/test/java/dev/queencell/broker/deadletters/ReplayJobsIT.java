@@ -292,6 +292,19 @@ class ReplayJobsIT {
             });
   }
 
+  @Test
+  void stackFramesAreNoPartOfACauseOrOfAFilter() {
+    bury(client, "timeout 1\n  at charge (shop/bank.py:3)\n  at main (shop/app.py:9)", "a");
+    bury(client, "timeout 2\n\tat Bank.refund(Bank.java:7)", "b");
+    bury(client, "timeout 3\nat the bank", "c");
+    assertEquals(List.of("b", "a"), letters("&signature=timeout+%3Cn%3E"));
+    var saved = "timeout <n>\n  at charge (shop/bank.py:<n>)";
+    assertEquals(
+        List.of("b", "a"),
+        letters("&signature=" + URLEncoder.encode(saved, StandardCharsets.UTF_8)));
+    assertEquals(2, ended(start(order().put("signature", saved))).get("moved").intValue());
+  }
+
   private static void bury(WireClient who, String error, String... texts) {
     for (var text : texts) {
       who.push("q", "p", text);
