@@ -1,4 +1,4 @@
-// The commands that install the job libraries from this cell.
+// The commands that install the job libraries from this cell, and declare a first queue.
 import { Code, Loaded, get, html, useLoad } from "../kit.js";
 
 const FOLDER = "/console/libraries";
@@ -10,6 +10,13 @@ const FOLDER = "/console/libraries";
  */
 const commands = (installer, file) =>
   `curl -fsSO '${location.origin}${FOLDER}/${file}'\n${installer} install ./${file}`;
+
+/**
+ * The body of a configure call. Without a backoff, a short outage uses up a job's retries.
+ * @param {string} queue
+ */
+export const withBackoff = (queue) =>
+  JSON.stringify({ queue, options: { retryLimit: 5, retryDelay: 1000, retryDelayMax: 60_000 } });
 
 export function InstallLibraries() {
   /** @param {{ python: string, typescript: string }} files */

@@ -30,7 +30,7 @@ function Create() {
   }
   return html`
     <${Dialog} title="Create a queue" action="Create" onSubmit=${create}>
-      <${Field} label="Name" name="queue" required hint="You can change the queue's settings in the next step." />
+      <${Field} label="Name" name="queue" required hint="Set the queue's retry delay and other settings in the next step." />
       <${Field} label="Delivery mode (FIFO or work queue)" name="delivery" options=${DELIVERIES}
         hint="Choose shared for a job queue. The mode can't be changed after the first pop." />
     <//>`;
