@@ -147,7 +147,7 @@ tutorial_worker() {
 @test "the Spring Boot example is built from the cell's URL, passes its test, and bills an order" { spring_boot_example; }
 
 @test "the calls of the Python library" { python python_calls.py; }
-@test "the Python library shows no event loop to other greenlets" { new_tenant && python greenlets.py; }
+@test "the Python library shows no event loop to other greenlets, and leaves theirs alone" { new_tenant && python greenlets.py; }
 @test "a CommonJS program tests its handler without a cell, also where require loads no ES module" {
   env -u QUEEN_URL -u QUEEN_KEY node unit-test.cjs
   if node --no-experimental-require-module -e ''; then node --no-experimental-require-module unit-test.cjs; fi
@@ -161,6 +161,7 @@ tutorial_worker() {
 @test "at SIGTERM a worker finishes its job, and gives back the rest" { scenario sigterm shared ordered span; }
 @test "a job that is on its way to a stopping worker is given back" { scenario stop_during_pop; }
 @test "only the running job of a killed worker runs again" { scenario killed_worker; }
+@test "the jobs of a worker that was killed once hold up no other" { scenario killed_busy_worker; }
 @test "a batch beyond the plan is split, and producer and worker wait at the rate limit" { scenario rate_limit; }
 @test "a revoked key is reported by worker and producer" { scenario revoked_key; }
 @test "a worker acknowledges with its next pop" { scenario acknowledges_with_pop; }
@@ -172,7 +173,9 @@ tutorial_worker() {
 @test "waiting sends share pushes in order, and a refused one fails alone" { scenario waiting_sends; }
 @test "a worker at the rate limit leaves requests for producers" { scenario spare_requests; }
 @test "a hung job fails at its time limit" { scenario time_limit; }
+@test "a handler that does not return keeps its place and its partition, and fails the health check" { scenario stuck_handlers ordered span; }
+@test "a worker warns once when a job dies without a backoff" { scenario no_backoff; }
 @test "a hung job is given back at the time limit of a stop" { scenario stop_limit; }
-@test "a job that may have killed its worker runs alone" { scenario suspects shared span; }
+@test "a job that may have killed two workers runs alone" { scenario suspects shared span; }
 @test "a handler chooses its retry time" { scenario chosen_retry_time shared span; }
 @test "workers and producers outlive a killed proxy and a killed broker" { scenario killed_service proxy broker; }

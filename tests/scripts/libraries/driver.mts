@@ -16,10 +16,19 @@ async function handle(job: Job<string>) {
   if (data === "poison" || (data === "flaky" && ++flakyRuns <= 2)) throw new Error("card declined");
   if (data === "later" && job.attempt === 1) throw new RetryLater(1);
   if (data === "hang") await new Promise(() => {});
+  if (data.startsWith("stuck")) {
+    while (!existsSync("release")) await setTimeout(20);
+    return console.log("end", data);
+  }
   do await setTimeout(20, null, { signal });
   while (data === "hold" && !existsSync("release"));
   if (data === "chain") await queen.complete(job, [{ queue: "results", data }]);
   console.log("end", data);
+}
+
+async function watchHealth() {
+  while (queen.isHealthy()) await setTimeout(100, null, { ref: false });
+  console.log("unhealthy");
 }
 
 try {
@@ -38,6 +47,7 @@ try {
     }
   } else {
     process.once("SIGTERM", () => console.log("stopping"));
+    if (timeoutSeconds) void watchHealth();
     await queen.work("jobs", handle, {
       group: "workers",
       concurrency: count,

@@ -5,7 +5,9 @@ import os
 import signal
 import sys
 import threading
+import time
 from collections import Counter
+from contextlib import suppress
 
 from queencell import AsyncQueen, Message, Queen, QueenError, RetryLater
 
@@ -28,6 +30,16 @@ def hold(job):
             say("stopping")
 
 
+def is_stuck(job):
+    return job.data.startswith("stuck") and not os.path.exists("release")
+
+
+def watch_health():
+    while queen.is_healthy():
+        time.sleep(0.1)
+    say("unhealthy")
+
+
 def begin(job):
     say(f"start {job.data}")
     runs[job.data] += 1
@@ -43,6 +55,8 @@ def handle(job):
         hold(job)
     if job.data == "hang":
         threading.Event().wait()
+    while is_stuck(job):
+        time.sleep(0.05)
     if job.data == "chain":
         queen.complete(job, [Message("results", job.data)])
     say(f"end {job.data}")
@@ -53,6 +67,9 @@ async def handle_async(job):
     await (asyncio.to_thread(hold, job) if job.data == "hold" else asyncio.sleep(0))
     if job.data == "hang":
         await asyncio.Event().wait()
+    while is_stuck(job):
+        with suppress(asyncio.CancelledError):
+            await asyncio.sleep(0.05)
     if job.data == "chain":
         await queen.complete(job, [Message("results", job.data)])
     say(f"end {job.data}")
@@ -78,6 +95,8 @@ def call(handler):
         return queen.send_many(Message("jobs", str(number)) for number in range(int(numbers[0])))
     names = ("concurrency", "lease_seconds", "timeout_seconds", "stop_timeout_seconds")
     options = {name: number for name, number in zip(names, numbers, strict=False) if number != "0"}
+    if "timeout_seconds" in options:
+        threading.Thread(target=watch_health, daemon=True).start()
     return queen.work("jobs", handler, group="workers", **options)
 
 

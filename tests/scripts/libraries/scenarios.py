@@ -9,7 +9,9 @@ Each library has a tenant of its own, and a driver program with these commands o
 
 A job is its name. "poison" always fails, "flaky" fails twice, "hold" runs until the file `release` exists, and "chain"
 is completed in a transaction that pushes to `results`. An error that ends a driver is printed as "error CODE".
-"hang" never ends, "later" asks once for a retry after a second, and "huge" is too large to send.
+"hang" never ends, "later" asks once for a retry after a second, and "huge" is too large to send. A job whose
+name begins with "stuck" is like "hold", but its handler does not react to a time limit. A worker with a time limit
+prints "unhealthy" when its health check fails.
 """
 
 import os
@@ -61,6 +63,9 @@ class Driver(subprocess.Popen):
     def prints(self, line):
         eventually(lambda: line in self.lines() or self.poll() is not None, line)
         assert line in self.lines(), f"ended without: {line}"
+
+    def logged(self, text):
+        return sum(text in line for line in self.lines())
 
     def release(self):
         (self.folder / "release").touch()
@@ -180,6 +185,19 @@ def killed_worker(trial):
     second.ends()
     assert trial.is_drained()
     equal(second.jobs("start"), ["hold"])
+
+
+def killed_busy_worker(trial):
+    """The jobs of a worker that was killed once run side by side again, and so do new ones."""
+    trial.configure(delivery="shared", retryLimit=5)
+    trial.push("hold", "hold")
+    first = trial.work(concurrency=2, lease_seconds=6)
+    eventually(lambda: len(first.jobs("start")) >= 2, "both jobs run")
+    first.kill()
+    second = trial.work(concurrency=3)
+    eventually(lambda: len(second.jobs("start")) == 2, "both jobs run again")
+    trial.push("new")
+    second.prints("end new")
 
 
 def killed_service(trial, unit):
@@ -305,13 +323,43 @@ def spare_requests(trial):
 
 def time_limit(trial):
     trial.configure(delivery="ordered", retryLimit=0)
-    trial.push("hang", "next")
+    trial.push("hold", "next")
     worker = trial.start("work", 1, 600, 2)
     worker.prints("start next")
     letters = {each["data"]: each["errorMessage"] for each in trial.call("dlq?queue=jobs")["messages"]}
-    assert "time limit" in letters["hang"]
+    assert "time limit" in letters["hold"]
     worker.terminate()
     worker.ends()
+
+
+def stuck_handlers(trial, mode):
+    def letters():
+        return len(trial.call("dlq?queue=jobs")["messages"])
+
+    trial.configure(delivery=mode, retryLimit=0)
+    trial.push("stuck1", "next", partition="a")
+    worker = trial.start("work", 2, 600, 2)
+    eventually(lambda: letters() == 1, "the first job has failed")
+    trial.push("stuck2", partition="b")
+    worker.prints("unhealthy")
+    eventually(lambda: worker.logged("hang beyond their time limit"), "the standstill is logged")
+    eventually(lambda: letters() == 2, "the second job has failed")
+    equal(worker.jobs("start"), ["stuck1", "stuck2"])
+    worker.release()
+    worker.prints("start next")
+    assert worker.lines().index("end stuck1") < worker.lines().index("start next")
+
+
+def no_backoff(trial):
+    """On a busy machine, the retries of one job can be too far apart for the warning."""
+    trial.configure(delivery="shared")
+    worker = trial.work()
+    for count in range(1, 30):
+        trial.push("poison", f"after{count}")
+        worker.prints(f"end after{count}")
+        if count > 1 and worker.logged("declare a backoff"):
+            break
+    equal(worker.logged("declare a backoff"), 1)
 
 
 def stop_limit(trial):
@@ -325,13 +373,16 @@ def stop_limit(trial):
 
 
 def suspects(trial, mode):
-    """A lease on several jobs expires, as after a crash."""
+    """Each job's lease expires twice, as after two crashes."""
     trial.configure(delivery=mode, retryLimitCounts="deliveries")
     for name in ("hold", "a", "b"):
         trial.push(name, partition=name)
-    trial.call("pop/queue/jobs?consumerGroup=workers&subscriptionMode=all&partitions=3&leaseSeconds=1")
+    query = "consumerGroup=workers&subscriptionMode=all&leaseSeconds=1&wait=true"
+    for name in ("hold", "a", "b") * 2:
+        equal(len(trial.call(f"pop/queue/jobs/partition/{name}?{query}")["messages"]), 1)
     worker = trial.work(concurrency=5)
     worker.prints("start hold")
+    assert worker.logged("runs alone")
     trial.push("new")
     assert "new" in [job["data"] for _ in range(3) for job in trial.pop()], "the worker pops beside a suspect"
     equal(worker.jobs("start"), [*worker.jobs("end"), "hold"])

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 
 /** The Java library's driver for {@code tests/scripts/libraries/scenarios.py}. */
 final class ScenarioDriver {
@@ -111,8 +112,23 @@ final class ScenarioDriver {
             System.out.println("stopping");
           };
       Runtime.getRuntime().addShutdownHook(new Thread(announceStop));
+      if (limit(seconds, 1, null) != null) {
+        Thread.ofPlatform().daemon().start(() -> watchHealth(worker));
+      }
       revoked.join();
     }
+  }
+
+  private static void watchHealth(Consumption worker) {
+    while (worker.pollFailure().isEmpty()) {
+      pauseDespiteInterrupt();
+    }
+    System.out.println("unhealthy");
+  }
+
+  private static void pauseDespiteInterrupt() {
+    var ignored = Thread.interrupted();
+    LockSupport.parkNanos(50_000_000);
   }
 
   private void handle(Message<String> job) throws InterruptedException {
@@ -126,6 +142,9 @@ final class ScenarioDriver {
     }
     while (name.equals("hang") || (name.equals("hold") && !Files.exists(Path.of("release")))) {
       Thread.sleep(50);
+    }
+    while (name.startsWith("stuck") && !Files.exists(Path.of("release"))) {
+      pauseDespiteInterrupt();
     }
     System.out.println("end " + name);
   }
