@@ -214,6 +214,19 @@ sandbox_of() { run as_up "ACCOUNT_UID=$EUID; build_unit $1; add_settings $1; san
   [[ -z $(remedy user@1000.service/queencell.slice) && $(remedy session-3.scope) == *'systemd-run --user --scope' ]]
 }
 
+@test "a unit that can't start names SELinux only where it enforces" {
+  fake systemd-run <<<'exit 1'
+  fake getenforce <<<'echo Enforcing'
+  run as_up 'start_unit state'
+  exits 1
+  has 'SELinux is enforcing'
+  has '--cap cgroup'
+  fake getenforce <<<'echo Permissive'
+  run as_up 'start_unit state'
+  has 'could not start it'
+  lacks SELinux
+}
+
 @test "no secret is ever an argument or in an environment" {
   run as_up 'QUEENCELL_HOME="$QUEENCELL_HOME"; ACCOUNT_UID=$EUID ACCOUNT_GID=$(id -g); make_secrets; for unit in "${UNITS[@]}"; do start_unit $unit; done'
   exits 0

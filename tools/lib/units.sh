@@ -228,7 +228,14 @@ start_unit() {
   add_settings "$1"
   choose_held_port "$1"
   STARTED_UNITS+=("$1")
-  "${BACKEND}_start" "$1" || die_with_log "could not start it" "$log" "$(cell_command logs "$1")"
+  "${BACKEND}_start" "$1" || die_with_log "could not start it$(selinux_hint)" "$log" "$(cell_command logs "$1")"
+}
+
+# selinux_hint: the usual policies let systemd neither run programs in a user's folders nor write logs there.
+selinux_hint() {
+  if [[ $BACKEND == systemd && $(getenforce 2>/dev/null || cat /sys/fs/selinux/enforce 2>/dev/null || true) == @(Enforcing|1) ]]; then
+    printf '; SELinux is enforcing, and may deny systemd the files of the home (see ausearch -m avc); --cap cgroup runs the cell without systemd'
+  fi
 }
 
 # await_unit NAME: until it is well; a process that ends or is started again meanwhile has failed.
@@ -239,7 +246,7 @@ await_unit() {
     wait_until $((2000 * PATIENCE)) exit_is_known "$1" || true
     how="the process ended ($("${BACKEND}_exit" "$1"))"
   fi
-  die_with_log "$how" "$(unit_log "$1")" "$(cell_command logs "$1")"
+  die_with_log "$how$(selinux_hint)" "$(unit_log "$1")" "$(cell_command logs "$1")"
 }
 
 # A supervisor notes how its process ended a moment after the process is gone.
