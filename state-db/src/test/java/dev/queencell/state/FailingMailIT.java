@@ -56,7 +56,7 @@ class FailingMailIT {
         List.of(
             "550 5.1.1 <sender@5.7.1.test> unknown",
             "450 4.1.2 domain not found",
-            "550 no such user")) {
+            "550 Postfach unbekannt")) {
       signUp("stranger" + attempts + "@new.test", reply);
       assertEquals(
           0, afterAttempts(++attempts).body().get("consecutive_failures").intValue(), reply);
@@ -68,7 +68,7 @@ class FailingMailIT {
         List.of(
             "554 5.7.1 access denied",
             "421 shutting down",
-            "550 relay not permitted",
+            "550 5.7.1 no such user may relay",
             "550 no such user")) {
       signUp("stranger" + attempts + "@new.test", reply);
       afterAttempts(++attempts);
@@ -76,7 +76,8 @@ class FailingMailIT {
     var health = afterAttempts(attempts);
     assertEquals(3, health.body().get("consecutive_failures").intValue());
     assertEquals(
-        "the SMTP server refuses the mail: 550 relay not permitted", health.text("last_error"));
+        "the SMTP server refuses the mail: 550 5.7.1 no such user may relay",
+        health.text("last_error"));
   }
 
   @Test
@@ -114,8 +115,8 @@ class FailingMailIT {
         List.of(
             Map.of(".", "550 5.4.5 over today's quota"),
             Map.of("RCPT", "451 too many messages this hour"),
-            Map.of("RCPT", "550 log in first"),
-            Map.of("RCPT", "550 5.1.1 sender address rejected: user unknown"))) {
+            Map.of("RCPT", "554 log in first"),
+            Map.of("RCPT", "550 5.1.0 sender address rejected: user unknown"))) {
       assertEquals("retrying", mailStatus());
       retry(replies);
       var health = afterAttempts(++attempts).body();

@@ -39,22 +39,15 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
   /** A server that rejects a mail may quote the link in it. */
   private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{16,}");
 
-  /** A reply may quote the recipient, whose words a stranger chooses. */
-  private static final Pattern ADDRESS = Pattern.compile("\\S*@\\S*");
-
   /**
-   * Replies to RCPT that blame the recipient: by an enhanced status code (RFC 3463) for its address
-   * or mailbox, or else in the usual words. Servers report a bad sender in the same way.
+   * Replies to RCPT that blame the recipient. The enhanced status code decides (RFC 3463): the
+   * destination's address, its mailbox, or the command's syntax. Without one, the reply codes for a
+   * mailbox or its name do (RFC 5321).
    */
   private static final Pattern BAD_RECIPIENT =
       Pattern.compile(
-          "(?i)(?!421|.*\\bsender\\b)\\d{3}[ -]"
-              + "([45]\\.(1\\.([1-46]|10)|2\\.[12])\\b"
-              + "|(?![45]\\.[37]\\.).*\\b("
-              + "(no such|unknown|invalid|bad|unroute?able) (user|mailbox|recipient|address|domain)"
-              + "|(user|mailbox|recipient|address|domain) (is )?"
-              + "(unknown|unavailable|full|busy|not found|does not exist)"
-              + "|fully-qualified address))");
+          "(?!421)\\d{3}[ -][45]\\.(1\\.([1-46]|10)|2\\.[12]|5\\.2)\\b"
+              + "|(450|501|550|551|553)\\b(?![ -][45]\\.\\d+\\.\\d)");
 
   private static final int DETAIL_CHARS_MAX = 300;
 
@@ -71,7 +64,7 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
         error instanceof AddressException
             || (error instanceof SMTPAddressFailedException
                 && cause != Cause.LOGIN
-                && BAD_RECIPIENT.matcher(ADDRESS.matcher(line).replaceAll("")).lookingAt());
+                && BAD_RECIPIENT.matcher(line).lookingAt());
     return new Failure(
         ofRecipient && cause == Cause.REFUSED ? Cause.REJECTED : cause, detail, ofRecipient);
   }
