@@ -151,8 +151,29 @@ class BillingIT {
             + client.get("/api/cp/usage?after=" + first.text("next_after")).text("csv");
     assertEquals(3, csv.lines().count(), csv);
     assertTrue(csv.contains(",gone,\"'=1+1;'@a,\"\"b\",gone," + gone + ",pro,2"), csv);
-    assertTrue(csv.contains("Z,7,1,70,5,0,0,0,0,\r\n"), csv);
+    assertTrue(csv.contains("Z,7,1,70,5,0,0,0,0,,pro:"), csv);
     assertEquals(1, client.get("/api/cp/usage?month=2020-01").text("csv").lines().count());
+  }
+
+  @Test
+  void theExportCountsEachDayForThePlanAtItsEnd() throws Exception {
+    var cluster = state.tenant("acme");
+    client.put("/api/cp/clusters/" + cluster + "/plan", "{\"plan\": \"free\"}");
+    state.execute(
+        """
+        UPDATE queen_proxy.clusters SET created_at = '2024-02-03 23:00Z';
+        INSERT INTO queen_proxy.operations (at, cluster_id, actor, action, meta)
+        SELECT at::timestamptz, '%s', 'control_plane', 'plan_assigned', jsonb_build_object('from', code)
+        FROM (VALUES ('2024-02-10 12:00Z', 'dev'), ('2024-02-20 00:00Z', 'pro'),
+                     ('2024-02-28 08:00Z', 'dev'), ('2024-04-01 00:00Z', 'free')) AS changes (at, code)
+        """
+            .formatted(cluster));
+
+    var february = client.get("/api/cp/usage?month=2024-02").text("csv");
+    assertTrue(february.contains(cluster + ",free,"), february);
+    assertTrue(february.endsWith(",\"dev:15 pro:10 free:2\"\r\n"), february);
+    var march = client.get("/api/cp/usage?month=2024-03").text("csv");
+    assertTrue(march.endsWith(",free:31\r\n"), march);
   }
 
   @Test

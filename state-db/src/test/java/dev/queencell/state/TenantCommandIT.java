@@ -385,7 +385,7 @@ class TenantCommandIT {
     assertTrue(run("find", slug).out().contains("ann@acme.test"));
     var csv = run("export").out();
     assertTrue(
-        csv.contains(",\"ann@acme.test\"\r\n") && csv.contains(",\"eve@other.test\"\r\n"), csv);
+        csv.contains(",\"ann@acme.test\",") && csv.contains(",\"eve@other.test\","), csv);
   }
 
   private String status() {

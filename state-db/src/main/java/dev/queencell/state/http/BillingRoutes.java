@@ -44,7 +44,8 @@ record BillingRoutes(TransactionRunner transactions) {
           "refusals",
           "stored_byte_hours",
           "stored_bytes_peak",
-          "billing_contacts");
+          "billing_contacts",
+          "plan_days");
 
   /**
    * The start of what a spreadsheet runs as a formula. Where the list separator is a semicolon, a

@@ -10,8 +10,8 @@ WHERE c.tenant_id = ?
 ON CONFLICT (id) DO NOTHING;
 
 -- name: clusters_of_month
--- Walks both primary keys upwards from an id, for one page each. The plan is the one at the month's end: the first
--- change after the month (operations_cluster) names it.
+-- Walks both primary keys upwards from an id, for one page each. The plan at an instant is the one that the next
+-- change (operations_plan) replaced. A month, and each UTC day on which the cluster existed, has the plan of its end.
 WITH m AS (
   SELECT ?1::date::timestamp AT TIME ZONE 'UTC' AS begins_at,
          (?1::date + interval '1 month') AT TIME ZONE 'UTC' AS ends_at
@@ -19,7 +19,7 @@ WITH m AS (
   (SELECT id, (SELECT slug FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant,
           (SELECT name FROM queen_proxy.tenants WHERE id = c.tenant_id) AS tenant_name, slug AS cluster,
           (SELECT code FROM queen_proxy.plans WHERE id = c.plan_id) AS plan, NULL::timestamptz AS deleted_at,
-          tenant_id, NULL::text[] AS billing_contacts
+          tenant_id, NULL::text[] AS billing_contacts, created_at
    FROM queen_proxy.clusters c
    WHERE id > ?2::uuid
      AND (created_at < (SELECT ends_at FROM m)
@@ -27,7 +27,7 @@ WITH m AS (
    ORDER BY id
    LIMIT ?3)
   UNION ALL
-  (SELECT id, tenant_slug, tenant_name, slug, plan_code, deleted_at, NULL, billing_contacts
+  (SELECT id, tenant_slug, tenant_name, slug, plan_code, deleted_at, NULL, billing_contacts, created_at
    FROM queen_proxy.deleted_clusters c
    WHERE id > ?2::uuid
      AND ((coalesce(created_at < (SELECT ends_at FROM m), true) AND deleted_at >= (SELECT begins_at FROM m))
@@ -38,11 +38,19 @@ WITH m AS (
   LIMIT ?3
 )
 SELECT c.id AS cluster_id, c.tenant, c.tenant_name, c.cluster, c.tenant_id, c.billing_contacts,
-       coalesce((SELECT meta ->> 'from' FROM queen_proxy.operations
-                 WHERE cluster_id = c.id AND at >= m.ends_at AND action = 'plan_assigned'
-                 ORDER BY at LIMIT 1), c.plan) AS plan,
+       coalesce(changes.replaced[width_bucket(m.ends_at - interval '1 microsecond', changes.times) + 1], c.plan) AS plan,
+       (SELECT string_agg(code || ':' || days, ' ' ORDER BY since)
+        FROM (SELECT coalesce(changes.replaced[width_bucket(day + interval '86399.999999 seconds', changes.times) + 1], c.plan) AS code,
+                     count(*) AS days, min(day) AS since
+              FROM generate_series(m.begins_at, least(m.ends_at - interval '1 microsecond', c.deleted_at, now()), '24 hours') AS day
+              WHERE c.created_at IS NULL OR c.created_at < day + interval '24 hours'
+              GROUP BY 1) AS of_plan) AS plan_days,
        to_char(c.deleted_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS deleted_at
-FROM page AS c, m
+FROM page AS c, m, LATERAL (
+  SELECT array_agg(at ORDER BY at) AS times, array_agg(meta ->> 'from' ORDER BY at) AS replaced
+  FROM queen_proxy.operations
+  WHERE cluster_id = c.id AND at >= m.begins_at AND action = 'plan_assigned'
+) AS changes
 ORDER BY c.id;
 
 -- name: use_of_cluster
