@@ -121,6 +121,14 @@ is_restored() {
   grep -q 'is valid until 2' "$CELL_HOME/log/proxy.log"
 }
 
+@test "status shows the mode that the proxy is in, whatever up was given" {
+  is_shadowed() { [[ $(at_proxy /healthz) == *'"enforce":false'* ]]; }
+  "$ROOT/tools/tenant.sh" --home "$CELL_HOME" enforce off
+  eventually 30 is_shadowed
+  run kit status
+  has 'shadow: requests over a limit are counted and allowed'
+}
+
 @test "queue.sh trusts the certificate that it is given, and no unknown one" {
   run "$ROOT/tools/queue.sh" --home "$CELL_HOME" --cluster acme --key-file <(echo "$KEY") --ca-file "$FOLDER/cert.pem" list
   exits 0

@@ -169,13 +169,13 @@ public final class ProxyMain implements AutoCloseable {
     int waitingClients = accepted.size();
     tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
     // Last, so that its health answer also says that the tenants' port serves.
-    startAdminAndWarmUp(config, metrics, tls, waitingClients);
+    startAdminAndWarmUp(config, metrics, tls, edge.enforcement, waitingClients);
   }
 
   private void startAdminAndWarmUp(
-      ProxyConfig config, EdgeMetrics metrics, Tls tls, int waitingClients) {
+      ProxyConfig config, EdgeMetrics metrics, Tls tls, Enforcement enforcement, int waitingClients) {
     var warmUp = opened(new WarmUp(config.warmUpMs()));
-    var api = new AdminApi(metrics, tls, BuildIdentity.read(), warmUp);
+    var api = new AdminApi(metrics, tls, BuildIdentity.read(), warmUp, enforcement::isOn);
     admin = opened(api.start(config.adminHost(), config.adminPort()));
     warmUp.start(0, () -> waitingClients + metrics.requestCount(), new ProxyWarmUp(config));
   }

@@ -44,7 +44,8 @@ final class HttpHealth implements AutoCloseable {
                   "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
       return health
           .with(Ages.of(json), Clocks.of(json, Clocks.SYSTEM_RULES))
-          .withWarming(json.path("warming").asBoolean(false));
+          .withWarming(json.path("warming").asBoolean(false))
+          .withEnforcing(json.path("enforce").booleanValueOpt().orElse(null));
     } catch (IOException e) {
       return Health.unwell("no response (%s)".formatted(e.getClass().getSimpleName()));
     } catch (InterruptedException e) {

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -64,7 +65,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
           caps(),
           processes,
           home.port("proxy_admin"),
-          home.get("ENFORCE").equals("1"),
+          isEnforcing(processes),
           pg.get(),
           home.get("PG_MODE"),
           statePg.get(),
@@ -76,6 +77,15 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
     } catch (ExecutionException e) {
       throw new IllegalStateException(e.getCause().getMessage(), e.getCause());
     }
+  }
+
+  /** The proxy's word, because the tenant state and its own settings override the home's option. */
+  private boolean isEnforcing(List<UnitStatus> processes) {
+    return processes.stream()
+        .map(unit -> unit.health().isEnforcing())
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(home.get("ENFORCE").equals("1"));
   }
 
   /** With TLS the admin port answers: the certificate need not name this machine. */

@@ -9,13 +9,16 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.function.BooleanSupplier;
 
 /**
  * The proxy's own numbers, on a port that tenants must not reach.
  *
  * @param tls of the tenants' port; null without TLS
+ * @param enforces whether plan limits are enforced now
  */
-public record AdminApi(EdgeMetrics metrics, Tls tls, BuildIdentity identity, WarmUp warmUp) {
+public record AdminApi(
+    EdgeMetrics metrics, Tls tls, BuildIdentity identity, WarmUp warmUp, BooleanSupplier enforces) {
   private static final long STOP_TIMEOUT_MS = 1_000;
   private static final String PROMETHEUS_TEXT = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -44,6 +47,7 @@ public record AdminApi(EdgeMetrics metrics, Tls tls, BuildIdentity identity, War
   private void health(Context ctx) throws IOException {
     var health = warmUp.addTo(Json.object()).put("status", "ok");
     health.put("version", identity.version()).put("commit", identity.commit());
+    health.put("enforce", enforces.getAsBoolean());
     if (tls != null) {
       health.put("certificateNotAfter", tls.notAfter().toString()).put("tlsLibrary", tls.library());
     }
