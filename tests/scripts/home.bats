@@ -211,3 +211,12 @@ former_cell() {
   cmp "$FOLDER/before" "$FOLDER/home/cell.env"
   [[ $(<"$FOLDER/home/secrets/pg-external-password") == former && ! -e $FOLDER/home/unfinished-up ]]
 }
+
+@test "an operator's account that state-db did not confirm is not called refused" {
+  mkdir "$FOLDER/secrets"
+  echo sesame >"$FOLDER/secrets/operator-password"
+  run kit_shell "QUEENCELL_HOME='$FOLDER' QUEENCELL_CELL_SLUG=one; tell_state() { HTTP_STATUS=0 HTTP_BODY=''; }; step account make_operator"
+  exits 0
+  has 'state-db did not respond'
+  lacks refused
+}

@@ -77,8 +77,20 @@ check_network() {
   fi
 }
 
-# tell_state METHOD PATH BODY: a call with the admin token.
-tell_state() { http "$1" "$QUEENCELL_PORT_STATE" "$2" "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" "$3"; }
+# tell_state METHOD PATH BODY: a call with the admin token. A JVM that has just started gets as long as for its start.
+tell_state() {
+  local HTTP_TIMEOUT_S=$((UNIT_READY_DEADLINE_MS / 1000))
+  http "$1" "$QUEENCELL_PORT_STATE" "$2" "x-queen-cp-token: $(secret_text "$QUEENCELL_ADMIN_TOKEN_FILE")" "$3"
+}
+
+# state_failure: what became of the last tell_state.
+state_failure() {
+  if ((HTTP_STATUS == 0)); then
+    printf 'state-db did not respond (on a slow machine, raise QUEENCELL_PATIENCE)'
+  else
+    printf 'state-db returned %s %s' "$HTTP_STATUS" "${HTTP_BODY:0:200}"
+  fi
+}
 
 # register_cell: other machines may share an external tenant state, so there the broker joins a known cell.
 register_cell() {
@@ -90,7 +102,7 @@ register_cell() {
     tell_state POST /api/cp/cells "{\"slug\":\"$QUEENCELL_CELL_SLUG\",\"base_url\":\"$QUEENCELL_BROKER_URL\"${alone:+,\"standby_urls\":[]}}"
   fi
   if [[ $HTTP_STATUS != 20[01] ]]; then
-    die_with_log "state-db returned $HTTP_STATUS ${HTTP_BODY:0:200}" "$(unit_log state)" "$(cell_command logs state)"
+    die_with_log "$(state_failure)" "$(unit_log state)" "$(cell_command logs state)"
   fi
   rm -f -- "$(restored_mark)"
 }

@@ -303,9 +303,12 @@ make_operator() {
     QUEENCELL_OPERATOR='' QUEENCELL_OPERATOR_PASSWORD_FILE='' STEP_NOTE="$OPERATOR_EMAIL is disabled"
   elif [[ $HTTP_STATUS == 200 ]]; then
     QUEENCELL_OPERATOR=$OPERATOR_EMAIL QUEENCELL_OPERATOR_PASSWORD_FILE=$file STEP_NOTE=$OPERATOR_EMAIL
-  else
+  elif [[ $HTTP_STATUS == 4* ]]; then
     QUEENCELL_OPERATOR='' QUEENCELL_OPERATOR_PASSWORD_FILE='' STEP_NOTE=refused
-    note "$OPERATOR_EMAIL did not get the password in $file: state-db returned $HTTP_STATUS ${HTTP_BODY:0:200}"
+    note "$OPERATOR_EMAIL did not get the password in $file: $(state_failure)"
+  else
+    STEP_NOTE='not confirmed'
+    note "$OPERATOR_EMAIL may lack the password in $file until the next down and up: $(state_failure)"
   fi
   write_cell_env
 }
