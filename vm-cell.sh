@@ -48,7 +48,7 @@ Options
   --force            even during a measurement, which invalidates its results         (up, down)
   --rate N           messages per second                    (try; default 1000)
   --seconds N        length of ramp-up, and of measurement  (try; default 20)
-  --purge            remove the data too                    (down)
+  --purge            delete all tenants, messages, secrets  (down; take a backup first)
   --json             print JSON                             (status)
   --follow           keep printing                          (logs)
   --version          the release of these scripts; status shows that of the running cell

@@ -172,6 +172,25 @@ teardown() {
   exits 4
 }
 
+@test "--pg system takes the version of the cell's data, and the newest only for a new cell" {
+  local places=$FOLDER/versions data=$FOLDER/versions/home/pg major
+  for major in 91 92; do
+    mkdir -p "$places/$major/bin"
+    printf '#!/bin/sh\necho "postgres (PostgreSQL) %s.1"\n' "$major" | tee "$places/$major/bin/initdb" >"$places/$major/bin/postgres"
+  done
+  mkdir -p "$data"
+  chmod -R a+rx "$places"
+  find="QUEENCELL_HOME='$places/home' QUEENCELL_PG_MODE=system QUEENCELL_POSTGRES_FOLDER='$places'; find_account; find_system_postgres; echo \"\$QUEENCELL_PG_BIN\""
+  [[ $(kit_shell "$find") == "$places/92/bin" ]]
+  echo 91 >"$data/PG_VERSION"
+  [[ $(kit_shell "$find") == "$places/91/bin" ]]
+  echo 90 >"$data/PG_VERSION"
+  run kit_shell "$find"
+  exits 1
+  has 'was created by PostgreSQL 90, which is not installed'
+  lacks purge
+}
+
 @test "an up that fails is not remembered: the settings are those from before it, or none" {
   OWN_HOME=$FOLDER/forgotten
   run own up --port-base "$BASE" --cell-cpus 1 --cell-mem 1 --pg postgres://u:p@127.0.0.1:1/db

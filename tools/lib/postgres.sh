@@ -149,21 +149,40 @@ libpq_url() {
   printf '%s' "${url#jdbc:}"
 }
 
-# The newest of PATH and of the folders where distributions keep them side by side.
+# data_major: the major version of PostgreSQL that created the cell's own databases; empty for a new cell.
+data_major() {
+  local name
+  for name in $(cell_units); do
+    if [[ $name == *pg && -f $QUEENCELL_HOME/$name/PG_VERSION ]]; then
+      printf '%s' "$(<"$QUEENCELL_HOME/$name/PG_VERSION")"
+      return 0
+    fi
+  done
+}
+
+# find_system_postgres: the version of the cell's data, or the newest for a new cell. Looks where the cell found
+# it last, on PATH, and in the folders where distributions keep several versions.
 find_system_postgres() {
-  local bin major best=0 seen='' on_path
-  on_path=$(command -v postgres || true)
-  for bin in "${on_path%/postgres}" "${QUEENCELL_POSTGRES_FOLDER:-/usr/lib/postgresql}"/*/bin /usr/pgsql-*/bin; do
+  local bin major best=0 seen='' wanted last='' closed=''
+  local -a on_path
+  mapfile -t on_path < <(type -aP postgres || true)
+  wanted=$(data_major)
+  if [[ $(setting_of "$(settings_before)" PG_MODE) == system ]]; then last=${QUEENCELL_PG_BIN:-}; fi
+  for bin in "$last" "${on_path[@]%/postgres}" "${QUEENCELL_POSTGRES_FOLDER:-/usr/lib/postgresql}"/*/bin /usr/pgsql-*/bin; do
     if [[ -z $bin || ! -x $bin/postgres || ! -x $bin/initdb ]]; then continue; fi
     major=0
     if [[ $("$bin/postgres" --version 2>/dev/null) =~ \)\ ([0-9]+) ]]; then major=${BASH_REMATCH[1]}; fi
     if [[ " $seen " != *" $major "* ]]; then seen+=" $major"; fi
-    if ((major > best)); then best=$major QUEENCELL_PG_BIN=$bin; fi
+    if [[ $major != "${wanted:-$major}" ]] || ((major <= best)); then continue; fi
+    if as_account "$bin/postgres" --version >/dev/null 2>&1; then best=$major QUEENCELL_PG_BIN=$bin; else closed=$bin; fi
   done
+  if [[ -n $closed ]] && ((best < PG_MAJOR_MIN)); then die "the services' user '$ACCOUNT' can't run $closed/postgres"; fi
+  if [[ -n $wanted ]] && ((best == 0)); then
+    die "the data in $QUEENCELL_HOME was created by PostgreSQL $wanted, which is not installed${seen:+ (found only$seen)}; install it, and then see docs/operators/postgresql-upgrade.md to change the version"
+  fi
   if ((best < PG_MAJOR_MIN)); then
     die "--pg system needs PostgreSQL $PG_MAJOR_MIN or newer with postgres and initdb${seen:+; found only$seen}; install one (package postgresql-$PG_MAJOR_MIN or newer) or use --pg embedded"
   fi
-  if ! as_account "$QUEENCELL_PG_BIN/postgres" --version >/dev/null 2>&1; then die "the services' user '$ACCOUNT' can't run $QUEENCELL_PG_BIN/postgres"; fi
 }
 
 # clear_stale_pid NAME: so that a server starts again after a power cut, see stale-pid.sh.

@@ -30,7 +30,7 @@ resume_restore() {
     variable=OPT_${SETTING_NAMES[i]}
     if [[ -z ${!variable:-} ]]; then printf -v "$variable" '%s' "${SETTING_VALUES[i]}"; fi
   done
-  note "the restore from $OPT_RESTORE is unfinished, and begins again; to abandon it: $(cell_command down --purge)"
+  note "the restore from $OPT_RESTORE is unfinished, and begins again; the backup is only read; to abandon the restore and delete this home: $(cell_command down --purge)"
 }
 
 # check_restore: a restore never replaces data.

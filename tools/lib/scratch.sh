@@ -46,7 +46,7 @@ copy_live_plans() {
 
 remove_scratch_cell() {
   if [[ -e $SCRATCH_HOME/up ]]; then
-    say "the scratch cell is still up; remove it with: $(cell_command down --purge)"
+    say "the scratch cell is still up; delete it and its test data with: $(cell_command down --purge)"
   else
     rm -rf -- "$SCRATCH_HOME"
   fi

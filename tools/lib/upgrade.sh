@@ -21,6 +21,8 @@ begin_upgrade() {
 
 # check_upgrade: sets begin_upgrade's `changes` to the migrations that the new jars bring.
 check_upgrade() {
+  local name
+  local -a embedded=()
   if [[ -e $(way_back)/restoring ]]; then die "a rollback was interrupted; finish it with: $(cell_command rollback)"; fi
   # With the former jars still in place, the former release may have stored more since the copy.
   if same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/broker.jar && same_file {"$(way_back)","$QUEENCELL_HOME/lib"}/state-db.jar; then
@@ -28,7 +30,12 @@ check_upgrade() {
   fi
   if [[ ! -f $QUEENCELL_HOME/cell.env || -z $(newer_jars) ]]; then return 0; fi
   if [[ ! -d $QUEENCELL_HOME/pg && ! -d $QUEENCELL_HOME/statepg && ! -f $QUEENCELL_HOME/lib/broker.jar ]]; then return 0; fi
-  if ! changes=$(tools_jar upgrade --home "$QUEENCELL_HOME" --broker "$(jar_path broker)" --state "$(jar_path state-db)" 2>&1); then
+  for name in pg statepg; do
+    if [[ -s $QUEENCELL_HOME/$name/PG_VERSION && ${QUEENCELL_PG_MODE:-} != system && $(pg_get "${name^^}" MODE) != external ]]; then
+      embedded+=(--embedded "$QUEENCELL_HOME/$name")
+    fi
+  done
+  if ! changes=$(tools_jar upgrade --home "$QUEENCELL_HOME" "${embedded[@]}" --broker "$(jar_path broker)" --state "$(jar_path state-db)" 2>&1); then
     if [[ -d $(way_back) ]]; then changes+=", or undo its unfinished upgrade with: $(cell_command rollback)"; fi
     die "${changes#cell.jar upgrade: }"
   fi

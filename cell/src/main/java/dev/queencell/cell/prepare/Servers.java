@@ -63,7 +63,7 @@ record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan pla
             List.of(url.substring(url.lastIndexOf('/') + 1)),
             SMALL_WAL_FILES);
       } else {
-        requireRelease(cluster);
+        requireRelease(cluster.data(), major);
       }
       cluster.configure(settings(unit, cluster));
     } catch (IOException | IllegalStateException e) {
@@ -99,13 +99,14 @@ record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan pla
   }
 
   /** A data directory opens only with the release that made it. */
-  private void requireRelease(PostgresCluster cluster) throws IOException {
-    var made = Files.readString(cluster.data().resolve("PG_VERSION")).strip();
+  static void requireRelease(Path data, int major) throws IOException {
+    var made = Files.readString(data.resolve("PG_VERSION")).strip();
     if (!made.equals(Integer.toString(major))) {
       throw new IllegalArgumentException(
-          ("the data in %s was created by PostgreSQL %s and this cell would run %d; use the"
-                  + " --pg that it was created with, or remove the data with down --purge")
-              .formatted(cluster.data(), made, major));
+          ("the data in %1$s was created by PostgreSQL %2$s and this cell would run %3$d; run it with"
+                  + " PostgreSQL %2$s installed and --pg system, and then see"
+                  + " docs/operators/postgresql-upgrade.md to change the version")
+              .formatted(data, made, major));
     }
   }
 }

@@ -1,9 +1,11 @@
 package dev.queencell.cell.prepare;
 
 import dev.queencell.cell.output.Subcommand;
+import dev.queencell.cell.postgres.PostgresBinaries;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.zip.ZipException;
 import picocli.CommandLine.Command;
@@ -27,8 +29,17 @@ public final class UpgradeCommand extends Subcommand implements Callable<Void> {
   @Option(names = "--state", required = true, paramLabel = "JAR", description = "is to run")
   private Path state;
 
+  @Option(
+      names = "--embedded",
+      paramLabel = "DIR",
+      description = "a data directory that the PostgreSQL of this jar is to open")
+  private List<Path> embedded = List.of();
+
   @Override
   public Void call() throws IOException {
+    for (var data : embedded) {
+      Servers.requireRelease(data, PostgresBinaries.packagedMajor());
+    }
     print(
         changes("messages", "broker.jar", Release.read(broker))
             + changes("tenant state", "state-db.jar", Release.read(state)));
