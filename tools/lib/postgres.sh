@@ -216,6 +216,23 @@ query_database() {
     <<<"${3:-}$(<"$QUEENCELL_ROOT/tools/lib/sql/$2.sql")"
 }
 
+# present_password NAME: the file in which PostgresCluster.java keeps the password that the server has.
+present_password() { printf '%s/%s/queencell.password' "$QUEENCELL_HOME" "$1"; }
+
+# set_database_passwords: of the cell's own servers, which run. A data directory without the file of its present password
+# may have a hash of one SCRAM iteration, which some clients refuse, so its password is set again.
+set_database_passwords() {
+  local name said
+  local -a stale=()
+  for name in $(cell_units); do
+    if [[ $name != *pg ]]; then continue; fi
+    if [[ ! -s $(present_password "$name") || $(secret_text "$(present_password "$name")") != "$(secret_text "$(secret_file "$name-password")")" ]]; then stale+=("$name"); fi
+  done
+  if ((${#stale[@]} == 0)); then return 0; fi
+  # A server that takes no writes may still serve with the password that it has.
+  if said=$(cell_jar pg password --home "$QUEENCELL_HOME" "${stale[@]}" 2>&1); then say "set the password of ${stale[*]}"; else note "${said#cell.jar*: }"; fi
+}
+
 # create_pgss: the extension's view in the messages' database, for PGSS=1.
 create_pgss() {
   local out

@@ -202,6 +202,7 @@ bring_up() {
     */external) step 'start queencell-pg' start_all pg ;;
     *) step 'start queencell-pg and queencell-statepg' start_all pg statepg ;;
   esac
+  set_database_passwords
   if [[ -n ${OPT_RESTORE:-} ]]; then
     step 'restore the dumps' restore_dumps
     step 'check what was restored' check_restored

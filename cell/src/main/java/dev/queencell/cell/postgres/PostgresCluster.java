@@ -1,21 +1,26 @@
 package dev.queencell.cell.postgres;
 
+import dev.queencell.cell.home.PasswordFile;
 import dev.queencell.cell.process.Command;
 import dev.queencell.cell.process.ServiceUser;
 import dev.queencell.cell.process.Trees;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
+import org.postgresql.PGConnection;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A data directory: made by {@code initdb}, set up by one file of settings of our own.
@@ -34,20 +39,17 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
   /** Our settings; it is included last, so that it wins over {@code postgresql.conf}. */
   static final String SETTINGS_FILE = "queencell.conf";
 
+  /**
+   * The superuser's present password, with which a new one is set. It lies in the data directory so
+   * that every copy of the data has the password that opens it.
+   */
+  private static final String PASSWORD_FILE = "queencell.password";
+
   private static final String VERSION_FILE = "PG_VERSION";
   private static final String UNFINISHED = ".initialising";
   private static final Duration INITDB_DEADLINE = Duration.ofMinutes(2);
   private static final int FIRST_WITH_BUILTIN_LOCALE = 17;
-  private static final int FIRST_WITH_SCRAM_ITERATIONS = 16;
   private static final int NAME_LENGTH_MAX = 63;
-
-  /**
-   * The kit's passwords. Their 256 random bits need no slow hash, which each login would repeat.
-   */
-  private static final Pattern RANDOM_PASSWORD = Pattern.compile("[0-9a-f]{64}");
-
-  /** PostgreSQL's default. */
-  private static final String ITERATIONS_OF_LATER_PASSWORDS = "scram_iterations = 4096\n";
 
   /** Whether the data directory has been initialised. */
   public boolean exists() {
@@ -89,19 +91,14 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
           binaries.major() >= FIRST_WITH_BUILTIN_LOCALE
               ? List.of("--locale=C", "--locale-provider=builtin", "--builtin-locale=C.UTF-8")
               : List.of("--locale=C.UTF-8"));
-      boolean hashesOnce =
-          binaries.major() >= FIRST_WITH_SCRAM_ITERATIONS
-              && RANDOM_PASSWORD.matcher(password).matches();
-      if (hashesOnce) {
-        initdb.add("--set=scram_iterations=1");
-      }
       initdb.addAll(List.of(initdbOptions));
       Command.run(initdb, "", INITDB_DEADLINE);
       Files.writeString(
           unfinished.resolve("postgresql.conf"),
-          (hashesOnce ? ITERATIONS_OF_LATER_PASSWORDS : "") + "include '" + SETTINGS_FILE + "'\n",
+          "include '" + SETTINGS_FILE + "'\n",
           StandardOpenOption.APPEND);
       writePrivately(unfinished.resolve(SETTINGS_FILE), "");
+      writePrivately(unfinished.resolve(PASSWORD_FILE), password + "\n");
       for (var database : databases) {
         createDatabase(unfinished, database);
       }
@@ -164,12 +161,45 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
       text.append(name).append(" = ").append(quoted(settings.get(name))).append('\n');
     }
     try {
-      var next = data.resolve(SETTINGS_FILE + ".next");
-      writePrivately(next, text.toString());
-      Files.move(next, data.resolve(SETTINGS_FILE), StandardCopyOption.ATOMIC_MOVE);
+      replace(SETTINGS_FILE, text.toString());
     } catch (IOException e) {
       throw new IllegalStateException("can't write the settings of " + data + ": " + e, e);
     }
+  }
+
+  /**
+   * Gives the superuser of the running server a password, hashed with the driver's default of SCRAM
+   * iterations. Can be repeated after an interruption.
+   *
+   * @param source names the server and its superuser, and has the new password
+   */
+  public void setPassword(PGSimpleDataSource source) throws IOException, SQLException {
+    var password = source.getPassword();
+    try (var session = connectWithPresentPassword(source);
+        var statement = session.createStatement()) {
+      // A synchronous standby may be away.
+      statement.execute("SET synchronous_commit = local");
+      session
+          .unwrap(PGConnection.class)
+          .alterUserPassword(source.getUser(), password.toCharArray(), "scram-sha-256");
+    }
+    replace(PASSWORD_FILE, password + "\n");
+  }
+
+  private Connection connectWithPresentPassword(PGSimpleDataSource source)
+      throws IOException, SQLException {
+    try {
+      return source.getConnection(source.getUser(), PasswordFile.read(data.resolve(PASSWORD_FILE)));
+    } catch (NoSuchFileException | SQLException e) {
+      // The server may have the new password already.
+      return source.getConnection();
+    }
+  }
+
+  private void replace(String file, String text) throws IOException {
+    var next = data.resolve(file + ".next");
+    writePrivately(next, text);
+    Files.move(next, data.resolve(file), StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** Those of the settings that this version of PostgreSQL does not know; it would not start. */

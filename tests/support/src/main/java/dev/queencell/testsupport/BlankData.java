@@ -25,7 +25,9 @@ record BlankData(Path data, String password, OrphanGuard guard) {
       var guard = OrphanGuard.start(user, "rm -rf -- \"$1\"\n", List.of(folder.toString()));
       var password = (UUID.randomUUID().toString() + UUID.randomUUID()).replace("-", "");
       var cluster = new PostgresCluster(PostgresBinaries.install(), user, folder.resolve("data"));
-      cluster.initialise(PostgresServer.USER, password, List.of(), "--no-sync");
+      // Tests log in thousands of times, and a random password needs no slow hash.
+      cluster.initialise(
+          PostgresServer.USER, password, List.of(), "--no-sync", "--set=scram_iterations=1");
       return new BlankData(cluster.data(), password, guard);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

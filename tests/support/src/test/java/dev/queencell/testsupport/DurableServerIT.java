@@ -46,9 +46,6 @@ class DurableServerIT {
       }
       assertEquals("UTF8", text(connection, "SHOW server_encoding"));
       assertEquals("scram-sha-256", text(connection, "SHOW password_encryption"));
-      var verifier = "SELECT split_part(rolpassword, ':', 1) FROM pg_authid WHERE rolname = user";
-      assertEquals("SCRAM-SHA-256$1", text(connection, verifier));
-      assertEquals("4096", text(connection, "SHOW scram_iterations"));
     }
   }
 
