@@ -10,7 +10,7 @@ Usage: vm-cell.sh try|up|down|rollback|status|logs|psql [OPTIONS]
   try      up (a new cell gets 1 CPU and 4 GiB), create tenants, run one measurement, print the verdict
            and the console's URL; takes the options of up; exit 3 when the verdict is FAIL
   up       build what is missing, start the five processes under one cap, return when they serve;
-           on a cell that is up: change only what differs (caps, --enforce, settings, jars),
+           on a cell that is up: change only what differs (caps, --enforce, settings, secrets, jars),
            while the tenants' port stays open
   down     stop them in reverse order; the data stays
   rollback after a failed upgrade: restore the data from before it, for the previous release
@@ -39,7 +39,7 @@ Options
   --cell NAME        a new cell's name in the tenant state                       (up; default bench)
   --replace-brokers  unregister the cell's other brokers                         (up)
   --restore DIR      create a cell from a backup (docs/operators/backup.md)      (up)
-  --without-key      restore even if some payloads can't be decrypted            (up)
+  --without-key      start even if some payloads can't be decrypted              (up)
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
   --build|--no-build always or never build the jars         (up; default: when older than the sources)

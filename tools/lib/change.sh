@@ -10,15 +10,21 @@ change_running_cell() {
   local changed=''
   refuse_what_needs_a_restart
   adopt_applied_settings
+  # Before anything stops, so that a refusal leaves the cell running with its key.
+  if was_applied queue-key; then check_queue_key; fi
   if [[ -n $(newer_jars) ]]; then
-    change_release
+    restart_cell "the jars of $(newer_jars)differ from those that run" 'stop the former release'
+    return
+  fi
+  if [[ -n $(changed_secrets) ]]; then
+    restart_cell "the secrets $(changed_secrets)have changed, so the cell restarts" 'stop the processes'
     return
   fi
   start_what_is_down
   if needs_smaller_plan; then
     # First, because a wrong setting is undone there and leaves the cell running.
     change_settings
-    shrink_cell
+    restart_cell "heaps and buffers are too large for $OPT_CELL_MEM GiB, so the cell restarts with smaller ones" 'stop the processes'
     return
   fi
   change_caps
@@ -48,11 +54,12 @@ refuse_what_needs_a_restart() {
   fi
 }
 
-# same_pg KEY OPTION: whether the option means the server that this cell already uses.
+# same_pg KEY OPTION: whether the option means the server and the password that this cell already uses.
 same_pg() (
-  mode=$(pg_get "$1" MODE) url=$(pg_get "$1" JDBC_URL)
+  mode=$(pg_get "$1" MODE) url=$(pg_get "$1" JDBC_URL) password=$1_EXTERNAL_PASSWORD
   "parse_${1,,}" "$2"
   describe_pg "$1"
+  if [[ -v $password && ${!password} != "$(secret_text "$(pg_get "$1" PASSWORD_FILE)" 2>/dev/null)" ]]; then return 1; fi
   [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
 )
 
@@ -90,14 +97,6 @@ exceeds_asked_memory() {
   ((asked > 0 && $(thousandths "$gib") > asked))
 }
 
-# shrink_cell: the cap is lowered while the processes are stopped.
-shrink_cell() {
-  refuse_during_point
-  say "heaps and buffers are too large for $OPT_CELL_MEM GiB, so the cell restarts with smaller ones"
-  PGSS=$QUEENCELL_PGSS take_settings
-  bring_up stop_all_units 'stop the processes'
-}
-
 change_caps() {
   local cpus mem
   cpus=$(plain_number "${OPT_CELL_CPUS:-$QUEENCELL_CELL_CPUS}") mem=$(plain_number "${OPT_CELL_MEM:-$QUEENCELL_CELL_MEM}")
@@ -131,12 +130,13 @@ change_settings() {
   RESTARTED_UNITS=() STARTED_UNITS=() changed=1
 }
 
-# change_release: as `down` and `up`, but for the tenants' port. begin_upgrade stops the cell once nothing is refused.
-change_release() {
+# restart_cell WHY STEP-TITLE: as `down` and `up`, but for the tenants' port. begin_upgrade stops the cell once nothing is
+# refused, and new caps apply while it is stopped.
+restart_cell() {
   refuse_during_point
-  say "the jars of $(newer_jars)differ from those that run"
+  say "$1"
   PGSS=$QUEENCELL_PGSS take_settings
-  bring_up stop_all_units 'stop the former release'
+  bring_up stop_all_units "$2"
 }
 
 # stop_all_units STEP-TITLE

@@ -133,13 +133,10 @@ check_restored() {
   elif [[ -f $OPT_RESTORE/conf/broker.local.env && $(text_of "$OPT_RESTORE/conf/broker.local.env") == *ENCRYPTION_KEY* ]]; then
     sealed=anywhere
   fi
-  build_unit broker
-  add_settings broker
-  said=$(
-    pass_environment "${UNIT_ENV[@]}"
-    as_account "${WITH_ENVIRONMENT[@]}" "$JAVA" "${CELL_JVM[@]}" --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=$QUEENCELL_HOME/run/broker.tmp" \
-      -cp "$QUEENCELL_HOME/lib/broker.jar" dev.queencell.broker.RestoreCheck "$sealed" 2>&1 9>&-
-  ) || die "$said"
+  said=$(examine_messages "$sealed") || case $? in
+    "$LACKS_KEY") die "$said; set their encryption key in the new home's conf/broker.local.env, or accept their loss with --without-key" ;;
+    *) die "$said" ;;
+  esac
   STEP_NOTE="$tenants tenants, ${said##*$'\n'}"
 }
 

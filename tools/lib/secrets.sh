@@ -1,8 +1,11 @@
 # The cell's secrets: made at random by the first `up`, a file each, readable by the services' user and
-# nobody else.
+# nobody else. docs/operators/secrets.md says what replacing each one ends.
 
 SECRET_NAMES=(admin-token edge-token session-secret sqs-secret pg-password statepg-password operator-password)
 SECRET_BYTES=32
+# Exit statuses of RestoreCheck.java.
+LACKS_KEY=3
+LACKS_SCHEMA=4
 
 secret_file() { printf '%s/secrets/%s' "$QUEENCELL_HOME" "$1"; }
 
@@ -40,7 +43,34 @@ write_secret() {
 
 random_secret() { od -An -v -tx1 -N "$SECRET_BYTES" /dev/urandom | tr -d ' \n'; }
 
-# make_secrets: writes the ones that are missing; those that exist stay, since databases know them.
+# applied_secrets: the file with the checksums of the secrets that the services last started with.
+applied_secrets() { printf '%s/conf/secrets.unit.applied' "$QUEENCELL_HOME"; }
+
+secret_sums() (cd -- "$QUEENCELL_HOME/secrets" && { sha256sum -- "${SECRET_NAMES[@]}" queue-key {pg,statepg}-external-password 2>/dev/null || true; })
+
+keep_applied_secrets() { secret_sums | write_file "$(applied_secrets)" 0600; }
+
+was_applied() { [[ -e $(applied_secrets) && $(<"$(applied_secrets)")$'\n' == *" $1"$'\n'* ]]; }
+
+# changed_secrets: the names of those that were changed, added or removed since then, with a blank after each.
+changed_secrets() {
+  if [[ -e $(applied_secrets) ]]; then secret_sums | sort - "$(applied_secrets)" | uniq -u | cut -d ' ' -f 3 | sort -u | tr '\n' ' '; fi
+}
+
+# refuse_lost_secrets: a new one in their place would lock out the tenants, or the cell itself.
+refuse_lost_secrets() {
+  local name
+  if [[ ! -s $(secret_file sqs-secret) ]] && was_applied sqs-secret; then
+    die "$(secret_file sqs-secret) is missing, and all SQS credentials are derived from it; copy it from a backup, or write a new one to revoke them all (docs/operators/secrets.md)"
+  fi
+  for name in pg statepg; do
+    if [[ ! -s $(secret_file "$name-password") && -f $QUEENCELL_HOME/$name/PG_VERSION && ! -s $(present_password "$name") && $(pg_get "${name^^}" MODE) != external ]]; then
+      die "$(secret_file "$name-password") is missing, and only it opens the database in $QUEENCELL_HOME/$name; copy it from a backup"
+    fi
+  done
+}
+
+# make_secrets: writes the ones that are missing.
 make_secrets() {
   local name file
   for name in "${SECRET_NAMES[@]}"; do
@@ -48,6 +78,38 @@ make_secrets() {
     if [[ ! -s $file ]]; then random_secret | write_secret "$file"; fi
     own "$file"
   done
+}
+
+# examine_messages ignored|usual|anywhere: runs RestoreCheck.java with the broker's settings.
+examine_messages() (
+  # A server that runs has not got a changed password yet.
+  if [[ $QUEENCELL_PG_MODE != external && -s $(present_password pg) ]]; then QUEENCELL_PG_PASSWORD_FILE=$(present_password pg); fi
+  build_unit broker
+  # The broker takes former keys only beside a present one.
+  if [[ ! -s $(secret_file queue-key) ]]; then UNIT_ENV+=("QUEENCELL_QUEUE_KEY=$(random_secret)"); fi
+  add_settings broker
+  pass_environment "${UNIT_ENV[@]}"
+  as_account "${WITH_ENVIRONMENT[@]}" "$JAVA" "${CELL_JVM[@]}" --enable-native-access=ALL-UNNAMED "-Djava.io.tmpdir=$QUEENCELL_HOME/run/broker.tmp" \
+    -cp "$QUEENCELL_HOME/lib/broker.jar" dev.queencell.broker.RestoreCheck "$1" 2>&1 9>&-
+)
+
+# check_queue_key: for a database that runs and may hold messages. Without the key that sealed them, consumers would get ciphertext.
+check_queue_key() {
+  if [[ -n ${OPT_WITHOUT_KEY:-} ]]; then return 0; fi
+  if was_applied queue-key; then
+    if [[ $(changed_secrets) == *queue-key* ]]; then step 'check the messages, since secrets/queue-key has changed' require_keys anywhere; fi
+  elif [[ ! -s $(secret_file queue-key) && $QUEENCELL_PG_MODE != external ]]; then
+    step 'check the messages, since secrets/queue-key is missing' require_keys usual
+  fi
+}
+
+require_keys() {
+  local said
+  said=$(examine_messages "$1") || case $? in
+    "$LACKS_SCHEMA") ;;
+    "$LACKS_KEY") die "$said; copy secrets/queue-key from a backup, or keep it as a former key (docs/operators/secrets.md); --without-key accepts that consumers get ciphertext" ;;
+    *) die "$said" ;;
+  esac
 }
 
 # make_queue_key: all brokers of a database need the same key. So a home makes none for an existing server that

@@ -80,6 +80,7 @@ ensure_up() {
   if [[ -d $(unfinished_up) ]]; then step 'stop what an unfinished up had started' stop_unfinished_up; fi
   resume_restore
   if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
+  refuse_lost_secrets
   if [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; then
     change_running_cell
   else
@@ -103,7 +104,6 @@ check_up_options() {
     wrong_use "--cell-mem is '$OPT_CELL_MEM'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"
   case $OPT_ENFORCE in '' | 0 | 1) ;; *) wrong_use "--enforce is '$OPT_ENFORCE'; it takes 0 (only count requests over a limit) or 1 (refuse them)" ;; esac
   case $OPT_CAP in '' | auto | systemd | cgroup | none) ;; *) wrong_use "--cap is '$OPT_CAP'; it takes auto, systemd, cgroup or none" ;; esac
-  if [[ -n ${OPT_WITHOUT_KEY:-} && -z ${OPT_RESTORE:-} ]]; then wrong_use '--without-key requires --restore'; fi
   case ${PGSS:-0} in 0 | 1) ;; *) wrong_use "PGSS is '$PGSS'; it takes 0 or 1" ;; esac
   if [[ -n $OPT_PG ]]; then (parse_pg "$OPT_PG") || exit 2; fi
   if [[ -n $OPT_STATE_PG ]]; then (parse_statepg "$OPT_STATE_PG") || exit 2; fi
@@ -166,6 +166,8 @@ take_settings() {
 # bring_up [STOP]: STOP is the function that stops a cell that is up.
 # shellcheck disable=SC2120 # change.sh passes it
 bring_up() {
+  local is_new=''
+  if [[ ! -f $QUEENCELL_HOME/pg/PG_VERSION && $QUEENCELL_PG_MODE != external ]]; then is_new=1; fi
   if [[ -n ${OPT_RESTORE:-} ]]; then mark_unfinished_restore; fi
   check_network
   # An interrupted rollback has emptied a data folder, and begin_upgrade says so.
@@ -191,7 +193,6 @@ bring_up() {
     step "check the tenant state's PostgreSQL" await_prepared "$(quoted psql -U "$QUEENCELL_STATEPG_USER" "$(libpq_url STATEPG)")"
   fi
   step 'prepare the databases' await_prepared
-  make_queue_key
   step 'apply the cap' take_cap
   exec {PREPARING}<&-
   QUEENCELL_PLANNED_CPUS=$QUEENCELL_CELL_CPUS QUEENCELL_PLANNED_MEM=$QUEENCELL_CELL_MEM
@@ -207,7 +208,11 @@ bring_up() {
     step 'restore the dumps' restore_dumps
     step 'check what was restored' check_restored
     end_restore
+  elif [[ -z $is_new ]]; then
+    check_queue_key
   fi
+  make_queue_key
+  keep_applied_secrets
   if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
   start_state_and_broker
   step 'register the cell' register_cell

@@ -12,7 +12,7 @@ import java.sql.SQLException;
 import java.util.Locale;
 
 /**
- * Examines a restored database before a broker serves it, with that broker's settings. A broker
+ * Examines a database before a broker serves it, after a restore or with another key. A broker
  * would make a missing schema anew, and would hand out payloads that it can't open as envelopes.
  * The backup may be of any release, so only tables that all releases have are read. Changes
  * nothing.
@@ -30,6 +30,20 @@ public final class RestoreCheck {
     ANYWHERE
   }
 
+  /** A finding that the scripts tell from other failures by the exit status. */
+  private static final class Unfit extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+    private static final int LACKS_KEY = 3;
+    private static final int LACKS_SCHEMA = 4;
+
+    private final int status;
+
+    Unfit(int status, String why) {
+      super(why);
+      this.status = status;
+    }
+  }
+
   private RestoreCheck() {}
 
   /** Prints what the database holds, or why it must not be served. Takes a {@link Sealed}. */
@@ -45,7 +59,7 @@ public final class RestoreCheck {
       }
     } catch (IllegalStateException | SQLException e) {
       System.err.println(e.getMessage());
-      System.exit(1);
+      System.exit(e instanceof Unfit unfit ? unfit.status : 1);
     }
   }
 
@@ -55,8 +69,8 @@ public final class RestoreCheck {
     var tx = new Tx(session, SQL);
     if (!tx.holds("restore/has_table", "queen.flyway_schema_history")
         || !tx.holds("restore/has_rows")) {
-      throw new IllegalStateException(
-          "the backup of pg has no messages: the schema queen or its rows are missing");
+      throw new Unfit(
+          Unfit.LACKS_SCHEMA, "the backup of pg has no messages: the schema queen or its rows are missing");
     }
     if (sealed != Sealed.IGNORED) {
       var queues = sealed == Sealed.ANYWHERE;
@@ -82,11 +96,8 @@ public final class RestoreCheck {
     var place =
         StoredPayloads.first(session, query, cipher::lacksKeyOf, row -> row.getString("place"));
     if (place.isPresent()) {
-      throw new IllegalStateException(
-          place.get()
-              + " has payloads that no configured key decrypts; set their encryption key in"
-              + " the new home's conf/broker.local.env, or accept their loss with"
-              + " --without-key");
+      throw new Unfit(
+          Unfit.LACKS_KEY, place.get() + " has payloads that no configured key decrypts");
     }
   }
 }
