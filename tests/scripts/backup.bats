@@ -37,10 +37,8 @@ take() { acme "pop/queue/q$BATS_TEST_NUMBER?autoAck=true&batch=$1" | grep -o '"d
 
 # page HEADING…: runs the commands below these headings.
 page() {
-  local heading commands=''
-  for heading in "$@"; do
-    commands+=$(awk -v h="## $heading" '/^## / {on = $0 == h} /^```/ {code = !code; next} on && code' "$ROOT/docs/operators/backup.md")$'\n'
-  done
+  local commands
+  commands=$(commands_of backup.md "$@")
   (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP NEW_HOME=$OWN_HOME PORT_BASE=$(free_port_base) \
     bash -euc "${commands/vm-cell.sh up/vm-cell.sh up --no-build --cap none}" 3>&-)
 }
@@ -103,8 +101,7 @@ is_restored() {
   has 'has payloads that no configured key decrypts'
 
   rm "$OWN_HOME/conf/broker.local.env"
-  # shellcheck disable=SC2016 # text for another shell
-  fake pg_restore <<<'kill -KILL "$PPID"'
+  fake pg_restore <<<"kill -KILL \"\$(<'$OWN_HOME/.lock')\"; exit 1"
   run own up
   exits 137
   rm "$FAKES/pg_restore"

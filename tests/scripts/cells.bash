@@ -53,6 +53,14 @@ free_port_base() {
   done
 }
 
+# commands_of PAGE HEADING…: the code below these headings of a page of the operator's manual.
+commands_of() {
+  local heading
+  for heading in "${@:2}"; do
+    awk -v h="## $heading" '/^## / {on = $0 == h} /^```/ {code = !code; next} on && code' "$ROOT/docs/operators/$1"
+  done
+}
+
 pid_of() { head -n 1 "${2:-$CELL_HOME}/run/$1.pid"; }
 pid_changed() { local pid && pid=$(pid_of "$1" 2>/dev/null) && [[ -n $pid && $pid != "$2" ]]; }
 

@@ -114,12 +114,26 @@ restore_dumps() {
   tell_progress size_text "$QUEENCELL_HOME"
   for name in pg statepg; do
     if [[ ! -e $OPT_RESTORE/$name.dump ]]; then continue; fi
-    PGPASSWORD=$(secret_text "$(secret_file "$name-password")") pg_restore --single-transaction --no-owner --no-privileges \
-      --username "$PG_ROLE" --dbname "$(libpq_url "${name^^}")" <"$OPT_RESTORE/$name.dump" >"$log" 2>&1 9>&- ||
+    restore_dump "$name" >"$log" 2>&1 9>&- ||
       die_with_log "$OPT_RESTORE/$name.dump can't be restored" "$log" less
     STEP_NOTE+="${STEP_NOTE:+ }$name.dump"
   done
 }
+
+# restore_dump NAME: another server's dump may ask for lz4, which the embedded server lacks. Its columns then keep the
+# default compression.
+restore_dump() (
+  local tables
+  local -a restore=(pg_restore --no-owner --no-privileges) into=(--single-transaction --username "$PG_ROLE" --dbname "$(libpq_url "${1^^}")")
+  PGPASSWORD=$(secret_text "$(secret_file "$1-password")")
+  export PGPASSWORD
+  tables=$("${restore[@]}" --section pre-data --file - <"$OPT_RESTORE/$1.dump") || exit
+  if [[ $QUEENCELL_PG_MODE == embedded && $tables == *' SET COMPRESSION lz4;'* ]]; then
+    psql --no-psqlrc --quiet --set ON_ERROR_STOP=1 "${into[@]}" --file - <<<"${tables// SET COMPRESSION lz4;/ SET COMPRESSION default;}" || exit
+    restore+=(--section data --section post-data)
+  fi
+  "${restore[@]}" "${into[@]}" <"$OPT_RESTORE/$1.dump"
+)
 
 # check_restored: a service would make a missing schema anew, and the cell would be healthy and empty.
 check_restored() {
