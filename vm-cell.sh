@@ -39,6 +39,7 @@ Options
   --cell NAME        a new cell's name in the tenant state                       (up; default bench)
   --replace-brokers  unregister the cell's other brokers                         (up)
   --restore DIR      create a cell from a backup (docs/operators/backup.md)      (up)
+  --source-of UUID   with --restore: start only a broker, for tenant.sh restore  (up)
   --without-key      start even if some payloads can't be decrypted              (up)
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
@@ -73,7 +74,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= without-key port-base= build no-build no-way-back warm force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= source-of= without-key port-base= build no-build no-way-back warm force' ;;
     down) names='purge force' ;;
     rollback) ;;
     status) names=json ;;

@@ -79,6 +79,10 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     move a cluster with all its data; its requests wait during the last
                                     part of the copy, for at most N seconds (default 300, up to 3600);
                                     each earlier pass may take ten times as long
+  restore CLUSTER BACKUP [--as SLUG] [--scratch DIR] [--cell-cpus N] [--cell-mem G] [--without-key]
+          [--secret-file FILE]      fill a new cluster of the same tenant (default CLUSTER-restored) with
+                                    what the backup holds of CLUSTER; a scratch cell in DIR (default: the
+                                    home), with 1 CPU and 2 GiB, reads the backup; FILE is as for cell
   purge SLUG --yes                  refuse a tenant's requests, and delete all its messages
   delete SLUG --yes [--force]       purge a tenant, then delete it; --force skips the purge
 
@@ -104,7 +108,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= keep-passwords new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= scratch= as= cell-cpus= cell-mem= without-key keep-passwords new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2
@@ -120,5 +124,10 @@ token=$(secret_file admin-token)
 if [[ ! -r $token ]]; then die "can't read $token; only the user that the cell runs as, and root, can"; fi
 # The address in the SQS command that is printed with a new key.
 export QUEENCELL_PROXY_URL
-exec "$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx128m -cp "$jar" dev.queencell.state.cli.TenantCommand \
-  --state-url "$QUEENCELL_STATE_URL" --admin-token-file "$token" "${words[@]}"
+TENANT_COMMAND=("$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx128m -cp "$jar" dev.queencell.state.cli.TenantCommand
+  --state-url "$QUEENCELL_STATE_URL" --admin-token-file "$token")
+if [[ ${words[0]} == restore ]]; then
+  restore_cluster "${words[@]:1}"
+  exit
+fi
+exec "${TENANT_COMMAND[@]}" "${words[@]}"

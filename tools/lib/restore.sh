@@ -5,7 +5,7 @@
 # folder holds the call's options and the files that were copied to conf/. Any `up` that finds the folder
 # restores again from the beginning.
 
-RESTORE_OPTIONS=(RESTORE WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE CAP PG LISTEN LISTEN_BROKER TLS_CERT TLS_KEY NO_TLS)
+RESTORE_OPTIONS=(RESTORE SOURCE_OF WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE CAP PG LISTEN LISTEN_BROKER TLS_CERT TLS_KEY NO_TLS)
 # What a cell takes from the backup's cell.env, unless an option says otherwise.
 RESTORED_SETTINGS=(CELL_SLUG CELL_CPUS CELL_MEM ENFORCE CAP_WANTED PORT_BASE LISTEN LISTEN_BROKER TLS_CERT TLS_KEY)
 
@@ -76,6 +76,7 @@ restore_files() {
   for file in "$OPT_RESTORE"/conf/*; do
     if [[ -f $file && ${file##*/} != @(*.plan.env|*.jvm|*.unit.*|cgroup.join) ]]; then restore_conf "$file"; fi
   done
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then keep_only_keys; fi
   check_settings
   for name in pg statepg; do
     if [[ -e $OPT_RESTORE/$name.dump ]]; then continue; fi

@@ -22,6 +22,7 @@ CELL_ENV_KEYS=(HOME "${CELL_ENV_STATE[@]}" JDK SERVICE_USER)
 
 cmd_up() {
   ensure_up
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then return 0; fi
   say ''
   show_summary
 }
@@ -104,6 +105,7 @@ check_up_options() {
     wrong_use "--cell-mem is '$OPT_CELL_MEM'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"
   case $OPT_ENFORCE in '' | 0 | 1) ;; *) wrong_use "--enforce is '$OPT_ENFORCE'; it takes 0 (only count requests over a limit) or 1 (refuse them)" ;; esac
   case $OPT_CAP in '' | auto | systemd | cgroup | none) ;; *) wrong_use "--cap is '$OPT_CAP'; it takes auto, systemd, cgroup or none" ;; esac
+  if [[ -n ${OPT_SOURCE_OF:-} && (-z ${OPT_RESTORE:-} || ! $OPT_SOURCE_OF =~ ^[0-9a-f-]{36}$) ]]; then wrong_use '--source-of takes a UUID, and requires --restore'; fi
   case ${PGSS:-0} in 0 | 1) ;; *) wrong_use "PGSS is '$PGSS'; it takes 0 or 1" ;; esac
   if [[ -n $OPT_PG ]]; then (parse_pg "$OPT_PG") || exit 2; fi
   if [[ -n $OPT_STATE_PG ]]; then (parse_statepg "$OPT_STATE_PG") || exit 2; fi
@@ -214,11 +216,20 @@ bring_up() {
   make_queue_key
   keep_applied_secrets
   if [[ $QUEENCELL_PGSS == 1 ]]; then step 'add pg_stat_statements' create_pgss; fi
+  start_services
+  remove_mark "$(unfinished_up)"
+}
+
+start_services() {
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then
+    step 'prepare the cluster for its copy' detach_cluster
+    step 'start queencell-broker' start_all broker
+    return
+  fi
   start_state_and_broker
   step 'register the cell' register_cell
   step 'create the operator'\''s account' make_operator
   step 'start queencell-proxy' start_all proxy
-  remove_mark "$(unfinished_up)"
 }
 
 start_state_and_broker() {

@@ -141,9 +141,18 @@ final class Move implements AutoCloseable {
     return found;
   }
 
+  /** The number of the tenant's last move in this cell, or 0. */
+  long lastId() {
+    return last.move();
+  }
+
+  boolean holdsData() throws SQLException {
+    return storedRows.exist();
+  }
+
   void expect() throws SQLException {
     require(last.move() < id || is(EXPECTED));
-    if (storedRows.exist()) {
+    if (holdsData()) {
       throw refusal("its database holds data of the cluster already");
     }
     become(EXPECTED);

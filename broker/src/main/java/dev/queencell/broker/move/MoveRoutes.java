@@ -101,6 +101,7 @@ public final class MoveRoutes {
     var answer = Json.object();
     try (var move = new Move(term, calls.shares().pace, onMoved, tenant, id)) {
       switch (step) {
+        case "inspect" -> answer.put("lastMove", move.lastId()).put("holdsData", move.holdsData());
         case "describe" ->
             answer
                 .put("layout", move.layout())

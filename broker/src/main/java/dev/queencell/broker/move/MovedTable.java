@@ -100,7 +100,7 @@ record MovedTable(TenantTable stored) {
     return TimeColumns.shifted(name(), column);
   }
 
-  /** The SQL values of an arriving row, with this cell's numbers. */
+  /** The SQL values of an arriving row, with this cell's numbers and the session's tenant. */
   String renumbered() {
     return stored.columns().stream().map(this::renumbered).collect(Collectors.joining(", "));
   }
@@ -109,6 +109,7 @@ record MovedTable(TenantTable stored) {
     var number = SQL.named("copy/new_number");
     return switch (column) {
       case "id" -> NUMBERED.contains(name()) ? number.formatted(name(), column) : column;
+      case "tenant" -> SQL.named("copy/new_tenant");
       case "queue_id" -> number.formatted("queues", column);
       case "group_id" -> number.formatted("groups", column);
       case "partition_id" ->

@@ -56,6 +56,9 @@ INSERT INTO new_%1$s SELECT id, ? + row_number() OVER (ORDER BY id) FROM in_%1$s
 -- name: new_number
 coalesce((SELECT n.id FROM new_%s n WHERE n.former = t.%s), 0)
 
+-- name: new_tenant
+current_setting('queen.tenant')::uuid
+
 -- name: new_uuid
 coalesce((SELECT n.uuid FROM new_partitions n
           WHERE n.former = ('x' || right(replace(t.partition_id::text, '-', ''), 15))::bit(60)::bigint

@@ -38,6 +38,7 @@ import tools.jackson.databind.node.ObjectNode;
       PeopleCommands.DeleteUser.class,
       PeopleCommands.Operator.class,
       PeopleCommands.ResetSecondFactor.class,
+      RestoreCommand.class,
       UsageExport.class,
       PlanCommands.Plans.class,
       PlanCommands.Define.class,

@@ -13,6 +13,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -33,13 +34,22 @@ final class MoveCalls implements AutoCloseable {
   private static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
 
   private final Cells.Cell cell;
-  private final Moves.Move move;
+  private final UUID tenant;
+  private final long id;
+  private final int maxSeconds;
   private final BlockingClient http = new BlockingClient(Duration.ofSeconds(2));
   private String ownerUrl;
 
-  MoveCalls(Cells.Cell cell, Moves.Move move) {
+  /**
+   * @param tenant the cluster's namespace in that cell's broker
+   * @param id of the move
+   * @param maxSeconds for the copy during which the cluster is shut out
+   */
+  MoveCalls(Cells.Cell cell, UUID tenant, long id, int maxSeconds) {
     this.cell = cell;
-    this.move = move;
+    this.tenant = tenant;
+    this.id = id;
+    this.maxSeconds = maxSeconds;
   }
 
   JsonNode take(String step) throws IOException {
@@ -72,7 +82,7 @@ final class MoveCalls implements AutoCloseable {
 
   /** The same for the other rows of a cluster that is shut out, but for its history. */
   ObjectNode copyRest(MoveCalls target, String after) throws IOException {
-    return copy(target, "rest", after, Duration.ofSeconds(move.maxSeconds()));
+    return copy(target, "rest", after, Duration.ofSeconds(maxSeconds));
   }
 
   /** The same for the history; the target stores it only once. */
@@ -81,7 +91,7 @@ final class MoveCalls implements AutoCloseable {
   }
 
   private Duration paced() {
-    return Duration.ofSeconds((long) PACED_FACTOR * move.maxSeconds());
+    return Duration.ofSeconds((long) PACED_FACTOR * maxSeconds);
   }
 
   private ObjectNode copy(MoveCalls target, String part, String after, Duration timeout)
@@ -109,7 +119,7 @@ final class MoveCalls implements AutoCloseable {
   /** Only the deferred records of a spool are counted by tenant. */
   private boolean mayHoldPushes(JsonNode spool) {
     var deferred = spool.path("deferred");
-    return deferred.has(move.brokerTenantUuid().toString())
+    return deferred.has(tenant.toString())
         || spool.path("pending").asLong(1)
             > deferred.valueStream().mapToLong(JsonNode::asLong).sum();
   }
@@ -117,14 +127,14 @@ final class MoveCalls implements AutoCloseable {
   boolean hasEphemeralQueues() throws IOException {
     var list =
         request(owner() + "/api/v1/ephemeral/queues")
-            .header("x-queen-tenant", move.brokerTenantUuid().toString());
+            .header("x-queen-tenant", tenant.toString());
     return !json(send(list)).path("queues").isEmpty();
   }
 
   private HttpRequest.Builder step(String step, String query) throws IOException {
     return request(
             "%s/internal/api/moves/%s?tenant=%s&move=%d%s"
-                .formatted(owner(), step, move.brokerTenantUuid(), move.id(), query))
+                .formatted(owner(), step, tenant, id, query))
         .timeout(STEP_TIMEOUT);
   }
 

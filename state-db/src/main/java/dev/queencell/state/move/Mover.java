@@ -220,6 +220,7 @@ public final class Mover {
   }
 
   private MoveCalls calls(String cell, Move move) {
-    return new MoveCalls(transactions.read(tx -> Cells.resolve(tx, cell)), move);
+    var resolved = transactions.read(tx -> Cells.resolve(tx, cell));
+    return new MoveCalls(resolved, move.brokerTenantUuid(), move.id(), move.maxSeconds());
   }
 }

@@ -1,0 +1,142 @@
+#!/usr/bin/env bats
+# The manual's commands that restore one cluster, replace the secrets and upgrade PostgreSQL, in this order on one cell.
+# Needs PostgreSQL 18's programs on PATH or in QUEENCELL_PG_PROGRAMS. With an older version's in
+# QUEENCELL_OLD_PG_PROGRAMS, the cell begins on that version.
+
+load kit
+load cells
+load quick-java
+
+setup_file() {
+  load kit
+  load cells
+  need_jars_built
+  BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR open_folder
+  export FOLDER CELL_HOME="$FOLDER/a cell" QUEENCELL_AOT=0 KEY PATH=${QUEENCELL_PG_PROGRAMS:+$QUEENCELL_PG_PROGRAMS:}$PATH
+  local -a options=(--port-base "$(free_port_base)" --cap none --cell-cpus 1 --cell-mem 1)
+  if [[ -n ${QUEENCELL_OLD_PG_PROGRAMS:-} ]]; then
+    PATH=$QUEENCELL_OLD_PG_PROGRAMS:$PATH QUEENCELL_POSTGRES_FOLDER=/nonexistent kit up "${options[@]}" --pg system
+  else
+    copy_home "$CELL_HOME"
+    kit up "${options[@]}"
+  fi
+  KEY=$(tenant create acme --plan bench --email ann@acme.test | grep -om 1 'qk_[A-Za-z0-9_-]*')
+}
+
+teardown_file() {
+  load kit
+  load cells
+  kit down --purge >/dev/null 2>&1 || true
+}
+
+setup() { BACKUP=$FOLDER/backups/$BATS_TEST_NUMBER; }
+
+tenant() { "$ROOT/tools/tenant.sh" --home "$CELL_HOME" "$@" 3>&-; }
+api() { curl -sS --noproxy '*' -H "Host: ${CLUSTER:-acme}.localhost" -H "Authorization: Bearer $KEY" "$(setting QUEENCELL_PROXY_URL)/api/v1/$1" "${@:2}"; }
+push() { api push -d "{\"items\":[{\"queue\":\"$1\",\"payload\":\"$2\"}]}"; }
+take() { api "pop/queue/$1?autoAck=true&batch=${2:-10}" | jq -r '[.messages[].data] | join(" ")'; }
+encrypt() { api configure -d "{\"queue\":\"$1\",\"options\":{\"encryptionEnabled\":true}}"; }
+sql() { PGPASSWORD=$(<"$CELL_HOME/secrets/pg-password") psql -XAt -U queencell -d "$(setting QUEENCELL_PG_JDBC_URL | cut -d : -f 2-)" -c "$1"; }
+need_programs() { if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi; }
+
+# follow COMMANDS: runs them as the manual's reader does.
+follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded bash -euc "${1//vm-cell.sh up/vm-cell.sh up --no-build}" 3>&-); }
+
+@test "a deleted queue comes back in a new cluster beside its original, whose data stays" {
+  need_programs
+  encrypt orders
+  push orders read && push orders unread
+  [[ $(take orders 1) == read ]]
+  push jobs bad
+  api ack -d "$(api pop/queue/jobs | jq '.messages[0] | {transactionId, partitionId, leaseId, status: "dlq"}')"
+  api kv/shop/colour -X PUT -d '{"value":"at backup time","forever":true}'
+  api timers -d '{"operations":[{"op":"schedule","queue":"reports","timerKey":"often","cron":"* * * * *","payload":"MQ=="}]}'
+  follow "$(commands_of backup.md 'Begin a backup' Dump)"
+  api resources/queues/orders -X DELETE
+  api kv/shop/colour -X PUT -d '{"value":"later","forever":true}'
+  # What a run that was killed leaves.
+  mkdir -p "$CELL_HOME"/scratch-restore/{secrets,pg/base}
+
+  run follow "$(commands_of backup.md 'Restore one cluster')"
+  exits 0
+  has 'acme-restored holds the backup of acme'
+  lacks 'register the cell'
+  [[ ! -e $CELL_HOME/scratch-restore ]]
+  [[ $(api kv/shop/colour) == *later* && $(api dlq) == *bad* ]]
+
+  CLUSTER=acme-restored KEY=$(grep -om 1 'qk_[A-Za-z0-9_-]*' <<<"$output")
+  [[ $(take orders) == unread ]]
+  [[ $(api kv/shop/colour) == *'at backup time'* && $(api dlq) == *bad* ]]
+  [[ $(push orders new) == *push_blocked* ]]
+  [[ $(sql "SELECT count(*) FROM queen.entries WHERE kind = 'schedules' AND attributes::jsonb @> '{\"blocked\":true,\"runs\":0}'") == 1 ]]
+  [[ $(tenant members acme-restored) == *ann@acme.test*admin* ]]
+}
+
+# bats test_tags=breadth
+@test "a restore overwrites nothing, and goes on where another was cut off" {
+  need_programs
+  push kept one
+  follow "$(commands_of backup.md 'Begin a backup' Dump)"
+  other=$(tenant create acme --cluster other --plan bench | grep -om 1 'qk_[A-Za-z0-9_-]*')
+  CLUSTER=other KEY=$other push mine stays
+  run tenant restore acme "$BACKUP" --as other
+  exits 1
+  has 'holds data of the cluster already'
+  [[ $(CLUSTER=other KEY=$other take mine) == stays ]]
+
+  other=$(tenant create acme --cluster again --plan bench | grep -om 1 'qk_[A-Za-z0-9_-]*')
+  step="$(setting QUEENCELL_BROKER_URL)/internal/api/moves/%s?move=1&tenant=$(tenant show acme --json | jq -r '.clusters[] | select(.slug == "again") | .broker_tenant_uuid')"
+  curl -fsS --noproxy '*' -X POST "${step/\%s/describe}" | curl -fsS --noproxy '*' --json @- "${step/\%s/expect}"
+  tenant restore acme "$BACKUP" --as again
+  [[ $(CLUSTER=again KEY=$other take kept) == one ]]
+  run tenant restore acme "$BACKUP" --as again
+  exits 0
+  has 'was restored before'
+}
+
+@test "up refuses to go on without a secret that data depends on, and all eight can be replaced" {
+  need_programs
+  encrypt sealed
+  push sealed before
+  cp -a "$CELL_HOME/secrets" "$FOLDER/leaked"
+  for name in queue-key sqs-secret; do
+    rm "$CELL_HOME/secrets/$name"
+    run kit up
+    exits 1
+    has "secrets/$name"
+    [[ ! -e $CELL_HOME/secrets/$name ]]
+    cp -p "$FOLDER/leaked/$name" "$CELL_HOME/secrets/"
+  done
+  sign_in() { curl -s --noproxy '*' -o /dev/null -w '%{http_code}' -c "$FOLDER/cookies" "$(setting QUEENCELL_PROXY_URL)/auth/login" -d email=operator@localhost --data-urlencode "password@$1"; }
+  session() { curl -s --noproxy '*' -o /dev/null -w '%{http_code}' -b "$FOLDER/cookies" "$(setting QUEENCELL_PROXY_URL)/auth/security"; }
+  sign_in "$FOLDER/leaked/operator-password"
+  [[ $(session) == 200 ]]
+
+  run follow "$(commands_of secrets.md 'Replace them')"
+  exits 0
+  has 'have changed, so the cell restarts'
+  push sealed after
+  [[ $(take sealed) == 'before after' ]]
+  [[ $(session) == 401 && $(sign_in "$FOLDER/leaked/operator-password") == 401 ]]
+  [[ $(http_get "$(setting QUEENCELL_PORT_STATE)" /api/cp/cells "x-queen-cp-token: $(<"$FOLDER/leaked/admin-token")") == *' 401'* ]]
+  for name in pg statepg; do
+    PGPASSWORD=$(<"$FOLDER/leaked/$name-password") run psql -XU queencell -h 127.0.0.1 -p "$(setting "QUEENCELL_PORT_${name^^}")" -c '' postgres
+    has 'password authentication failed'
+  done
+  [[ $(sql 'SELECT rolpassword FROM pg_authid WHERE rolname = user') == 'SCRAM-SHA-256$4096:'* ]]
+}
+
+# bats test_tags=breadth
+@test "a major upgrade of PostgreSQL keeps every message" {
+  need_programs
+  encrypt carried
+  push carried read && push carried unread
+  [[ $(take carried 1) == read ]]
+  follow "$(
+    commands_of postgresql-upgrade.md 'Shut out the clients'
+    commands_of backup.md 'Begin a backup' Dump
+    commands_of postgresql-upgrade.md 'Restore with the new version'
+  )"
+  [[ $(sql 'SHOW server_version') == 18.* && $(setting QUEENCELL_LISTEN) == 127.0.0.1 ]]
+  [[ $(take carried) == unread ]]
+}
