@@ -70,7 +70,8 @@ public final class RestoreCheck {
     if (!tx.holds("restore/has_table", "queen.flyway_schema_history")
         || !tx.holds("restore/has_rows")) {
       throw new Unfit(
-          Unfit.LACKS_SCHEMA, "the backup of pg has no messages: the schema queen or its rows are missing");
+          Unfit.LACKS_SCHEMA,
+          "the backup of pg has no messages: the schema queen or its rows are missing");
     }
     if (sealed != Sealed.IGNORED) {
       var queues = sealed == Sealed.ANYWHERE;

@@ -173,7 +173,11 @@ public final class ProxyMain implements AutoCloseable {
   }
 
   private void startAdminAndWarmUp(
-      ProxyConfig config, EdgeMetrics metrics, Tls tls, Enforcement enforcement, int waitingClients) {
+      ProxyConfig config,
+      EdgeMetrics metrics,
+      Tls tls,
+      Enforcement enforcement,
+      int waitingClients) {
     var warmUp = opened(new WarmUp(config.warmUpMs()));
     var api = new AdminApi(metrics, tls, BuildIdentity.read(), warmUp, enforcement::isOn);
     admin = opened(api.start(config.adminHost(), config.adminPort()));

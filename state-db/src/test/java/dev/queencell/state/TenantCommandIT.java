@@ -384,8 +384,7 @@ class TenantCommandIT {
     assertEquals("first terms", found.at("/records/0/accepted_terms/text").stringValue());
     assertTrue(run("find", slug).out().contains("ann@acme.test"));
     var csv = run("export").out();
-    assertTrue(
-        csv.contains(",\"ann@acme.test\",") && csv.contains(",\"eve@other.test\","), csv);
+    assertTrue(csv.contains(",\"ann@acme.test\",") && csv.contains(",\"eve@other.test\","), csv);
   }
 
   private String status() {

@@ -71,7 +71,8 @@ final class RestoreCommand implements Runnable {
     body.set("cell", original.get("cell"));
     commands.plane.post("/clusters", body);
     var made = commands.plane.get("/clusters/" + part(newSlug));
-    boolean hasMoved = !commands.plane.get(path(made, "/move")).get("state").asString().equals("none");
+    boolean hasMoved =
+        !commands.plane.get(path(made, "/move")).get("state").asString().equals("none");
     if (hasMoved || made.get("id").equals(original.get("id"))) {
       throw new CommandException("%s is no new cluster; choose another --as".formatted(newSlug));
     }

@@ -126,8 +126,7 @@ final class MoveCalls implements AutoCloseable {
 
   boolean hasEphemeralQueues() throws IOException {
     var list =
-        request(owner() + "/api/v1/ephemeral/queues")
-            .header("x-queen-tenant", tenant.toString());
+        request(owner() + "/api/v1/ephemeral/queues").header("x-queen-tenant", tenant.toString());
     return !json(send(list)).path("queues").isEmpty();
   }
 

@@ -28,7 +28,8 @@ public final class RestoreCopy {
    * @param tenant the cluster's namespace there
    */
   public RestoreCopy(String brokerUrl, UUID tenant) {
-    this.backup = new Cells.Cell(null, "of the backup", brokerUrl, List.of(), null, null, null, null);
+    this.backup =
+        new Cells.Cell(null, "of the backup", brokerUrl, List.of(), null, null, null, null);
     this.tenant = tenant;
   }
 
