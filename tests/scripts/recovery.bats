@@ -37,6 +37,7 @@ push() { api push -d "{\"items\":[{\"queue\":\"$1\",\"payload\":\"$2\"}]}"; }
 take() { api "pop/queue/$1?autoAck=true&batch=${2:-10}" | jq -r '[.messages[].data] | join(" ")'; }
 encrypt() { api configure -d "{\"queue\":\"$1\",\"options\":{\"encryptionEnabled\":true}}"; }
 sql() { PGPASSWORD=$(<"$CELL_HOME/secrets/pg-password") psql -XAt -U queencell -d "$(setting QUEENCELL_PG_JDBC_URL | cut -d : -f 2-)" -c "$1"; }
+iterations() { sql "SELECT substring(rolpassword FROM '([0-9]+):') FROM pg_authid WHERE rolname = user"; }
 need_programs() { if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi; }
 
 # follow COMMANDS: runs them as the manual's reader does.
@@ -123,7 +124,18 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
     PGPASSWORD=$(<"$FOLDER/leaked/$name-password") run psql -XU queencell -h 127.0.0.1 -p "$(setting "QUEENCELL_PORT_${name^^}")" -c '' postgres
     has 'password authentication failed'
   done
-  [[ $(sql 'SELECT rolpassword FROM pg_authid WHERE rolname = user') == 'SCRAM-SHA-256$4096:'* ]]
+  [[ $(iterations) == 4096 ]]
+}
+
+# bats test_tags=breadth
+@test "a password with one SCRAM iteration is hashed again" {
+  need_programs
+  sql "SET scram_iterations = 1; ALTER ROLE queencell PASSWORD '$(<"$CELL_HOME/secrets/pg-password")'"
+  rm "$CELL_HOME/pg/queencell.password"
+  [[ $(iterations) == 1 ]]
+  kit down
+  kit up
+  [[ $(iterations) == 4096 ]]
 }
 
 # bats test_tags=breadth

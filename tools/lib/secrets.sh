@@ -83,7 +83,7 @@ make_secrets() {
 # examine_messages ignored|usual|anywhere: runs RestoreCheck.java with the broker's settings.
 examine_messages() (
   # A server that runs has not got a changed password yet.
-  if [[ $QUEENCELL_PG_MODE != external && -s $(present_password pg) ]]; then QUEENCELL_PG_PASSWORD_FILE=$(present_password pg); fi
+  if [[ $QUEENCELL_PG_MODE != external && -s $(present_password pg) ]]; then pg_set PG PASSWORD_FILE "$(present_password pg)"; fi
   build_unit broker
   # The broker takes former keys only beside a present one.
   if [[ ! -s $(secret_file queue-key) ]]; then UNIT_ENV+=("QUEENCELL_QUEUE_KEY=$(random_secret)"); fi
