@@ -207,6 +207,29 @@ class FamiliesIT extends EdgeFixture {
   }
 
   @Test
+  void aFullStorageRefusesReplaysAndTheMessagesOfACycleButNotItsState() {
+    var partition = deadLetter();
+    var query = done(post("/streams/v1/queries", QUERY)).get("query_id");
+    var letter = done(get(tenant, "/api/v1/dlq?queue=orders")).at("/messages/0");
+    var cycle = "{'query_id':%s,'partition_id':%s,".formatted(query, partition);
+    override("{'max_retained_bytes':1}");
+    Await.until("the storage is full", () -> pushTo("orders", "p").status() == 403);
+
+    var retry =
+        "messages/%s/%s/retry"
+            .formatted(partition.asString(), letter.get("transactionId").asString());
+    for (var refused :
+        List.of(
+            post(retry, "{}"),
+            post("dlq/" + letter.get("id").asString() + "/replay", "{}"),
+            post("dlq/replay", "{'queue':'orders'}"),
+            post("/streams/v1/cycle", cycle + "'push_items':[{'queue':'f','data':1}]}"))) {
+      assertRefused(403, "storage_quota_exceeded", refused);
+    }
+    done(post("/streams/v1/cycle", cycle + "'state_ops':[{'type':'upsert','key':'k','value':1}]}"));
+  }
+
+  @Test
   void everyRouteThatCreatesAQueueIsRefusedAndCountedOrInShadowModeNoted() {
     var calls = creatingCalls();
     override("{'max_queues':1}");

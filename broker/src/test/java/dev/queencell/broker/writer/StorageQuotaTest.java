@@ -117,9 +117,9 @@ class StorageQuotaTest {
   @CsvSource({"pro, 1, 5000", "pro, 100, 10000", "free, 3, 3000", "own, 1, 2000"})
   void anOverrideOfTheStorageIncludesNoFewerPartitionsThanThePlan(
       String plan, long quotaGib, int included) {
-    var limits = "{'plan':'%s','max_retained_bytes':%d,'max_partitions_per_queue':1000000000}";
-    var json = limits.formatted(plan, quotaGib * GIB).replace('\'', '"');
-    assertEquals(included, TenantLimits.parse(json).includedPartitions());
+    var json = Json.object().put("plan", plan).put("max_retained_bytes", quotaGib * GIB);
+    json.put("max_partitions_per_queue", QueueCaps.BEYOND_STORAGE);
+    assertEquals(included, TenantLimits.parse(json.toString()).includedPartitions());
   }
 
   @Test
