@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  * can be ordered and where bodies are still unread.
  *
  * <ul>
- *   <li>A small request passes at once, unless its tenant has many of its kind in flight.
+ *   <li>A small request passes at once, unless its tenant has several of its kind in flight.
  *   <li>Any other waits until it fits the window. Its size is that of its body, plus for a read
  *       that of the last response. A tenant that is alone gets a far larger window.
  *   <li>The tenant that has moved least lately goes next, however many connections it has. This is
@@ -34,19 +34,17 @@ import java.util.function.LongSupplier;
  * Budget}. Thread-safe.
  */
 final class Window {
+  /** So much of one tenant and kind may be in flight beside the window. */
   private static final long SMALL_BYTES = 16 * 1024;
 
   /** A request costs about as much CPU as so many bytes, and counts as at least that large. */
   private static final long REQUEST_BYTES = 4 * 1024;
 
-  /** The small requests of one tenant and kind that may be in flight beside the window. */
-  private static final long PASSED_BYTES_MAX = 64 * 1024;
+  /** A smaller window lets the CPU idle between commits, and a larger one only adds latency. */
+  private static final long BYTES_PER_CPU = 1024 * 1024;
 
-  /** A larger request counts as so large. */
-  private static final long PLACE_BYTES_MAX = 1024 * 1024;
-
-  /** One large request, and room for modest ones beside it. */
-  private static final long BYTES_PER_CPU = PLACE_BYTES_MAX + 256 * 1024;
+  /** A larger request counts as so large, which leaves room for modest ones beside it. */
+  private static final long PLACE_BYTES_MAX = 768 * 1024;
 
   private static final int LONE_FACTOR = 16;
   private static final int CALLS_MAX = 1024;
@@ -276,9 +274,7 @@ final class Window {
   }
 
   private static boolean passes(Place place) {
-    return place.sizeBytes <= SMALL_BYTES
-        && (place.step != Step.CALL
-            || place.lane.passedBytes + place.sizeBytes <= PASSED_BYTES_MAX);
+    return place.sizeBytes + (place.step == Step.CALL ? place.lane.passedBytes : 0) <= SMALL_BYTES;
   }
 
   private boolean fits(Place place, long now) {
