@@ -353,7 +353,8 @@ public final class IdlePartitions {
     return admitsPage()
         || (queue.groups.size() > 1
             && leasedPartitions(one -> one == group) <= sizes().slack()
-            && count() - leasedPartitions(one -> one != group) < OVERFLOW_FACTOR * sizes().slack()
+            && count() - leasedPartitions(one -> one != group)
+                < (long) OVERFLOW_FACTOR * sizes().slack()
             && queue.charge.isWithinShare());
   }
 
