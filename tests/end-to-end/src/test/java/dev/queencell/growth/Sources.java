@@ -19,7 +19,8 @@ import java.util.regex.Pattern;
  * @param inJava the strings that begin like a statement, joined for each class, by its file's path
  */
 record Sources(Map<String, String> statements, Map<String, String> inJava) {
-  private static final Set<String> NO_PRODUCT = Set.of("target", "tests", "test", "node_modules");
+  private static final Set<String> NO_PRODUCT =
+      Set.of("target", "tests", "test", "node_modules", "examples");
   private static final Pattern RESOURCE =
       Pattern.compile(".*/src/main/resources/(?:dev/queencell/)?(?!.*/V\\d+__)(.*)\\.sql");
   private static final Pattern STRING =
