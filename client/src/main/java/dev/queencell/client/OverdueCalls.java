@@ -58,9 +58,10 @@ final class OverdueCalls {
     if (running.size() < threads) {
       return Optional.empty();
     }
-    var text = "all %d handlers of queue %s hang beyond their time limit; no job can start";
-    return Optional.of(
-        new IllegalStateException(text.formatted(threads, running.getFirst().queue)));
+    var text =
+        "all %d handlers of queue %s hang beyond their time limit; no job can start"
+            .formatted(threads, running.getFirst().queue);
+    return Optional.of(new IllegalStateException(text));
   }
 
   /** Ends all waits. */

@@ -53,6 +53,17 @@ class MisbehavingJobIT {
     }
   }
 
+  /** Lets the lease of each partition's one job expire twice. */
+  private void crashTwiceWith(String... partitions) {
+    for (int crashes = 0; crashes < 2; crashes++) {
+      for (var partition : partitions) {
+        var pop = PopRequest.fromPartition("q", partition).leaseSeconds(1).waitUpTo(20_000);
+        assertEquals(1, queen.pop(pop).size());
+      }
+      Await.until("the leases have expired", () -> queen.depth("q", "").processing() == 0);
+    }
+  }
+
   private List<String> errorsAtTheEnd() {
     Await.until("the queue is worked off", () -> queen.depth("q", "").pending() == 0);
     return Json.tree("dlq", queen.get("/api/v1/dlq?queue=q")).findValuesAsText("errorMessage");
@@ -206,8 +217,7 @@ class MisbehavingJobIT {
         "b",
         "c",
         "d");
-    assertEquals(4, queen.pop(POP.leaseSeconds(1)).size());
-    Await.until("the lease has expired", () -> queen.depth("q", "").processing() == 0);
+    crashTwiceWith("a", "b", "c", "d");
     var running = new AtomicInteger();
     var together = new CopyOnWriteArrayList<Integer>();
     Message.Handler<String> handler =
@@ -224,9 +234,8 @@ class MisbehavingJobIT {
 
   @Test
   void aHungJobOfADeadWorkerDoesNotStopTheOtherThreadsForGood() {
-    queue(SHARED.retryLimit(100).with("retryLimitCounts", "deliveries"), "hang", "hang");
-    assertEquals(2, queen.pop(POP.leaseSeconds(1)).size());
-    Await.until("the lease has expired", () -> queen.depth("q", "").processing() == 0);
+    queue(SHARED.retryLimit(100).with("retryLimitCounts", "deliveries"), "a", "b");
+    crashTwiceWith("a", "b");
     var shortLeases = new Consumption.Settings(POP, 2, 1, _ -> {});
     try (var _ = queen.consume(shortLeases, Codec.TEXT, _ -> never.acquire())) {
       try {
