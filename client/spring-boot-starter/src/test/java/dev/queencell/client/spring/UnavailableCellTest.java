@@ -14,6 +14,7 @@ import dev.queencell.client.QueenStatusException;
 import dev.queencell.client.QueueOptions;
 import dev.queencell.client.SendException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -56,7 +57,7 @@ class UnavailableCellTest {
 
   @BeforeEach
   void startCell() throws IOException {
-    cell = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    cell = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     cell.createContext("/api/v1/", this::respond);
     cell.start();
     Map<String, Object> url =
