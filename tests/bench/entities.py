@@ -131,7 +131,8 @@ class Turns:
             self.longest_wait = max(self.longest_wait, self.turns - self.served_at[name])
             self.served_at[name] = self.turns
             ids = {key: message[key] for key in ("transactionId", "partitionId", "leaseId")}
-            acks.append({**ids, "status": "failed" if name in self.failing else "completed"})
+            # Without retriesPerMessage, each failed message would come again in a pop of its own.
+            acks.append({**ids, "status": "failed" if name in self.failing else "completed", "retriesPerMessage": True})
         if not acks:
             raise BenchError("a pop got nothing from the backlog")
         self.client.call("ack/batch", {"consumerGroup": "workers", "acknowledgments": acks})
