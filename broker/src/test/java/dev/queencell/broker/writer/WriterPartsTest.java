@@ -15,6 +15,7 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.VirtualClock;
+import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.store.Frames;
@@ -207,6 +208,11 @@ class WriterPartsTest {
     }
 
     @Override
+    public WorkKind kind() {
+      return name.startsWith("pop") ? WorkKind.POP : WorkKind.MAINT;
+    }
+
+    @Override
     public long bytes() {
       return bytes;
     }
@@ -266,6 +272,7 @@ class WriterPartsTest {
       inbox.put(new Item(tenant, "large " + name, 2 << 20));
       inbox.put(new Item(tenant, "next " + name, 2 << 20));
       inbox.put(new Item(tenant, "last " + name, 100));
+      inbox.put(new Item(tenant, "barrier " + name));
       inbox.put(new Item(tenant, "pop " + name));
     }
     inbox.put(new Item(UUID.randomUUID(), "light", 100));
@@ -273,7 +280,7 @@ class WriterPartsTest {
     assertEquals(List.of("large a", "pop b", "pop c", "light", "pop a"), nextCommit(inbox));
     assertEquals(List.of("large b"), nextCommit(inbox));
     assertEquals(List.of("large c"), nextCommit(inbox));
-    assertEquals(List.of("next a", "last a"), nextCommit(inbox));
+    assertEquals(List.of("next a", "last a", "barrier a"), nextCommit(inbox));
   }
 
   private static List<String> nextCommit(Inbox inbox) throws InterruptedException {

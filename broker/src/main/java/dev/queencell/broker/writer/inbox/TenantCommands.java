@@ -39,8 +39,8 @@ final class TenantCommands {
   }
 
   /**
-   * Takes commands of at most so many bytes together, and returns their bytes. Only a command
-   * without a body passes one that does not fit.
+   * Takes commands of at most so many bytes together, and returns their bytes. Only pops and
+   * acknowledgements pass a body that does not fit: an empty task may wait for all before it.
    */
   long pollSmall(List<Command> into, int worksMax, long bytesMax) {
     long taken = 0;
@@ -48,9 +48,8 @@ final class TenantCommands {
     int end = into.size() + worksMax;
     for (var works = line.iterator(); works.hasNext() && into.size() < end; ) {
       var work = works.next();
-      boolean hasBody = work.bytes() > 0 || work.kind() == WorkKind.PUSH;
       isBodyLeft |= taken + work.bytes() > bytesMax;
-      if (!hasBody || !isBodyLeft) {
+      if (!isBodyLeft || work.kind() == WorkKind.POP || work.kind() == WorkKind.ACK) {
         works.remove();
         countOut(work);
         into.add(work);
