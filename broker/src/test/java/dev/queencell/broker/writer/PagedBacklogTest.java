@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -31,6 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A backlog takes a bounded part of memory, whatever it waits for, and is delivered exactly. */
 class PagedBacklogTest {
@@ -230,6 +230,27 @@ class PagedBacklogTest {
     assertEquals(List.of(), pop(1));
     simulation.pass(Duration.ofHours(1));
     drain();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared", "ordered"})
+  void aShortenedDelayOutlastsARestartBesideALongBacklog(String delivery) {
+    start(1, delivery, "'delayedProcessing':3600");
+    assertEquals(List.of(), pop(1));
+    pushToAll(0);
+    checkPagedOut();
+    assertEquals(List.of(), pop(1));
+    checkPagedOut();
+    queue.configure("'delayedProcessing':0");
+    IntStream.range(0, 8 * ENTITIES).forEach(n -> push(ENTITIES + n % ENTITIES, 0));
+    checkPagedOut();
+    simulation.restart();
+
+    for (int i = 0; i < 4 * ENTITIES; i++) {
+      complete(pop(1));
+    }
+
+    IntStream.range(0, ENTITIES).forEach(one -> assertEquals(List.of(), pending.get("" + one)));
   }
 
   @Test

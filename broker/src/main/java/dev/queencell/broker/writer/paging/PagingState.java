@@ -44,6 +44,7 @@ final class PagingState {
           group.saveTerms(out);
         });
     out.number(paged.withWork).number(paged.resumedEpoch).number(paged.byNameEpoch);
+    out.flag(paged.groups.values().stream().anyMatch(own -> own.ready.includesUnready()));
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
     paged.groups.values().forEach(own -> times.add(own.delayedAfter.micros()));
@@ -118,11 +119,12 @@ final class PagingState {
       paged.resumedEpoch = in.number();
     }
     paged.byNameEpoch = in.hasMore() ? in.number() : ++paged.epoch;
+    boolean includesUnready = in.hasMore() && in.flag();
     restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
     for (var own : paged.groups.values()) {
-      // The state does not say whether a lap has seen these changes through.
-      if (!own.placements.isEmpty() || paged.resumedEpoch > 0) {
+      // A seek or a shorter delay makes messages due in partitions whose rows say "not ready".
+      if (!own.placements.isEmpty() || includesUnready) {
         own.addWrittenSince(own.ready.after().micros());
       }
     }
