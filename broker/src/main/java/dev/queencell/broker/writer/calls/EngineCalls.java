@@ -155,10 +155,15 @@ public abstract class EngineCalls implements Engine {
       var term = terms.required();
       var quota = term.parts.appends.quota();
       if (!quota.isKnownToPass(tenant, caps, term.nowMicros())) {
-        Answers.await(
-            term.tell(tenant, _ -> quota.require(tenant, caps)),
-            STORAGE_CHECK_NANOS_MAX,
-            () -> new EngineUnavailableException("the database does not respond", null));
+        // The caller needs no commit, so only a tenant that was full waits for the measurement.
+        boolean wasFull = terms.tenants().wasFull(tenant);
+        var measured = term.tell(tenant, _ -> quota.require(tenant, caps));
+        if (wasFull) {
+          Answers.await(
+              measured,
+              STORAGE_CHECK_NANOS_MAX,
+              () -> new EngineUnavailableException("the database does not respond", null));
+        }
       }
     } catch (EngineUnavailableException e) {
       if (terms.tenants().wasFull(tenant)) {
