@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -219,6 +220,22 @@ class SqsPlanIT extends EdgeFixture {
 
     assertNoMessages(json("ReceiveMessage", "{'QueueUrl':'q','WaitTimeSeconds':1}"));
     assertEquals(1, receive().size());
+  }
+
+  @Test
+  void sendsThatTheStorageQuotaRefusesLeaveTheirTokensToReceives() {
+    send("before");
+    override("{'max_retained_bytes':1}");
+    var send = "{'QueueUrl':'q','MessageBody':'x'}";
+    Await.until("the storage is full", () -> json("SendMessage", send).status() == 403);
+    override("{'max_retained_bytes':1,'max_msgs_per_sec':1,'msgs_burst':10}");
+    var entries = IntStream.range(0, 10).mapToObj("{'Id':'m%d','MessageBody':'x'}"::formatted);
+    var batch = "{'QueueUrl':'q','Entries':" + entries.toList() + "}";
+
+    for (int i = 0; i < 3; i++) {
+      var refused = json("SendMessageBatch", batch);
+      assertTrue(refused.text().contains("max_retained_bytes"), refused::text);
+    }
   }
 
   @Test

@@ -24,6 +24,7 @@ import dev.queencell.proxy.edge.HostName;
 import dev.queencell.proxy.edge.PopQuery;
 import dev.queencell.proxy.edge.Refusals;
 import dev.queencell.proxy.edge.Wire;
+import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
 import dev.queencell.proxy.route.Scope;
 import java.util.List;
@@ -243,7 +244,12 @@ final class SqsWire implements Wire {
             case "storage" -> UsageClass.REFUSED_STORAGE;
             default -> UsageClass.REFUSED_MESSAGE_GROUPS;
           };
-      edge.notes.blocked(exchange.cluster(), limit);
+      if (refused == UsageClass.REFUSED_STORAGE) {
+        // Receives need the same tokens, and only they can free storage.
+        exchange.limits.refusedByBroker(Denial.Reason.STORAGE);
+      } else {
+        edge.notes.blocked(exchange.cluster(), limit);
+      }
       meter(exchange, refused, 1, 0);
     }
     exchange.http.answerHeaders(
