@@ -153,6 +153,7 @@ class FamiliesIT extends EdgeFixture {
             push(tenant, ONE))) {
       assertRefused(403, "storage_quota_exceeded", answer);
     }
+    assertTrue(batch("timers", SCHEDULE).header("x-queen-timers-hint").contains("cancels"));
     done(post("kv", "[" + GET + "]"));
     done(post("fetch", FETCH));
     done(get(tenant, "/api/v1/ephemeral/pop?queue=q"));

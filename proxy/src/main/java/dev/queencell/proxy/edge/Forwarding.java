@@ -371,6 +371,7 @@ final class Forwarding implements AnswerReceiver {
     } else if (denial != null) {
       enter(Phase.OVER);
       exchange.limits.refusedByBroker(denial.reason());
+      new Inspection(exchange).hintAtCancelling();
       reply.refuse(denial);
     } else if (crossesClientEnd(answer)) {
       withhold();

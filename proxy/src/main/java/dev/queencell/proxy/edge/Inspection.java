@@ -54,16 +54,12 @@ record Inspection(Exchange exchange) {
       case STREAMS_CYCLE -> mixed(body.get(), PushScan.Shape.CYCLE);
       case KV_BATCH -> mixed(body.get(), PushScan.Shape.KV);
       case TIMERS_BATCH -> mixed(body.get(), PushScan.Shape.TIMERS);
-      case KV_PUT, TRACES_WRITE -> {
-        // A body in memory can be sent again when the broker was away.
-        var _ = body.get();
-      }
       case FETCH -> exchange.waiting = PopQuery.ofFetch(body.get());
       case CONFIGURE -> new ManagementBodies(limits).configure(body.get());
       case DLQ_REPLAY -> new ManagementBodies(limits).replay(body.get());
 
-      case EPHEMERAL_POP, POP -> {
-        // A pop's body is read first, since the watch for a disconnect reads the connection.
+      case KV_PUT, TRACES_WRITE, EPHEMERAL_POP, POP -> {
+        // A write can then be retried. For a pop, the watch for a disconnect reads the connection.
         var _ = body.get();
       }
       default -> {
@@ -105,16 +101,21 @@ record Inspection(Exchange exchange) {
     return found.messages();
   }
 
+  /** Tells the client of a blocked batch of timers how to cancel one. */
+  void hintAtCancelling() {
+    if (exchange.route.is(Operation.TIMERS_BATCH)) {
+      exchange.http.answerHeader(
+          "x-queen-timers-hint", "DELETE /api/v1/timers/:queue/:timerKey cancels a timer");
+    }
+  }
+
   /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
   private void mixed(byte[] body, PushScan.Shape shape) {
     var found = scan(body, shape);
     var messages = found == null ? null : checked(found, shape);
     HttpProblem block = Gatekeeper.pushBlock(exchange.cluster());
     if (block != null && !passesBlock(found, shape)) {
-      if (shape == PushScan.Shape.TIMERS) {
-        exchange.http.answerHeader(
-            "x-queen-timers-hint", "DELETE /api/v1/timers/:queue/:timerKey cancels a timer");
-      }
+      hintAtCancelling();
       throw block;
     }
     if (found == null) {
