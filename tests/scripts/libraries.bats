@@ -174,6 +174,7 @@ tutorial_worker() {
 @test "a worker at the rate limit leaves requests for producers" { scenario spare_requests; }
 @test "a hung job fails at its time limit" { scenario time_limit; }
 @test "a handler that does not return keeps its place and its partition, and fails the health check" { scenario stuck_handlers ordered span; }
+@test "a handler that hangs after it has completed its job keeps its place" { scenario stuck_after_completing ordered span; }
 @test "a worker warns once when a job dies without a backoff" { scenario no_backoff; }
 @test "a hung job is given back at the time limit of a stop" { scenario stop_limit; }
 @test "a job that may have killed two workers runs alone" { scenario suspects shared span; }

@@ -257,6 +257,9 @@ class Worker:
         for index, delivery in enumerate(lane):
             ack = await self._run_job(delivery, lease)
             acks = [] if delivery.committed else [*acks, ack]
+            if delivery.committed and delivery.job.lease_lost.is_set():
+                for later in lane[index + 1 :]:  # The handler may still run, so the next job must not start.
+                    later.job.lease_lost.set()
             if not delivery.committed and ack["status"] != "completed":
                 acks += [] if is_span else [given_back(each) for each in lane[index + 1 :]]
                 break

@@ -339,6 +339,8 @@ class Worker {
       if (index > 0) await nextTurn(); // Renewals and signals get a turn between synchronous handlers.
       const ack = await this.#runJob(delivery, lease);
       acks = delivery.committed ? [] : [...acks, ack];
+      // The handler may still run, so the next job must not start.
+      if (delivery.committed && delivery.job.signal.aborted) lane[index + 1]?.lost.abort();
       if (!delivery.committed && ack.status !== "completed") {
         if (!isSpan) acks.push(...lane.slice(index + 1).map(givenBack));
         break;

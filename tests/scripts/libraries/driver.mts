@@ -16,6 +16,7 @@ async function handle(job: Job<string>) {
   if (data === "poison" || (data === "flaky" && ++flakyRuns <= 2)) throw new Error("card declined");
   if (data === "later" && job.attempt === 1) throw new RetryLater(1);
   if (data === "hang") await new Promise(() => {});
+  if (data === "stuck-complete") await queen.complete(job, [{ queue: "results", data }]);
   if (data.startsWith("stuck")) {
     while (!existsSync("release")) await setTimeout(20);
     return console.log("end", data);

@@ -55,6 +55,8 @@ def handle(job):
         hold(job)
     if job.data == "hang":
         threading.Event().wait()
+    if job.data == "stuck-complete":
+        queen.complete(job, [Message("results", job.data)])
     while is_stuck(job):
         time.sleep(0.05)
     if job.data == "chain":
@@ -67,6 +69,8 @@ async def handle_async(job):
     await (asyncio.to_thread(hold, job) if job.data == "hold" else asyncio.sleep(0))
     if job.data == "hang":
         await asyncio.Event().wait()
+    if job.data == "stuck-complete":
+        await queen.complete(job, [Message("results", job.data)])
     while is_stuck(job):
         with suppress(asyncio.CancelledError):
             await asyncio.sleep(0.05)

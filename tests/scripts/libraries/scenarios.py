@@ -350,6 +350,16 @@ def stuck_handlers(trial, mode):
     assert worker.lines().index("end stuck1") < worker.lines().index("start next")
 
 
+def stuck_after_completing(trial, mode):
+    trial.configure(delivery=mode)
+    trial.push("stuck-complete", "next", partition="a")
+    worker = trial.start("work", 1, 600, 2)
+    worker.prints("unhealthy")
+    worker.release()
+    worker.prints("start next")
+    assert worker.lines().index("end stuck-complete") < worker.lines().index("start next")
+
+
 def no_backoff(trial):
     """On a busy machine, the retries of one job can be too far apart for the warning."""
     trial.configure(delivery="shared")
@@ -399,7 +409,7 @@ def chosen_retry_time(trial, mode):
 
 # A handler of the Java library has no notice of a lost lease, and no transaction on its own job. A stopping Java
 # worker half-closes its long poll instead, and waits 2 s for the response.
-WITHOUT_JAVA = (lost_transaction_response, lost_lease, stop_during_pop)
+WITHOUT_JAVA = (lost_transaction_response, lost_lease, stop_during_pop, stuck_after_completing)
 
 
 def passes(scenario, library, arguments):
