@@ -95,12 +95,29 @@ examine_messages() (
 
 # check_queue_key: for a database that runs and may hold messages. Without the key that sealed them, consumers would get ciphertext.
 check_queue_key() {
-  if [[ -n ${OPT_WITHOUT_KEY:-} ]]; then return 0; fi
+  local sealed=anywhere
+  if [[ -n ${OPT_WITHOUT_KEY:-}${QUEUE_KEY_CHECKED:-} ]]; then return 0; fi
   if was_applied queue-key; then
-    if [[ $(changed_secrets) == *queue-key* ]]; then step 'check the messages, since secrets/queue-key has changed' require_keys anywhere; fi
+    # A client may push what looks sealed to a plain queue, and that must not stop the replacement of a key.
+    if keeps_applied_queue_key; then sealed=usual; fi
+    if [[ $(changed_secrets) == *queue-key* ]]; then step 'check the messages, since secrets/queue-key has changed' require_keys "$sealed"; fi
+    QUEUE_KEY_CHECKED=1
   elif [[ ! -s $(secret_file queue-key) && $QUEENCELL_PG_MODE != external ]]; then
     step 'check the messages, since secrets/queue-key is missing' require_keys usual
   fi
+}
+
+# keeps_applied_queue_key: whether the broker's settings have the key that it last started with.
+keeps_applied_queue_key() {
+  local key end sum
+  [[ -e $(own_settings broker) ]] || return 1
+  for key in $(text_of "$(own_settings broker)" | grep -v '^ *#' | grep -oE '[0-9a-fA-F]{64}'); do
+    for end in '' $'\n'; do
+      sum=$(printf '%s' "$key$end" | sha256sum)
+      if grep -qxF "${sum%% *}  queue-key" "$(applied_secrets)"; then return 0; fi
+    done
+  done
+  return 1
 }
 
 require_keys() {
