@@ -46,6 +46,10 @@ stop_unit_noting() {
 
 purge_home() {
   local one
+  # A restore of one cluster that was killed leaves its scratch cell, with all tenants' data.
+  if [[ -d $QUEENCELL_HOME/scratch-restore/secrets ]]; then
+    "$QUEENCELL_ROOT/vm-cell.sh" down --purge --home "$QUEENCELL_HOME/scratch-restore" >/dev/null 9>&-
+  fi
   for one in "${PURGED[@]/#/"${QUEENCELL_HOME:?}"/}"; do
     # A mount point is emptied, and stays.
     if ! rm -rf -- "$one" 2>/dev/null && ! is_unused "$one"; then rm -rf -- "$one"; fi

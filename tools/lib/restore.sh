@@ -49,6 +49,9 @@ check_restore() {
   done
   for name in "${RESTORED_SETTINGS[@]}"; do printf -v "QUEENCELL_$name" '%s' "$(setting_of "$OPT_RESTORE" "$name")"; done
   if [[ $(setting_of "$OPT_RESTORE" PG_MODE) == system ]]; then QUEENCELL_PG_MODE=system; fi
+  if [[ -z ${OPT_SOURCE_OF:-} && $(setting_of "$OPT_RESTORE" STATEPG_MODE) == external ]]; then
+    note "the backup's cell shared an external tenant state, and this one gets a private copy; to share it again, run down, and up --state-pg URL"
+  fi
 }
 
 restore_program() { if [[ -e $OPT_RESTORE/$1.dump ]]; then printf pg_restore; else printf pg_verifybackup; fi; }
@@ -145,7 +148,7 @@ check_restored() {
   tenants=${BASH_REMATCH[1]}
   if [[ -n ${OPT_WITHOUT_KEY:-} ]]; then
     sealed=ignored
-  elif [[ -f $OPT_RESTORE/conf/broker.local.env && $(text_of "$OPT_RESTORE/conf/broker.local.env") == *ENCRYPTION_KEY* ]]; then
+  elif [[ -f $OPT_RESTORE/conf/broker.local.env && $(text_of "$OPT_RESTORE/conf/broker.local.env") == *ENCRYPTION_KEY[!S]* ]]; then
     sealed=anywhere
   fi
   said=$(examine_messages "$sealed") || case $? in
