@@ -57,7 +57,7 @@ public final class Committer {
 
   void writeRolledForward() throws SQLException {
     long now = parts.clock.nanoTime();
-    parts.clock.stamp(parts.commit, now);
+    parts.commit.stamp(parts.clock, now);
     for (int i = 0; i < CHECKPOINT_ROWS_MAX && !rolledForward.isEmpty(); i++) {
       var row = rolledForward.pollFirstEntry();
       parts.commit.rows().contents(row.getKey(), row.getValue());
@@ -103,7 +103,7 @@ public final class Committer {
       }
       parts.commit.begin();
       // Later appends of this pass go to a new segment, which needs a later time.
-      parts.clock.stamp(parts.commit, parts.clock.nanoTime());
+      parts.commit.stamp(parts.clock, parts.clock.nanoTime());
     }
     try {
       followCommit(rows);

@@ -168,7 +168,7 @@ final class Writer {
   /** One pass of the loop: decides the gathered works, and sends their commit. */
   private void pass() throws SQLException {
     long now = clock.nanoTime();
-    clock.stamp(commit, now);
+    commit.stamp(clock, now);
     for (turn = 0; turn < gathered.size(); turn++) {
       dispatcher.process(gathered.get(turn));
     }
@@ -190,7 +190,7 @@ final class Writer {
     parts.parked.endEmpty(parts.parkedPops());
     parts.leases.writeAll();
 
-    clock.stamp(commit, now);
+    commit.stamp(clock, now);
     if (parts.disk.marksPassed() == 0) {
       parts.eviction.saveForStop();
     }

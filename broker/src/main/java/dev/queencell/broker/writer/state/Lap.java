@@ -207,7 +207,7 @@ public final class Lap {
             .toList();
     behind.forEach(this::endTurn);
     putBack(behind.stream().filter(one -> one.inReady && !one.gone).toList());
-    // The window may hold the end of the lap before.
+    // A cursor above atId was admitted by the previous lap, so returning to it skips ids.
     hasGap |= cursor.partition.id > atId;
     atId = cursor.partition.id - 1;
   }

@@ -111,9 +111,11 @@ public final class OpenCommit {
     return timeline.wallMicros(nowMicros);
   }
 
-  void stamp(long micros, Timeline current) {
-    timeline = current;
-    nowMicros = micros;
+  /** Takes a timestamp that is greater than all earlier timestamps. */
+  public void stamp(WriterClock clock, long nanoTime) {
+    var stamp = clock.stamp(nanoTime);
+    timeline = stamp.clock().timeline();
+    nowMicros = stamp.micros();
   }
 
   public UUID mint(PushTag tag) {

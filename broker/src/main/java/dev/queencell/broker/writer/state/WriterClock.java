@@ -21,10 +21,9 @@ public final class WriterClock {
     last = new BrokerTime.Stamp(start.newestMicros(), stored);
   }
 
-  /** Gives the open commit a timestamp that is greater than all earlier timestamps. */
-  public void stamp(OpenCommit commit, long nanoTime) {
+  BrokerTime.Stamp stamp(long nanoTime) {
     last = time.stamp(nanoTime);
-    commit.stamp(last.micros(), last.clock().timeline());
+    return last;
   }
 
   /** Adds the clock's row to a commit that has other rows, if the row has changed. */
