@@ -40,11 +40,11 @@ final class Window {
   /** A request costs about as much CPU as so many bytes, and counts as at least that large. */
   private static final long REQUEST_BYTES = 4 * 1024;
 
-  /** A smaller window lets the CPU idle between commits, and a larger one only adds latency. */
-  private static final long BYTES_PER_CPU = 1024 * 1024;
+  /** A smaller window makes commits and pops smaller and costlier; a larger one adds latency. */
+  private static final long BYTES_PER_CPU = 1280 * 1024;
 
   /** A larger request counts as so large, which leaves room for modest ones beside it. */
-  private static final long PLACE_BYTES_MAX = 768 * 1024;
+  private static final long PLACE_BYTES_MAX = 1024 * 1024;
 
   private static final int LONE_FACTOR = 16;
   private static final int CALLS_MAX = 1024;
