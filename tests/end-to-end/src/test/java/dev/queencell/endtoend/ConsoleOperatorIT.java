@@ -66,6 +66,7 @@ class ConsoleOperatorIT extends ConsoleFixture {
 
     page.navigate(cell.processes.proxyUrl() + "/console");
     assertThat(named(AriaRole.TABLE, "Tenants that need attention")).containsText("group stalled");
+    assertThat(named(AriaRole.TABLE, "Busiest tenants")).containsText("Bytes/s");
     sees("processes are healthy");
     look("operations");
     field("Find a tenant cluster").fill(cluster.slug());

@@ -94,21 +94,31 @@ const COLUMNS = [
   { title: "Plan", sort: "plan_code", kind: "number", cell: (row) => row.plan_code },
   figure("Backlog", "backlog"),
   figure("Messages/s", "msgs_per_sec"),
-  figure("Requests/s", "reqs_per_sec"),
-  figure("Bytes/s", "bytes_per_sec", bytes),
-  figure("Wait, ms", "wait_ms"),
+];
+
+/** @type {import("../kit/sorting.js").Column<Standing>[]} */
+const HEALTH_COLUMNS = [
   figure("Dead letters", "dead_letters"),
   figure("Refusals", "refusals"),
   figure("Stored", "retained_bytes", bytes),
   { title: "Last activity", sort: "idle_days", kind: "number", cell: lastActivity },
 ];
 
+const LOAD_COLUMNS = [
+  figure("Requests/s", "reqs_per_sec"),
+  figure("Bytes/s", "bytes_per_sec", bytes),
+  figure("Wait, ms", "wait_ms"),
+];
+
 /**
+ * A table that is sorted by load shows that in place of the health.
  * With `sortable`, the screen passes the address's `sort` and `order` on to the server.
- * @param {{ label: string, rows: Standing[], sortable?: boolean, empty?: unknown }} table
+ * @param {{ label: string, rows: Standing[], sort?: string, sortable?: boolean, empty?: unknown }} table
  */
-export function TenantTable({ label, rows, sortable, empty }) {
-  const columns = sortable ? COLUMNS : COLUMNS.map((column) => ({ ...column, sort: undefined }));
+export function TenantTable({ label, rows, sort, sortable, empty }) {
+  const byLoad = sort === "load" || LOAD_COLUMNS.some((column) => column.sort === sort);
+  const shown = [...COLUMNS, ...(byLoad ? LOAD_COLUMNS : HEALTH_COLUMNS)];
+  const columns = sortable ? shown : shown.map((column) => ({ ...column, sort: undefined }));
   /** @param {Standing} row */
   const id = (row) => `${row.tenant} ${row.cluster}`;
   return html`<${Table} label=${label} crowded columns=${columns} rows=${rows} id=${id} empty=${empty} />`;

@@ -72,7 +72,7 @@ const troubled = (page) => html`
 const heaviest = (page) => html`
   <${Section} title="Busiest tenants" about="By bytes and requests. Wait is a request's mean time in the proxy's queue."
     actions=${html`<a href=${link("tenants", { sort: "load", order: "desc" })}>All ${count(page.total)}</a>`}>
-    <${TenantTable} label="Busiest tenants" rows=${page.standings} />
+    <${TenantTable} label="Busiest tenants" sort="load" rows=${page.standings} />
   <//>`;
 
 export default function Operations() {

@@ -47,7 +47,7 @@ function TenantList({ query }) {
     <//>
     <${Loaded} from=${{ ...load, data: last.current }}>${(page) => html`
       <${SilentCells} page=${page} />
-      <${TenantTable} label="Tenants" sortable rows=${page.standings} empty=${html`<${Empty} title="No tenant matches" />`} />
+      <${TenantTable} label="Tenants" sortable sort=${sort} rows=${page.standings} empty=${html`<${Empty} title="No tenant matches" />`} />
       <p class="quiet">${count(page.total)} in total${!sort && ", most severe first"}. Rates and refused requests cover the previous and the current minute.</p>
       <${Pager} query=${query} next=${page.next_offset && { offset: page.next_offset }} />`}
     <//>`;
