@@ -312,7 +312,7 @@ public final class WriterParts {
 
   private Pager newPager() {
     var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache, ended, cursors);
-    var walks = new Walks(commit, reader, cursors, retention, newPageIn());
+    var walks = new Walks(commit, reader, directory, cursors, retention, newPageIn());
     return new Pager(
         clock,
         commit,

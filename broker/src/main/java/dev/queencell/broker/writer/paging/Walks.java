@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -24,6 +25,7 @@ import java.util.function.Consumer;
 public record Walks(
     OpenCommit commit,
     ColdReader reader,
+    QueueDirectory directory,
     Cursors cursors,
     RetentionSchedule retention,
     PageIn pageIn) {
@@ -100,7 +102,7 @@ public record Walks(
   }
 
   private LapRefill refill(Group group) {
-    return new LapRefill(cursors, pageIn.directory(), group);
+    return new LapRefill(cursors, directory, group);
   }
 
   private void readLap(Group group, PagedGroup own) {
