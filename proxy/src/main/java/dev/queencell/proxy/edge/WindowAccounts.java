@@ -3,7 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.proxy.edge.Window.Kind;
 import dev.queencell.proxy.edge.Window.Place;
 import java.util.ArrayDeque;
-import java.util.Arrays;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,8 +32,6 @@ final class WindowAccounts {
   /** One empty response says little about the next, so a large one fades by this factor. */
   private static final int RESPONSE_FADE = 4;
 
-  private static final int KINDS = Kind.values().length;
-
   /** A tenant's requests, bytes and seconds of waiting, each per second. */
   record Load(String tenant, double requests, double bytes, double waitSeconds) {}
 
@@ -46,7 +44,7 @@ final class WindowAccounts {
     long sequence;
 
     private final String tenant;
-    private final Lane[] lanes = new Lane[KINDS];
+    private final Map<Kind, Lane> lanes = new EnumMap<>(Kind.class);
     private long seenNs;
 
     // Of the present period.
@@ -61,8 +59,8 @@ final class WindowAccounts {
     /** The request that gets the tenant's next turn, among those that are ready; null for none. */
     Place next(Predicate<Place> ready, long nowNs) {
       Lane best = null;
-      for (var lane : lanes) {
-        if (lane != null && lane.first() != null && ready.test(lane.first())) {
+      for (var lane : lanes.values()) {
+        if (lane.first() != null && ready.test(lane.first())) {
           boolean isOverdue = nowNs - lane.movedOnNs >= LANE_WAIT_NS_MAX;
           if (best == null || (isOverdue && lane.movedOnNs - best.movedOnNs < 0)) {
             best = lane;
@@ -73,13 +71,13 @@ final class WindowAccounts {
     }
 
     Stream<Place> waiting() {
-      return Arrays.stream(lanes)
-          .filter(lane -> lane != null && lane.first() != null)
+      return lanes.values().stream()
+          .filter(lane -> lane.first() != null)
           .flatMap(lane -> lane.line.stream());
     }
 
     private boolean isBusy() {
-      return sequence > 0 || Arrays.stream(lanes).anyMatch(of -> of != null && of.passedBytes > 0);
+      return sequence > 0 || lanes.values().stream().anyMatch(of -> of.passedBytes > 0);
     }
   }
 
@@ -161,10 +159,12 @@ final class WindowAccounts {
       otherSeenNs = last == null ? otherSeenNs : last.seenNs;
       last = account;
     }
-    if (account.lanes[kind.ordinal()] == null) {
-      account.lanes[kind.ordinal()] = new Lane(account, kind);
+    var lane = account.lanes.get(kind);
+    if (lane == null) {
+      lane = new Lane(account, kind);
+      account.lanes.put(kind, lane);
     }
-    return account.lanes[kind.ordinal()];
+    return lane;
   }
 
   /** Whether more than one tenant has called lately. */
