@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -239,9 +240,10 @@ class WindowTest {
   @Test
   void requestsFromManyThreadsAllEnterAndLeaveNothingBehind() {
     var shared = new Window();
+    var kinds = List.of(Kind.values());
     try (var callers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < 3_000; i++) {
-        var place = shared.place("t" + i % 7, Kind.values()[i % Kind.values().length]);
+        var place = shared.place("t" + i % 7, kinds.get(i % kinds.size()));
         long bytes = 1L << (i % 23);
         callers.execute(
             () -> {
@@ -250,7 +252,7 @@ class WindowTest {
                 place.await(Long.MAX_VALUE >> 22, () -> entered.complete(null), () -> {});
                 entered.join();
               }
-              Thread.yield();
+              LockSupport.parkNanos(1);
               place.leave(bytes, bytes);
             });
       }
