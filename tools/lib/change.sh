@@ -54,12 +54,14 @@ refuse_what_needs_a_restart() {
   fi
 }
 
-# same_pg KEY OPTION: whether the option means the server and the password that this cell already uses.
+# same_pg KEY OPTION: whether the option means the server that this cell already uses.
 same_pg() (
   mode=$(pg_get "$1" MODE) url=$(pg_get "$1" JDBC_URL) password=$1_EXTERNAL_PASSWORD
   "parse_${1,,}" "$2"
   describe_pg "$1"
-  if [[ -v $password && ${!password} != "$(secret_text "$(pg_get "$1" PASSWORD_FILE)" 2>/dev/null)" ]]; then return 1; fi
+  if [[ -v $password && ${!password} != "$(secret_text "$(pg_get "$1" PASSWORD_FILE)" 2>/dev/null)" ]]; then
+    note "the URL has another password than the running cell, which keeps its own; to change it, run down first"
+  fi
   [[ $(pg_get "$1" MODE) == "${mode:-embedded}" && $(pg_get "$1" JDBC_URL) == "$url" ]]
 )
 
