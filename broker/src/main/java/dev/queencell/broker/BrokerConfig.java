@@ -160,7 +160,7 @@ record BrokerConfig(
         watch,
         HttpServer::together,
         pace(settings),
-        new Shares(Shares.ANSWER_BYTES),
+        new Shares(Shares.RESPONSE_BYTES),
         host);
   }
 

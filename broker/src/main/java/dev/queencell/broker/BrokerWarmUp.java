@@ -86,7 +86,7 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
             CommitWatch.NONE,
             HttpServer::together,
             new PaceConfig(0.5, 1, 0, 0),
-            new Shares(Shares.ANSWER_BYTES),
+            new Shares(Shares.RESPONSE_BYTES),
             Host.system());
     var terms = new Terms(scratch.clock());
     try (var _ = TermRunner.serveScratch(terms, scratch);

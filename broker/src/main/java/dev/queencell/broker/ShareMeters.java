@@ -20,7 +20,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.gauge(
         "queencell.answer.budget.free.bytes",
         "Free memory budget for responses",
-        shares.answers::freeBytes);
+        shares.responses::freeBytes);
     meters.gauge(
         "queencell.heavy.tenants",
         "Tenants whose expensive requests are throttled",
@@ -42,11 +42,12 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     waiting("pushes", () -> shares.pushHolds.heldNow() + shares.pushHolds.unread.waiting());
     waiting("bodies", bodies.shares::waiting);
     waiting(
-        "answers", () -> shares.answers.waiting() + ofTerm(Term::popsWithoutRoom).getAsDouble());
+        "answers",
+        () -> shares.responses.waiting() + ofTerm(Term::popsWithoutCapacity).getAsDouble());
     waiting("sessions", shares.sessions::waiting);
     waiting("listings", shares.listings::waiting);
     waiting("cold_reads", ofTerm(Term::coldReadsWaiting));
-    refusals("answers", shares.answers::refusals);
+    refusals("answers", shares.responses::refusals);
     refusals("sessions", shares.sessions::refusals);
     refusals("listings", shares.listings::refusals);
     refusals("ledger", calls::memoryRefusals);
@@ -54,7 +55,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.gauge(
         "queencell.absent.tenants",
         "Tenants whose queues are not in memory",
-        ofTerm(Term::absentTenants));
+        ofTerm(Term::unloadedTenants));
     meters.gauge(
         "queencell.unloadable.tenants",
         "Tenants whose last load has failed",
@@ -73,7 +74,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.budget("connections", server::connections);
     meters.budget("requests", server::requests);
     meters.budget("body_bytes", bodies.shares::use);
-    meters.budget("answer_bytes", shares.answers::use);
+    meters.budget("answer_bytes", shares.responses::use);
     meters.budget("held_push_bytes", shares.pushHolds::use);
     meters.budget("read_sessions", shares.sessions::use);
     meters.budget("listings", shares.listings::use);

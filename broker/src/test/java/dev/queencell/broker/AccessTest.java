@@ -32,7 +32,7 @@ class AccessTest {
     api.close();
   }
 
-  private ApiFixture.Answer call(String method, String path, String token) {
+  private ApiFixture.Response call(String method, String path, String token) {
     var request = api.request(path).method(method, BodyPublishers.ofString("{}"));
     if (token != null) {
       request.header("Authorization", "Bearer " + token);
@@ -42,10 +42,10 @@ class AccessTest {
 
   @Test
   void withoutATokenNothingIsAskedOfTheEngine() {
-    var answer = call("POST", "/api/v1/push", null);
-    assertEquals(401, answer.status());
-    assertEquals("{\"error\":\"Authentication required\"}", answer.body());
-    assertEquals("Bearer", answer.header("WWW-Authenticate"));
+    var response = call("POST", "/api/v1/push", null);
+    assertEquals(401, response.status());
+    assertEquals("{\"error\":\"Authentication required\"}", response.body());
+    assertEquals("Bearer", response.header("WWW-Authenticate"));
     assertEquals(401, call("GET", "/api/v1/no/such/path", null).status());
     assertTrue(engine.asked.isEmpty());
   }
@@ -53,9 +53,9 @@ class AccessTest {
   @Test
   void aTokenWithoutAKnownRoleOpensNothing() {
     var token = Tokens.hs(Json.object().put("sub", "ann").put("role", "root"));
-    var answer = call("GET", "/api/v1/resources/queues", token);
-    assertEquals(403, answer.status());
-    assertEquals("{\"error\":\"Insufficient permissions\"}", answer.body());
+    var response = call("GET", "/api/v1/resources/queues", token);
+    assertEquals(403, response.status());
+    assertEquals("{\"error\":\"Insufficient permissions\"}", response.body());
   }
 
   @Test
@@ -84,12 +84,12 @@ class AccessTest {
         "{\"items\":[{\"queue\":\"q\",\"payload\":1,\"producerSub\":\"forged\"},"
             + "{\"queue\":\"q\",\"payload\":2}]}";
     var token = Tokens.hs(Json.object().put("sub", "änn").put("role", "write-only"));
-    var answer =
+    var response =
         api.send(
             api.request("/api/v1/push")
                 .header("Authorization", token)
                 .POST(BodyPublishers.ofString(body)));
-    assertEquals(201, answer.status());
+    assertEquals(201, response.status());
     var pushed = engine.pushed.values().iterator().next();
     assertEquals(
         List.of("änn", "änn"), pushed.stream().map(PushItem::producer).map(p -> p.text()).toList());

@@ -177,7 +177,7 @@ public final class ApiFixture implements AutoCloseable {
   }
 
   /** What came back. */
-  public record Answer(int status, String body, HttpResponse<String> response) {
+  public record Response(int status, String body, HttpResponse<String> response) {
     public JsonNode json() {
       return Json.mapper().readTree(body);
     }
@@ -199,23 +199,23 @@ public final class ApiFixture implements AutoCloseable {
     return api.port();
   }
 
-  public Answer get(String path) {
+  public Response get(String path) {
     return send(request(path).GET());
   }
 
-  public Answer post(String path, String body) {
+  public Response post(String path, String body) {
     return send(request(path).POST(BodyPublishers.ofString(body)));
   }
 
-  Answer delete(String path) {
+  Response delete(String path) {
     return send(request(path).DELETE());
   }
 
-  public Answer getAs(UUID tenant, String path) {
+  public Response getAs(UUID tenant, String path) {
     return send(request(path).header("x-queen-tenant", tenant.toString()).GET());
   }
 
-  public Answer postAs(UUID tenant, String path, String body) {
+  public Response postAs(UUID tenant, String path, String body) {
     return send(
         request(path)
             .header("x-queen-tenant", tenant.toString())
@@ -226,10 +226,10 @@ public final class ApiFixture implements AutoCloseable {
     return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port() + path));
   }
 
-  public Answer send(HttpRequest.Builder request) {
+  public Response send(HttpRequest.Builder request) {
     try {
       var response = client.send(request.build(), BodyHandlers.ofString());
-      return new Answer(response.statusCode(), response.body(), response);
+      return new Response(response.statusCode(), response.body(), response);
     } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     } catch (InterruptedException e) {

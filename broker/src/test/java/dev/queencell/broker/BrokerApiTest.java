@@ -39,20 +39,20 @@ class BrokerApiTest {
 
   @Test
   void aPushIsAnsweredInOrderUnderBothSpellings() {
-    var answer =
+    var response =
         api.post(
             PUSH,
             "{\"items\":[{\"queue\":\"a\\\"\",\"payload\":1,\"transactionId\":\"t\\\"1\"},{\"queue\":\"b\",\"payload\":2}]}");
-    assertEquals(201, answer.status());
-    assertEquals("application/json", answer.header("Content-Type"));
-    var first = answer.json().get(0);
+    assertEquals(201, response.status());
+    assertEquals("application/json", response.header("Content-Type"));
+    var first = response.json().get(0);
     assertEquals(0, first.get("index").intValue());
     assertEquals("t\"1", first.get("transaction_id").stringValue());
     assertEquals(first.get("transaction_id"), first.get("transactionId"));
     assertEquals(first.get("message_id"), first.get("messageId"));
     assertEquals("a\"", first.get("queueName").stringValue());
     assertEquals("queued", first.get("status").stringValue());
-    var second = answer.json().get(1);
+    var second = response.json().get(1);
     assertEquals(1, second.get("index").intValue());
     assertEquals(second.get("message_id"), second.get("transaction_id"));
     assertEquals("b", second.get("queueName").stringValue());
@@ -61,11 +61,11 @@ class BrokerApiTest {
 
   @Test
   void aBadPushReachesNobody() {
-    var answer =
+    var response =
         api.post(
             PUSH, "{\"items\":[{\"queue\":\"q\",\"payload\":1},{\"queue\":\"q\",\"data\":1}]}");
-    assertEquals(400, answer.status());
-    assertEquals("{\"error\":\"bad body: items[1].payload is missing\"}", answer.body());
+    assertEquals(400, response.status());
+    assertEquals("{\"error\":\"bad body: items[1].payload is missing\"}", response.body());
     assertTrue(engine.asked.isEmpty());
   }
 
@@ -73,14 +73,15 @@ class BrokerApiTest {
   void whatWasPushedIsPopped() {
     api.post(
         PUSH, "{\"items\":[{\"queue\":\"q/1 %é\",\"partition\":\"p\",\"payload\":{\"n\": 1.50}}]}");
-    var answer = api.get("/api/v1/pop/queue/q%2F1%20%25%C3%A9?consumerGroup=g+1");
-    assertEquals(200, answer.status());
-    assertEquals("q/1 %é", answer.json().get("queue").stringValue());
-    assertEquals("g 1", answer.json().get("consumerGroup").stringValue());
-    assertTrue(answer.body().contains("\"data\":{\"n\": 1.50},"), answer.body());
-    assertTrue(answer.body().contains("\"createdAt\":\"2026-01-02T03:04:05.123456Z\""));
+    var response = api.get("/api/v1/pop/queue/q%2F1%20%25%C3%A9?consumerGroup=g+1");
+    assertEquals(200, response.status());
+    assertEquals("q/1 %é", response.json().get("queue").stringValue());
+    assertEquals("g 1", response.json().get("consumerGroup").stringValue());
+    assertTrue(response.body().contains("\"data\":{\"n\": 1.50},"), response.body());
+    assertTrue(response.body().contains("\"createdAt\":\"2026-01-02T03:04:05.123456Z\""));
     assertEquals(
-        Integer.toString(answer.body().getBytes(UTF_8).length), answer.header("Content-Length"));
+        Integer.toString(response.body().getBytes(UTF_8).length),
+        response.header("Content-Length"));
   }
 
   @ParameterizedTest
@@ -122,11 +123,11 @@ class BrokerApiTest {
 
   @Test
   void anEmptyPopHasNeitherBodyNorLength() {
-    var answer = api.get("/api/v1/pop/queue/q");
-    assertEquals(204, answer.status());
-    assertEquals("", answer.body());
-    assertNull(answer.header("Content-Length"));
-    assertNull(answer.header("Transfer-Encoding"));
+    var response = api.get("/api/v1/pop/queue/q");
+    assertEquals(204, response.status());
+    assertEquals("", response.body());
+    assertNull(response.header("Content-Length"));
+    assertNull(response.header("Transfer-Encoding"));
   }
 
   @Test
@@ -270,12 +271,12 @@ class BrokerApiTest {
   @Test
   void aLeaseExtensionNeverRefusesItsBody() throws Exception {
     var path = "/api/v1/lease/" + FixtureEngine.LEASE + "/extend";
-    var answer = api.post(path, "{\"seconds\":90}");
-    assertEquals(200, answer.status());
-    assertEquals(true, answer.json().get("success").booleanValue());
-    assertEquals(2, answer.json().get("renewed").intValue());
+    var response = api.post(path, "{\"seconds\":90}");
+    assertEquals(200, response.status());
+    assertEquals(true, response.json().get("success").booleanValue());
+    assertEquals(2, response.json().get("renewed").intValue());
     for (var key : List.of("newExpiresAt", "expiresAt", "lease_expires_at")) {
-      assertEquals("2026-01-02T03:04:05.123456Z", answer.json().get(key).stringValue());
+      assertEquals("2026-01-02T03:04:05.123456Z", response.json().get(key).stringValue());
     }
     assertEquals(90, engine.asked.take().details());
     for (var body :
@@ -297,9 +298,9 @@ class BrokerApiTest {
   @Test
   void unknownPathsAreNotFound() {
     for (var path : List.of("/api/v1/nope", "/auth/nope", "/api/v1/push")) {
-      var answer = api.get(path);
-      assertEquals(404, answer.status());
-      assertEquals("{\"error\":\"Not Found\",\"code\":\"no_such_route\"}", answer.body());
+      var response = api.get(path);
+      assertEquals(404, response.status());
+      assertEquals("{\"error\":\"Not Found\",\"code\":\"no_such_route\"}", response.body());
     }
     assertEquals("{\"error\":\"Not Found\",\"code\":\"no_such_route\"}", api.post("/x", "").body());
     assertEquals(404, api.get("/").status());
@@ -403,11 +404,11 @@ class BrokerApiTest {
               ALICE + "0",
               ALICE.toString().replace('-', '0'),
               "{" + ALICE + "}")) {
-        var answer =
+        var response =
             own.send(own.request("/api/v1/pop/queue/q").header("x-queen-tenant", bad).GET());
-        assertEquals(400, answer.status(), bad);
+        assertEquals(400, response.status(), bad);
         assertEquals(
-            "{\"error\":\"invalid x-queen-tenant header (must be a UUID)\"}", answer.body());
+            "{\"error\":\"invalid x-queen-tenant header (must be a UUID)\"}", response.body());
       }
       var twice =
           own.request(PUSH)

@@ -129,7 +129,7 @@ class BrokerArchitectureTest {
    * Each room of the writer with the rooms that it may use, beside "tenant". No room knows the
    * writer's own package.
    */
-  private static final Map<String, List<String>> ROOM_MAY_USE =
+  private static final Map<String, List<String>> CAPACITY_MAY_USE =
       Map.ofEntries(
           Map.entry("inbox", List.of()),
           Map.entry("tenant", List.of()),
@@ -187,13 +187,15 @@ class BrokerArchitectureTest {
   @Test
   void everyRoomOfTheWriterUsesOnlyThoseItMayKnow() {
     var against = new TreeSet<String>();
-    for (var type : writerTypes().filter(BrokerArchitectureTest::isInRoom).toList()) {
-      var own = roomOf(type);
+    for (var type : writerTypes().filter(BrokerArchitectureTest::isInCapacity).toList()) {
+      var own = capacityOf(type);
       used(type).stream()
           .filter(BrokerArchitectureTest::isInWriter)
-          .filter(used -> !roomOf(used).equals("tenant"))
+          .filter(used -> !capacityOf(used).equals("tenant"))
           .filter(
-              used -> !roomOf(used).equals(own) && !ROOM_MAY_USE.get(own).contains(roomOf(used)))
+              used ->
+                  !capacityOf(used).equals(own)
+                      && !CAPACITY_MAY_USE.get(own).contains(capacityOf(used)))
           .forEach(used -> against.add(own + ": " + type.getName() + " uses " + used.getName()));
     }
     assertEquals("", String.join("\n", against));
@@ -205,11 +207,11 @@ class BrokerArchitectureTest {
     var parts =
         CLASSES.get(ROOT + ".writer.WriterParts").getFields().stream()
             .map(JavaField::getRawType)
-            .filter(BrokerArchitectureTest::isInRoom)
+            .filter(BrokerArchitectureTest::isInCapacity)
             .collect(Collectors.toSet());
     var reaches =
         writerTypes()
-            .filter(BrokerArchitectureTest::isInRoom)
+            .filter(BrokerArchitectureTest::isInCapacity)
             .flatMap(type -> type.getAccessesFromSelf().stream())
             .filter(access -> !access.getOriginOwner().equals(access.getTargetOwner()))
             .filter(
@@ -310,12 +312,12 @@ class BrokerArchitectureTest {
     return writerTypes().filter(type -> !isHidden(type));
   }
 
-  private static boolean isInRoom(JavaClass type) {
-    return type.getPackageName().startsWith(ROOT + ".writer.") && !roomOf(type).equals("calls");
+  private static boolean isInCapacity(JavaClass type) {
+    return type.getPackageName().startsWith(ROOT + ".writer.") && !capacityOf(type).equals("calls");
   }
 
   /** Empty for the writer's own package. */
-  private static String roomOf(JavaClass type) {
+  private static String capacityOf(JavaClass type) {
     return type.getPackageName().replaceFirst(".*\\.writer\\.?", "");
   }
 
@@ -325,7 +327,9 @@ class BrokerArchitectureTest {
 
   private static boolean isHidden(JavaClass type) {
     return isInWriter(type)
-        && (isInRoom(type) || !isPublic(type) || !type.getSimpleName().matches(WRITER_ENTRANCES));
+        && (isInCapacity(type)
+            || !isPublic(type)
+            || !type.getSimpleName().matches(WRITER_ENTRANCES));
   }
 
   private static boolean isUsedOutside(JavaMember member) {

@@ -284,7 +284,7 @@ class BrokerConformanceIT {
   private static void assertBadHead(String line, String headers, int status, String limit)
       throws Exception {
     try (var connection = new RawConnection(api.port())) {
-      var response = connection.send(line, headers, "").answer();
+      var response = connection.send(line, headers, "").response();
       assertEquals(status, response.status());
       assertTrue(response.body().contains(limit), response::body);
     }
@@ -293,10 +293,10 @@ class BrokerConformanceIT {
   @Test
   void check16AMissingQueueIsDeletedWithoutAnError() {
     var path = "/api/v1/resources/queues/" + queue;
-    var answer =
+    var response =
         api.send(api.request(path).header("x-queen-tenant", client.tenant().toString()).DELETE());
-    assertEquals(200, answer.status());
-    assertFalse(answer.json().get("deleted").booleanValue());
+    assertEquals(200, response.status());
+    assertFalse(response.json().get("deleted").booleanValue());
     assertEquals(200, neighbour.get(path).status());
   }
 
@@ -378,11 +378,11 @@ class BrokerConformanceIT {
         "{\"items\":[{\"queue\":\"%s\",\"transactionId\":\"t\\/\\u00e9\",\"payload\":%s}]}"
             .formatted(queue, payload);
     assertEquals(201, api.postAs(client.tenant(), "/api/v1/push", body).status());
-    var answer = client.get("/api/v1/pop/queue/" + queue);
-    assertTrue(answer.body().contains("\"data\":" + payload + ","), answer.body());
-    assertTrue(answer.body().contains("\"transactionId\":\"t/é\""), answer.body());
+    var response = client.get("/api/v1/pop/queue/" + queue);
+    assertTrue(response.body().contains("\"data\":" + payload + ","), response.body());
+    assertTrue(response.body().contains("\"transactionId\":\"t/é\""), response.body());
     assertTrue(
-        answer
+        response
             .body()
             .matches(
                 "(?s).*\"createdAt\":\"\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\d\\.\\d{6}Z\".*"));

@@ -109,28 +109,28 @@ class BrokerStopIT {
     var body =
         "{\"items\":[{\"queue\":\"%s\",\"transactionId\":\"%s\",\"payload\":\"%s\"}]}"
             .formatted(queue, text, text);
-    var answer = send(as(tenant, base, "/api/v1/push").POST(BodyPublishers.ofString(body)));
-    return answer.statusCode() == 201
-        ? Json.mapper().readTree(answer.body()).get(0).get("status").stringValue()
+    var response = send(as(tenant, base, "/api/v1/push").POST(BodyPublishers.ofString(body)));
+    return response.statusCode() == 201
+        ? Json.mapper().readTree(response.body()).get(0).get("status").stringValue()
         : "refused";
   }
 
   private int pending(URI base) {
-    var answer = get(base, "/api/v1/status/buffers").body();
-    return Json.mapper().readTree(answer).get("pending").intValue();
+    var response = get(base, "/api/v1/status/buffers").body();
+    return Json.mapper().readTree(response).get("pending").intValue();
   }
 
   private List<String> popAll(URI base, UUID tenant, String queue) {
     var texts = new ArrayList<String>();
     while (true) {
       var path = "/api/v1/pop/queue/" + queue + "?batch=5000&autoAck=true";
-      var answer = send(as(tenant, base, path));
-      if (answer.statusCode() == 204) {
+      var response = send(as(tenant, base, path));
+      if (response.statusCode() == 204) {
         return texts;
       }
-      assertEquals(200, answer.statusCode(), answer.body());
+      assertEquals(200, response.statusCode(), response.body());
       Json.mapper()
-          .readTree(answer.body())
+          .readTree(response.body())
           .get("messages")
           .forEach(message -> texts.add(message.get("data").stringValue()));
     }
@@ -138,7 +138,7 @@ class BrokerStopIT {
 
   @Test
   void whatWasAnsweredBeforeAStopIsThereAfterIt() throws Exception {
-    var answered = ConcurrentHashMap.<String>newKeySet();
+    var responded = ConcurrentHashMap.<String>newKeySet();
     var neighbours = ConcurrentHashMap.<String>newKeySet();
     try (var broker = start()) {
       var url = awaitOwner(broker);
@@ -146,10 +146,10 @@ class BrokerStopIT {
       for (int producer = 0; producer < PRODUCERS_PER_TENANT; producer++) {
         var mine = "t" + producer;
         var theirs = "n" + producer;
-        producers.add(Thread.ofVirtual().start(() -> produce(url, TENANT, mine, answered)));
+        producers.add(Thread.ofVirtual().start(() -> produce(url, TENANT, mine, responded)));
         producers.add(Thread.ofVirtual().start(() -> produce(url, NEIGHBOUR, theirs, neighbours)));
       }
-      Await.until("pushes are under way", () -> answered.size() > 100 && neighbours.size() > 100);
+      Await.until("pushes are under way", () -> responded.size() > 100 && neighbours.size() > 100);
       broker.terminate();
       assertEquals(TERMINATED, broker.exitCode(STOP_DEADLINE));
       for (var producer : producers) {
@@ -159,26 +159,26 @@ class BrokerStopIT {
     try (var broker = start()) {
       var url = awaitOwner(broker);
       Await.until("nothing is spooled", () -> pending(url) == 0);
-      assertKept(answered, "t", popAll(url, TENANT, "stop"));
+      assertKept(responded, "t", popAll(url, TENANT, "stop"));
       assertKept(neighbours, "n", popAll(url, NEIGHBOUR, "stop"));
     }
   }
 
-  private static void assertKept(Set<String> answered, String mark, List<String> there) {
+  private static void assertKept(Set<String> responded, String mark, List<String> there) {
     assertEquals(there.size(), Set.copyOf(there).size(), "each once");
     assertTrue(there.stream().allMatch(text -> text.startsWith(mark)), "nobody else's");
-    var missing = new HashSet<>(answered);
+    var missing = new HashSet<>(responded);
     missing.removeAll(there);
     assertEquals(Set.of(), missing);
   }
 
   /** Until the broker is gone. */
-  private void produce(URI url, UUID tenant, String mark, Set<String> answered) {
+  private void produce(URI url, UUID tenant, String mark, Set<String> responded) {
     for (int i = 0; ; i++) {
       var text = mark + "-" + i;
       try {
         if (!push(url, tenant, "stop", text).equals("refused")) {
-          answered.add(text);
+          responded.add(text);
         }
       } catch (java.io.UncheckedIOException e) {
         return;

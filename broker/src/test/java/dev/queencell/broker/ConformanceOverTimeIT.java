@@ -138,7 +138,7 @@ class ConformanceOverTimeIT {
   }
 
   /** Acknowledges a message and pushes another to the next queue, or does neither. */
-  private ApiFixture.Answer transaction(Message message, String status, String pushed) {
+  private ApiFixture.Response transaction(Message message, String status, String pushed) {
     var body = Json.object();
     var operations = body.putArray("operations");
     operations

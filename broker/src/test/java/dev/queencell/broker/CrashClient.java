@@ -62,9 +62,9 @@ record CrashClient(HttpClient http, Supplier<URI> url, UUID tenant) {
   }
 
   JsonNode json(Request request) {
-    var answer = send(request);
-    assertTrue(answer.statusCode() < 300, () -> request + ": " + answer.body());
-    return Json.mapper().readTree(answer.body());
+    var response = send(request);
+    assertTrue(response.statusCode() < 300, () -> request + ": " + response.body());
+    return Json.mapper().readTree(response.body());
   }
 
   /** A push of texts with transaction ids that are the texts themselves. */
@@ -95,13 +95,13 @@ record CrashClient(HttpClient http, Supplier<URI> url, UUID tenant) {
 
   /** The messages of a pop; none for a 204. */
   List<JsonNode> popped(Request pop) {
-    var answer = send(pop);
-    if (answer.statusCode() == 204) {
+    var response = send(pop);
+    if (response.statusCode() == 204) {
       return List.of();
     }
-    assertEquals(200, answer.statusCode(), answer.body());
+    assertEquals(200, response.statusCode(), response.body());
     var messages = new ArrayList<JsonNode>();
-    Json.mapper().readTree(answer.body()).get("messages").forEach(messages::add);
+    Json.mapper().readTree(response.body()).get("messages").forEach(messages::add);
     return messages;
   }
 

@@ -84,7 +84,7 @@ class CrashMatrixIT {
     /** PostgreSQL has committed. */
     DURABLE(Outcome.ALL),
     /** The client has read its answer. */
-    ANSWERED(Outcome.ALL);
+    RESPONDED(Outcome.ALL);
 
     private final Outcome outcome;
 
@@ -262,17 +262,17 @@ class CrashMatrixIT {
         launch();
       }
       case SENT_AND_FENCED -> {
-        var answers = gather(crashed);
+        var responses = gather(crashed);
         try (var _ = lock(_ -> WRITTEN_TABLES)) {
-          killWaiting(answers);
+          killWaiting(responses);
           launch();
           Await.until("the former sessions have ended", () -> waitingCommits() == 0);
         }
       }
-      case ANSWERED -> {
-        for (var answer : crashed.stream().map(Crashed::ask).toList()) {
-          int status = answer.get(30, TimeUnit.SECONDS).statusCode();
-          assertTrue(status == 200 || status == 201, () -> answer.join().body());
+      case RESPONDED -> {
+        for (var response : crashed.stream().map(Crashed::ask).toList()) {
+          int status = response.get(30, TimeUnit.SECONDS).statusCode();
+          assertTrue(status == 200 || status == 201, () -> response.join().body());
         }
         broker.kill9();
         launch();
@@ -282,12 +282,12 @@ class CrashMatrixIT {
   }
 
   private void killHeld(String point, List<Crashed> crashed) throws Exception {
-    var answers = gather(crashed);
+    var responses = gather(crashed);
     var hold = Files.createFile(holds.resolve(point));
     try {
       openGate();
       awaitAllWritersAt(point);
-      killUnanswered(answers);
+      killUnanswered(responses);
     } finally {
       Files.delete(hold);
     }
@@ -297,9 +297,9 @@ class CrashMatrixIT {
   /** PostgreSQL goes on with the commits as soon as the broker is dead. */
   private void killWaiting(Function<Commit, String> tables, List<Crashed> crashed)
       throws Exception {
-    var answers = gather(crashed);
+    var responses = gather(crashed);
     try (var _ = lock(tables)) {
-      killWaiting(answers);
+      killWaiting(responses);
     }
   }
 
@@ -326,11 +326,11 @@ class CrashMatrixIT {
     }
   }
 
-  private void killWaiting(List<CompletableFuture<HttpResponse<String>>> answers)
+  private void killWaiting(List<CompletableFuture<HttpResponse<String>>> responses)
       throws IOException {
     openGate();
     Await.value("all commits are sent", this::waitingCommits, waiting -> waiting == CELLS.size());
-    killUnanswered(answers);
+    killUnanswered(responses);
   }
 
   /**
@@ -345,14 +345,14 @@ class CrashMatrixIT {
       var _ = cell.client(NEIGHBOUR).sendAsync(Request.delete("/api/v1/resources/queues/gate"));
     }
     awaitAllWritersAt(CommitHold.GATE);
-    var answers = new ArrayList<CompletableFuture<HttpResponse<String>>>();
+    var responses = new ArrayList<CompletableFuture<HttpResponse<String>>>();
     // One by one, since the broker's own periodic tasks wait for the writer too.
     for (var one : crashed) {
       long before = one.cell().waitingForTheWriter();
-      answers.add(one.ask());
+      responses.add(one.ask());
       Await.value(one.operation() + " waits", one.cell()::waitingForTheWriter, n -> n > before);
     }
-    return answers;
+    return responses;
   }
 
   private static void openGate() throws IOException {
@@ -374,10 +374,11 @@ class CrashMatrixIT {
                 + " AND application_name = 'queencell-journal' AND wait_event_type = 'Lock'"));
   }
 
-  private static void killUnanswered(List<CompletableFuture<HttpResponse<String>>> answers) {
+  private static void killUnanswered(List<CompletableFuture<HttpResponse<String>>> responses) {
     broker.kill9();
-    for (var answer : answers) {
-      var failure = assertThrows(ExecutionException.class, () -> answer.get(30, TimeUnit.SECONDS));
+    for (var response : responses) {
+      var failure =
+          assertThrows(ExecutionException.class, () -> response.get(30, TimeUnit.SECONDS));
       assertTrue(failure.getCause() instanceof IOException, "nobody was answered");
     }
   }

@@ -27,9 +27,9 @@ record DocumentedClient(ApiFixture api, OpenApi openApi, URI broker, UUID tenant
     return new DocumentedClient(api, openApi, other, tenant);
   }
 
-  ApiFixture.Answer send(String method, String path, String body) {
+  ApiFixture.Response send(String method, String path, String body) {
     var uri = broker.resolve(path.startsWith("/") ? path : "/api/v1/" + path);
-    var answer =
+    var response =
         api.send(
             HttpRequest.newBuilder(uri)
                 .header("x-queen-tenant", tenant.toString())
@@ -42,8 +42,9 @@ record DocumentedClient(ApiFixture api, OpenApi openApi, URI broker, UUID tenant
             .replaceFirst("/timers/[^/]+", "/timers/{queue}")
             .replaceFirst("(/timers/[^/]+)/.+", "$1/{timerKey}")
             .replaceFirst("/queries/.+", "/queries/{name}");
-    assertEquals(List.of(), openApi.problems(method.toLowerCase(Locale.ROOT), route, answer), path);
-    return answer;
+    assertEquals(
+        List.of(), openApi.problems(method.toLowerCase(Locale.ROOT), route, response), path);
+    return response;
   }
 
   JsonNode post(String path, String body) {
@@ -58,15 +59,15 @@ record DocumentedClient(ApiFixture api, OpenApi openApi, URI broker, UUID tenant
     return success(send("DELETE", path, ""));
   }
 
-  private static JsonNode success(ApiFixture.Answer answer) {
-    assertEquals(2, answer.status() / 100, answer.body());
-    return answer.json();
+  private static JsonNode success(ApiFixture.Response response) {
+    assertEquals(2, response.status() / 100, response.body());
+    return response.json();
   }
 
   /** Status and code of a POST that is refused. */
   String refusal(String path, String body) {
-    var answer = send("POST", path, body);
-    return (answer.status() + " " + answer.json().path("code").asString("")).strip();
+    var response = send("POST", path, body);
+    return (response.status() + " " + response.json().path("code").asString("")).strip();
   }
 
   void awaitMetric(String name, int value) {

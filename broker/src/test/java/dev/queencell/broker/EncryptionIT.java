@@ -92,7 +92,7 @@ class EncryptionIT {
     DATABASE.reset();
   }
 
-  private ApiFixture.Answer push(String queue, String payload) {
+  private ApiFixture.Response push(String queue, String payload) {
     return api.postAs(
         ANN,
         "/api/v1/push",

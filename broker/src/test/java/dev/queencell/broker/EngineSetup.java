@@ -24,7 +24,7 @@ public final class EngineSetup {
           PaceConfig.WAIT_MS_DEFAULT,
           PaceConfig.POLL_HOLD_MS_DEFAULT,
           PaceConfig.PUSH_HOLD_MS_DEFAULT);
-  private Shares shares = new Shares(Shares.ANSWER_BYTES);
+  private Shares shares = new Shares(Shares.RESPONSE_BYTES);
   private Host host = Host.system();
 
   public EngineSetup(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {

@@ -109,10 +109,10 @@ class FailoverIT {
           "nothing is spooled",
           () -> api.get("/api/v1/status/buffers").json().get("pending").intValue() == 0);
       servers.second().stop();
-      var answer = pushBeside(partition, "cancelled in " + partition);
+      var response = pushBeside(partition, "cancelled in " + partition);
       var cancel = "SELECT pg_cancel_backend(pid)" + JOURNAL + " AND wait_event = 'SyncRep'";
-      Await.until("the wait ends", () -> sql(servers.first(), cancel) != null || answer.isDone());
-      assertEquals("buffered", answer.join());
+      Await.until("the wait ends", () -> sql(servers.first(), cancel) != null || response.isDone());
+      assertEquals("buffered", response.join());
       if (partition.equals("new")) {
         // The standby will never see that commit.
         servers.first().kill9();
@@ -204,10 +204,10 @@ class FailoverIT {
   void aWritersSessionThatCarriesNothingIsGivenUp() {
     long journal = Long.parseLong(sql(servers.first(), "SELECT pid" + JOURNAL));
     Signal.STOP.send(journal);
-    var answer = pushBeside("p", "during");
+    var response = pushBeside("p", "during");
     awaitReady(503);
     Signal.CONT.send(journal);
-    answer.join();
+    response.join();
     assertDelivered("before", "during");
   }
 

@@ -47,7 +47,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class FixtureEngine implements Engine {
   private final Disk disk =
       new Database(new DatabaseAddress("jdbc:postgresql://127.0.0.1:0/none", "", "")).disk();
-  private final Shares shares = new Shares(Shares.ANSWER_BYTES);
+  private final Shares shares = new Shares(Shares.RESPONSE_BYTES);
 
   static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");
   static final UUID PARTITION = UUID.fromString("00000000-0000-0000-0000-00000000002a");
@@ -86,7 +86,7 @@ public final class FixtureEngine implements Engine {
   public volatile Role role = Role.OWNER;
   public volatile String ownerUrl;
   public volatile boolean popsAreTaken;
-  volatile boolean databaseAnswers = true;
+  volatile boolean databaseResponds = true;
 
   /** A real writer for all that is not asked of the engine; null for none. */
   WriterCalls calls;
@@ -284,8 +284,8 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
-  public boolean databaseAnswers() {
-    return databaseAnswers;
+  public boolean databaseResponds() {
+    return databaseResponds;
   }
 
   @Override

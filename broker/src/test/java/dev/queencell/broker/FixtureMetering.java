@@ -1,7 +1,7 @@
 package dev.queencell.broker;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Metering;
-import dev.queencell.broker.engine.WorkKind;
 import java.util.List;
 import java.util.Map;
 
@@ -12,9 +12,9 @@ final class FixtureMetering implements Metering {
   volatile LastMinute lastMinute = new LastMinute(-1, List.of());
 
   @Override
-  public Works works(WorkKind kind) {
-    long n = 1L + List.of(WorkKind.values()).indexOf(kind);
-    return new Works(n, 10 * n, n * 500_000_000L, 100 * n, 1_000 * n, 10_000 * n);
+  public Commands commands(CommandKind kind) {
+    long n = 1L + List.of(CommandKind.values()).indexOf(kind);
+    return new Commands(n, 10 * n, n * 500_000_000L, 100 * n, 1_000 * n, 10_000 * n);
   }
 
   @Override

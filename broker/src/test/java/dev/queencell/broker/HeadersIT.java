@@ -111,7 +111,7 @@ class HeadersIT {
   }
 
   private void sendTraced(String path, String body, String traceparent) {
-    var answer =
+    var response =
         cell.api.send(
             cell.api
                 .request("/api/v1/" + path)
@@ -120,7 +120,7 @@ class HeadersIT {
                 .header("tracestate", "a=1")
                 .header("tracestate", "b=\"2")
                 .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
-    assertEquals(2, answer.status() / 100, answer.body());
+    assertEquals(2, response.status() / 100, response.body());
   }
 
   private static String traceOf(JsonNode message) {
@@ -179,9 +179,10 @@ class HeadersIT {
 
   @Test
   void headersBeyondTheBoundsRefuseNothingAndBothEndsAreTold() {
-    var answer = push(",'headers':{'big':'" + "x".repeat(5_000) + "','n':1,'o':{'a':2},'no':null}");
-    assertEquals("queued", answer.get("status").asString());
-    assertTrue(answer.has("warning"));
+    var response =
+        push(",'headers':{'big':'" + "x".repeat(5_000) + "','n':1,'o':{'a':2},'no':null}");
+    assertEquals("queued", response.get("status").asString());
+    assertTrue(response.has("warning"));
     assertEquals(
         "{\"queen-headers-dropped\":\"1\",\"n\":\"1\",\"o\":\"{\\\"a\\\":2}\"}",
         take().json().get("headers").toString());

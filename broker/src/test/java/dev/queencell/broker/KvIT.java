@@ -89,26 +89,27 @@ class KvIT {
   @Test
   void callsStayOnTheLinkUnlessTheirKeyHasEscapesOrTheyAreRetried() throws IOException {
     try (var link = RawConnection.link(cell.api.port(), "")) {
-      var put = send(link, "PUT kv/n/a:b/c", "{'value':1,'forever':true,'tll':1}").answer();
+      var put = send(link, "PUT kv/n/a:b/c", "{'value':1,'forever':true,'tll':1}").response();
       assertEquals("a:b/c [\"tll\"]", shown(put, "key", "ignoredFields"));
-      var read = send(link, "GET kv/n/a:b/c", "").answer();
+      var read = send(link, "GET kv/n/a:b/c", "").response();
       assertEquals("ETag: \"" + shown(put, "version") + "\"\r\n", read.fields());
       assertEquals(client.send("GET", "kv/n/a%3Ab/c", "").body(), read.body());
       assertEquals(
-          "kv_bad_request", shown(send(link, "DELETE kv/n/a:b/c", "{'expct':1}").answer(), "code"));
-      assertEquals("true", shown(send(link, "DELETE kv/n/a:b/c", "").answer(), "applied"));
-      assertEquals(200, send(link, "POST locks", "[{'op':'get','name':'l'}]").answer().status());
+          "kv_bad_request",
+          shown(send(link, "DELETE kv/n/a:b/c", "{'expct':1}").response(), "code"));
+      assertEquals("true", shown(send(link, "DELETE kv/n/a:b/c", "").response(), "applied"));
+      assertEquals(200, send(link, "POST locks", "[{'op':'get','name':'l'}]").response().status());
 
       var once = "{'operations':[],'kv':[" + put("k", "1", ",'expect':0,'required':true") + "]}";
-      assertEquals("true", shown(send(link, "POST transaction", once).answer(), "success"));
+      assertEquals("true", shown(send(link, "POST transaction", once).response(), "success"));
       assertEquals(
-          "kv_precondition", shown(send(link, "POST transaction", once).answer(), "reason"));
+          "kv_precondition", shown(send(link, "POST transaction", once).response(), "reason"));
 
-      assertEquals(RawConnection.HANDED_BACK, send(link, "GET kv/n/a%2Fb", "").answer().status());
+      assertEquals(RawConnection.HANDED_BACK, send(link, "GET kv/n/a%2Fb", "").response().status());
       var retry = OwnerForward.LEASE_HEADER + ": " + UUID.randomUUID() + Repeat.AGAIN + "\r\n";
       assertEquals(
           RawConnection.HANDED_BACK,
-          link.send("POST /api/v1/transaction", retry, "{}").answer().status());
+          link.send("POST /api/v1/transaction", retry, "{}").response().status());
     }
   }
 
@@ -123,18 +124,19 @@ class KvIT {
             "{'operations':[],'kv':" + many + "}",
             "locks",
             "[{'op':'get','name':'l'}]");
-    var answers = cell.engine.shares().answers;
+    var responses = cell.engine.shares().responses;
     for (var call : bodies.entrySet()) {
       try (var link = RawConnection.link(cell.api.port(), "")) {
-        try (var all = answers.open(client.tenant())) {
-          all.resize(answers.budgetBytes());
+        try (var all = responses.open(client.tenant())) {
+          all.resize(responses.budgetBytes());
           send(link, "POST " + call.getKey(), call.getValue());
-          Await.until("the call waits for heap", () -> answers.waiting() == 1);
-          assertEquals("false", shown(send(link.nextNumber(), "GET kv/n/k", "").answer(), "found"));
+          Await.until("the call waits for heap", () -> responses.waiting() == 1);
+          assertEquals(
+              "false", shown(send(link.nextNumber(), "GET kv/n/k", "").response(), "found"));
         }
-        assertEquals(200, link.answer().status());
+        assertEquals(200, link.response().status());
       }
-      Await.until("the share is released", () -> answers.use().used() == 0);
+      Await.until("the share is released", () -> responses.use().used() == 0);
     }
   }
 
@@ -143,8 +145,8 @@ class KvIT {
     return link.send(call.replace(" ", " /api/v1/"), tenant, body.replace('\'', '"'));
   }
 
-  private static String shown(RawConnection.Answer answer, String... names) {
-    return fields(Json.mapper().readTree(answer.body()), names);
+  private static String shown(RawConnection.Response response, String... names) {
+    return fields(Json.mapper().readTree(response.body()), names);
   }
 
   @Test

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.FixtureEngine.Parked;
 import dev.queencell.broker.PollingClient.Kind;
 import dev.queencell.broker.PollingClient.Way;
-import dev.queencell.broker.RawConnection.Answer;
+import dev.queencell.broker.RawConnection.Response;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -95,8 +95,8 @@ class LongPollIT {
     for (var client : clients) {
       client.close();
     }
-    for (var answers : List.of(engine.shares().answers, standIn.shares().answers)) {
-      Await.until("all shares are back", () -> answers.use().used() == 0);
+    for (var responses : List.of(engine.shares().responses, standIn.shares().responses)) {
+      Await.until("all shares are back", () -> responses.use().used() == 0);
     }
   }
 
@@ -109,7 +109,7 @@ class LongPollIT {
     neighbour = client(api, of);
     neighbour.push("theirs");
     client.push(TEXT);
-    assertDelivered(of, TEXT, poll.answer());
+    assertDelivered(of, TEXT, poll.response());
     awaitWaiting(of.kind, 0);
   }
 
@@ -120,7 +120,7 @@ class LongPollIT {
       polls.add(client(api, of).poll(TEXT, 1));
     }
     for (var of : all()) {
-      assertEmpty(of, polls.removeFirst().answer());
+      assertEmpty(of, polls.removeFirst().response());
     }
   }
 
@@ -131,7 +131,7 @@ class LongPollIT {
     try {
       for (var each : held) {
         each.pop.gone().get(10, SECONDS);
-        assertEmpty(each.of, each.connection.answer());
+        assertEmpty(each.of, each.connection.response());
       }
     } finally {
       standInApi.post("/api/v1/system/maintenance/pop", "{\"enabled\":false}");
@@ -153,8 +153,8 @@ class LongPollIT {
     halfClosing.halfClose();
     awaitWaiting(of.kind, 0);
     client.push(TEXT);
-    assertEmpty(of, halfClosing.answer());
-    assertDelivered(of, TEXT, client.poll(TEXT, 0).answer());
+    assertEmpty(of, halfClosing.response());
+    assertDelivered(of, TEXT, client.poll(TEXT, 0).response());
   }
 
   @ParameterizedTest
@@ -186,10 +186,10 @@ class LongPollIT {
     long threads = standInApi.requestsOnThreads();
     var served = hold(of, LONG_SECONDS);
     FixtureEngine.serve(served.pop, item(TEXT));
-    assertDelivered(of, TEXT, served.connection.answer());
+    assertDelivered(of, TEXT, served.connection.response());
     var empty = hold(of, LONG_SECONDS);
     empty.pop.result().complete(PopResult.EMPTY);
-    assertEmpty(of, empty.connection.answer());
+    assertEmpty(of, empty.connection.response());
     assertFalse(served.pop.gone().isDone() || empty.pop.gone().isDone());
     assertEquals(of.way == Way.THREAD ? 2 : 0, standInApi.requestsOnThreads() - threads);
   }
@@ -205,8 +205,8 @@ class LongPollIT {
 
     var amid = hold(of, LONG_SECONDS);
     FixtureEngine.serve(amid.pop, large);
-    amid.connection.awaitAnswerBegun();
-    assertTrue(standIn.shares().answers.use().used() > LARGE_BYTES, "the answer holds a share");
+    amid.connection.awaitResponseBegun();
+    assertTrue(standIn.shares().responses.use().used() > LARGE_BYTES, "the answer holds a share");
     amid.connection.reset();
     amid.pop.gone().get(10, SECONDS);
   }
@@ -217,7 +217,7 @@ class LongPollIT {
       if (each.of.kind != Kind.RECEIVE) {
         assertEquals(975, each.pop.request().waitMs());
       }
-      assertEmpty(each.of, each.connection.answer());
+      assertEmpty(each.of, each.connection.response());
       assertTrue(each.pop.gone().isDone(), each.of.toString());
     }
   }
@@ -228,7 +228,7 @@ class LongPollIT {
     for (var each : holdAll(1)) {
       assertTrue(each.pop.endedWaits().tryAcquire(2, 30, SECONDS), "the wait is ended again");
       FixtureEngine.serve(each.pop, item(TEXT));
-      assertDelivered(each.of, TEXT, each.connection.answer());
+      assertDelivered(each.of, TEXT, each.connection.response());
       assertFalse(each.pop.gone().isDone(), each.of.toString());
     }
   }
@@ -267,23 +267,23 @@ class LongPollIT {
   private static void assertDeliveredOrLeft(
       PollingClient client, Case of, String text, RawConnection poll) throws IOException {
     poll.halfClose();
-    var answer = poll.answer();
-    if (!answer.body().contains(payload(text))) {
-      assertEmpty(of, answer);
-      answer = client.poll(text, LONG_SECONDS).answer();
+    var response = poll.response();
+    if (!response.body().contains(payload(text))) {
+      assertEmpty(of, response);
+      response = client.poll(text, LONG_SECONDS).response();
     }
-    assertEquals(200, answer.status(), answer::toString);
-    assertTrue(answer.body().contains(payload(text)), answer::toString);
+    assertEquals(200, response.status(), response::toString);
+    assertTrue(response.body().contains(payload(text)), response::toString);
   }
 
-  private static void assertDelivered(Case of, String text, Answer answer) {
-    assertEquals(200, answer.status(), of + " " + answer);
-    assertTrue(answer.body().contains(payload(text)), of + " " + answer);
-    assertTrue(answer.body().contains(of.kind.firstDelivery), of + " " + answer);
+  private static void assertDelivered(Case of, String text, Response response) {
+    assertEquals(200, response.status(), of + " " + response);
+    assertTrue(response.body().contains(payload(text)), of + " " + response);
+    assertTrue(response.body().contains(of.kind.firstDelivery), of + " " + response);
   }
 
-  private static void assertEmpty(Case of, Answer answer) {
-    assertEquals(of.kind.emptyStatus, answer.status(), of + " " + answer);
-    assertFalse(answer.body().contains(payload("")), of + " " + answer);
+  private static void assertEmpty(Case of, Response response) {
+    assertEquals(of.kind.emptyStatus, response.status(), of + " " + response);
+    assertFalse(response.body().contains(payload("")), of + " " + response);
   }
 }

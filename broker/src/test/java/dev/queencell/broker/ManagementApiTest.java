@@ -45,10 +45,10 @@ class ManagementApiTest {
   }
 
   private String ignoredOf(String members) throws Exception {
-    var answer = api.post("/api/v1/configure", "{\"queue\":\"q\"," + members + "}");
-    assertEquals(200, answer.status());
+    var response = api.post("/api/v1/configure", "{\"queue\":\"q\"," + members + "}");
+    assertEquals(200, response.status());
     engine.asked.take();
-    return answer.json().path("ignoredOptions").toString();
+    return response.json().path("ignoredOptions").toString();
   }
 
   @Test
@@ -59,12 +59,12 @@ class ManagementApiTest {
 
   @Test
   void configurePassesOptionsOnAndEchoesAllOfThem() throws Exception {
-    var answer =
+    var response =
         api.post(
             "/api/v1/configure",
             "{\"queue\":\"q\",\"namespace\":\"n\",\"options\":{\"leaseTime\":5,\"task\":null,\"replace\":true,\"ttl\":null}}");
-    assertEquals(200, answer.status());
-    var json = answer.json();
+    assertEquals(200, response.status());
+    var json = response.json();
     assertEquals(true, json.get("configured").booleanValue());
     assertTrue(json.get("partitionId").isNull());
     assertEquals("segments", json.get("storage").stringValue());
@@ -164,7 +164,7 @@ class ManagementApiTest {
     engine.role = Role.LOADING;
     assertEquals(503, api.get("/health").status());
     engine.role = Role.OWNER;
-    engine.databaseAnswers = false;
+    engine.databaseResponds = false;
     var away = api.get("/health");
     assertEquals(503, away.status());
     assertEquals("unhealthy", away.json().get("status").stringValue());
@@ -327,7 +327,7 @@ class ManagementApiTest {
     }
   }
 
-  private ApiFixture.Answer configure(String body) {
+  private ApiFixture.Response configure(String body) {
     return api.post("/api/v1/configure", body);
   }
 }

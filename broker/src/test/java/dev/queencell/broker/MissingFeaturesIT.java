@@ -33,7 +33,7 @@ class MissingFeaturesIT {
     cell.close();
   }
 
-  private ApiFixture.Answer send(String path, String body, String name, String value) {
+  private ApiFixture.Response send(String path, String body, String name, String value) {
     var parameter = name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
     return client.send(
         body == null ? "GET" : "POST",
@@ -80,8 +80,8 @@ class MissingFeaturesIT {
 
   @Test
   void anEphemeralQueueNamesTheOptionsThatStandBesideItsOptions() {
-    var answer = client.send("POST", "ephemeral/configure", "{'queue':'q','maxLength':5}");
-    assertEquals("[\"maxLength\"]", answer.json().path("ignoredOptions").toString());
+    var response = client.send("POST", "ephemeral/configure", "{'queue':'q','maxLength':5}");
+    assertEquals("[\"maxLength\"]", response.json().path("ignoredOptions").toString());
   }
 
   @Test

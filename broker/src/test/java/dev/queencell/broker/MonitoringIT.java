@@ -34,7 +34,7 @@ class MonitoringIT {
 
   @BeforeAll
   static void open() {
-    cell = new StateFixture(DATABASE, new Shares(Shares.ANSWER_BYTES), HOST);
+    cell = new StateFixture(DATABASE, new Shares(Shares.RESPONSE_BYTES), HOST);
   }
 
   @AfterAll

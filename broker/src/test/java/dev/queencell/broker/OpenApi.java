@@ -41,7 +41,7 @@ final class OpenApi {
   }
 
   /** What an answer of a route has that the document does not know, or lacks; empty: nothing. */
-  List<String> problems(String method, String path, ApiFixture.Answer answer) {
+  List<String> problems(String method, String path, ApiFixture.Response answer) {
     var responses = document.get("paths").get(path).get(method).get("responses");
     var response = responses.get(Integer.toString(answer.status()));
     if (response == null) {
@@ -61,11 +61,11 @@ final class OpenApi {
         .toList();
   }
 
-  private Schema compile(JsonNode ofAnswer) {
+  private Schema compile(JsonNode ofResponse) {
     ObjectNode schema = Json.object();
     schema.put("$ref", "#/components/schemas/Answer");
     var components = (ObjectNode) document.get("components").deepCopy();
-    ((ObjectNode) components.get("schemas")).set("Answer", closed(ofAnswer.deepCopy()));
+    ((ObjectNode) components.get("schemas")).set("Answer", closed(ofResponse.deepCopy()));
     schema.set("components", components);
     return SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12)
         .getSchema(schema.toString());

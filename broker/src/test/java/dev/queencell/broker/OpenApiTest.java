@@ -131,9 +131,9 @@ class OpenApiTest {
             "GET /auth/login",
             "POST /auth/logout")) {
       var parts = call.split(" ", 2);
-      var answer = api.send(api.request(parts[1]).method(parts[0], BodyPublishers.noBody()));
-      assertEquals(404, answer.status(), call);
-      assertEquals("{\"error\":\"Not Found\",\"code\":\"no_such_route\"}", answer.body(), call);
+      var response = api.send(api.request(parts[1]).method(parts[0], BodyPublishers.noBody()));
+      assertEquals(404, response.status(), call);
+      assertEquals("{\"error\":\"Not Found\",\"code\":\"no_such_route\"}", response.body(), call);
     }
     assertTrue(engine.asked.isEmpty());
   }

@@ -169,9 +169,9 @@ class PartitionHistoryIT {
           .put("transactionId", key)
           .put("payload", key);
       long start = System.nanoTime();
-      var answer = api.postAs(id, "/api/v1/push", body.toString());
+      var response = api.postAs(id, "/api/v1/push", body.toString());
       long end = System.nanoTime();
-      JsonNode item = answer.status() == 201 ? answer.json().get(0) : null;
+      JsonNode item = response.status() == 201 ? response.json().get(0) : null;
       var status = item == null ? "" : item.get("status").stringValue();
       boolean known = status.equals("queued") || status.equals("duplicate");
       history.add(
@@ -209,12 +209,12 @@ class PartitionHistoryIT {
                   width,
                   leaseSeconds == 0 ? "&autoAck=true" : "&leaseSeconds=" + leaseSeconds);
       long start = System.nanoTime();
-      var answer = api.getAs(id, "/api/v1/pop/queue/" + where + "?" + query);
+      var response = api.getAs(id, "/api/v1/pop/queue/" + where + "?" + query);
       long end = System.nanoTime();
       var pops = new ArrayList<Pop>();
-      if (answer.status() == 200) {
+      if (response.status() == 200) {
         var byPartition = new TreeMap<String, List<Delivered>>();
-        for (var message : answer.json().get("messages")) {
+        for (var message : response.json().get("messages")) {
           var partition = message.get("partition").stringValue();
           partitionIds.put(partition, message.get("partitionId").stringValue());
           byPartition
@@ -224,7 +224,7 @@ class PartitionHistoryIT {
                       message.get("transactionId").stringValue(),
                       message.get("offset").longValue()));
         }
-        var lease = answer.json().get("leaseId").stringValue();
+        var lease = response.json().get("leaseId").stringValue();
         byPartition.forEach(
             (name, messages) ->
                 pops.add(
@@ -262,12 +262,12 @@ class PartitionHistoryIT {
         return;
       }
       long start = System.nanoTime();
-      var answer = api.postAs(id, "/api/v1/lease/" + pop.lease() + "/extend", "{\"seconds\":1}");
+      var response = api.postAs(id, "/api/v1/lease/" + pop.lease() + "/extend", "{\"seconds\":1}");
       long end = System.nanoTime();
       // A lease over several partitions may have ended on some of them.
-      if (answer.status() == 200
-          && answer.json().get("success").booleanValue()
-          && answer.json().get("renewed").intValue() == partitionsOf(pop)) {
+      if (response.status() == 200
+          && response.json().get("success").booleanValue()
+          && response.json().get("renewed").intValue() == partitionsOf(pop)) {
         history.add(new Renewal(pop.lease(), LEASE_SECONDS * NANOS_PER_SECOND, start, end));
       }
     }
@@ -303,9 +303,9 @@ class PartitionHistoryIT {
             .put("status", i < completed ? "completed" : refusal);
       }
       long start = System.nanoTime();
-      var answer = api.postAs(id, "/api/v1/ack/batch", body.toString());
+      var response = api.postAs(id, "/api/v1/ack/batch", body.toString());
       long end = System.nanoTime();
-      JsonNode first = answer.status() == 200 ? answer.json().get(0) : null;
+      JsonNode first = response.status() == 200 ? response.json().get(0) : null;
       boolean unknown =
           first == null || first.path("error").asString("").startsWith("ack flush failed");
       history.add(
@@ -353,13 +353,13 @@ class PartitionHistoryIT {
           .put("consumerGroup", pop.group())
           .put("leaseId", lease);
       long start = System.nanoTime();
-      var answer = api.postAs(id, "/api/v1/transaction", body.toString());
+      var response = api.postAs(id, "/api/v1/transaction", body.toString());
       long end = System.nanoTime();
-      var success = answer.status() == 200 ? answer.json().get("success").booleanValue() : null;
+      var success = response.status() == 200 ? response.json().get("success").booleanValue() : null;
       boolean clear =
           Boolean.TRUE.equals(success)
-              || (answer.status() == 200
-                  && answer.json().path("reason").asString("").equals("ack_rejected"));
+              || (response.status() == 200
+                  && response.json().path("reason").asString("").equals("ack_rejected"));
       history.add(
           new Ack(
               pop.group(),
@@ -374,7 +374,7 @@ class PartitionHistoryIT {
         history.addRolledBack(key);
         return;
       }
-      var stored = clear ? answer.json().get("results").get(0) : null;
+      var stored = clear ? response.json().get("results").get(0) : null;
       history.add(
           new Push(
               partition,

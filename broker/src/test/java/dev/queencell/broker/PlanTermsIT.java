@@ -51,14 +51,14 @@ class PlanTermsIT {
 
   /** Posts under a plan with a default retention, and with two partitions for a queue. */
   private void post(int retentionSeconds, String path, String body) {
-    var answer =
+    var response =
         api.send(
             api.request("/api/v1/" + path)
                 .header("x-queen-tenant", tenant.toString())
                 .header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Integer.toString(retentionSeconds))
                 .header(PlanHeaders.PARTITIONS_MAX, "2")
                 .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
-    assertEquals(2, answer.status() / 100, answer.body());
+    assertEquals(2, response.status() / 100, response.body());
   }
 
   private void push(int retentionSeconds, String queue, String partition) {

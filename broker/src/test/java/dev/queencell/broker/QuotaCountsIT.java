@@ -155,9 +155,11 @@ class QuotaCountsIT {
             .request("/api/v1/" + path)
             .header("x-queen-tenant", tenant.tenant().toString())
             .header("x-queen-max-groups", "2");
-    var answer =
+    var response =
         cell.api.send(body == null ? request : request.POST(BodyPublishers.ofString(body)));
-    return answer.status() < 300 ? "ok" : answer.status() + " " + fields(answer.json(), "code");
+    return response.status() < 300
+        ? "ok"
+        : response.status() + " " + fields(response.json(), "code");
   }
 
   @Test

@@ -23,7 +23,7 @@ final class RawConnection implements AutoCloseable {
   private static final byte CANCEL = 2;
   private static final byte ELSEWHERE = 6;
   private static final byte ALIVE = 8;
-  private static final byte COUNTED_ANSWER = 10;
+  private static final byte COUNTED_RESPONSE = 10;
   private static final Pattern LENGTH = Pattern.compile("Content-Length: (\\d+)");
 
   private final Socket socket = new Socket();
@@ -36,7 +36,7 @@ final class RawConnection implements AutoCloseable {
    *
    * @param count what a link states beside the answer; null for nothing
    */
-  record Answer(int status, String fields, String body, String count) {}
+  record Response(int status, String fields, String body, String count) {}
 
   RawConnection(int port) throws IOException {
     // A large answer that the test does not read stays with the broker.
@@ -75,7 +75,7 @@ final class RawConnection implements AutoCloseable {
     socket.getOutputStream().write(isLink ? frame.putInt(number).put(content).array() : content);
   }
 
-  Answer answer() throws IOException {
+  Response response() throws IOException {
     if (isLink) {
       return readFrame();
     }
@@ -83,7 +83,7 @@ final class RawConnection implements AutoCloseable {
     var length = LENGTH.matcher(head);
     var body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
     int status = Integer.parseInt(head.split(" ", 3)[1]);
-    return new Answer(status, head, new String(body, US_ASCII), null);
+    return new Response(status, head, new String(body, US_ASCII), null);
   }
 
   private String readHead() throws IOException {
@@ -94,27 +94,27 @@ final class RawConnection implements AutoCloseable {
     return head.toString();
   }
 
-  private Answer readFrame() throws IOException {
+  private Response readFrame() throws IOException {
     ByteBuffer frame;
     do {
       frame = ByteBuffer.wrap(in.readNBytes(in.readInt()));
     } while (frame.get(0) == ALIVE);
     if (frame.get(0) == ELSEWHERE) {
-      return new Answer(HANDED_BACK, "", "", null);
+      return new Response(HANDED_BACK, "", "", null);
     }
     frame.position(5);
     var count =
-        frame.get(0) == COUNTED_ANSWER
+        frame.get(0) == COUNTED_RESPONSE
             ? "%d stored, %d spooled".formatted(frame.getInt(), frame.getInt())
             : null;
     int status = frame.getShort();
     int fieldBytes = frame.getShort();
     var text = US_ASCII.decode(frame.position(frame.position() + 5)).toString();
-    return new Answer(status, text.substring(0, fieldBytes), text.substring(fieldBytes), count);
+    return new Response(status, text.substring(0, fieldBytes), text.substring(fieldBytes), count);
   }
 
   /** Waits for the beginning of an answer, and leaves its rest unread. */
-  void awaitAnswerBegun() throws IOException {
+  void awaitResponseBegun() throws IOException {
     var _ = isLink ? readFrame() : readHead();
   }
 

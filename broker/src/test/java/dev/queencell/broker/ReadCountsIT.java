@@ -72,7 +72,7 @@ class ReadCountsIT {
     neighbour.check(client.api());
   }
 
-  private static ApiFixture.Answer withFewReads(Supplier<ApiFixture.Answer> request) {
+  private static ApiFixture.Response withFewReads(Supplier<ApiFixture.Response> request) {
     long before = engine.shares().sessions.turns();
     var response = request.get();
     long reads = engine.shares().sessions.turns() - before;

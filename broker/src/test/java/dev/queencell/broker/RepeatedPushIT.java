@@ -138,16 +138,16 @@ class RepeatedPushIT {
   }
 
   private JsonNode push(String query, String... items) {
-    var answer = post("push" + query, "", "{'items':" + List.of(items) + "}");
-    assertEquals(201, answer.status(), answer.body());
-    return answer.json();
+    var response = post("push" + query, "", "{'items':" + List.of(items) + "}");
+    assertEquals(201, response.status(), response.body());
+    return response.json();
   }
 
-  private ApiFixture.Answer transaction(String afterName, String body) {
+  private ApiFixture.Response transaction(String afterName, String body) {
     return post("transaction", afterName, body);
   }
 
-  private ApiFixture.Answer post(String path, String afterName, String body) {
+  private ApiFixture.Response post(String path, String afterName, String body) {
     return cell.api.send(
         cell.api
             .request("/api/v1/" + path)
@@ -156,8 +156,8 @@ class RepeatedPushIT {
             .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
   }
 
-  private static String statuses(JsonNode answer) {
-    return DocumentedClient.each(answer, "status");
+  private static String statuses(JsonNode response) {
+    return DocumentedClient.each(response, "status");
   }
 
   private List<String> stored() {

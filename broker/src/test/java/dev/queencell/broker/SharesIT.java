@@ -59,7 +59,7 @@ class SharesIT {
 
   @AfterEach
   void everyShareIsGivenBack() {
-    Await.until("the budget is whole", () -> SHARES.answers.freeBytes() == BUDGET_BYTES);
+    Await.until("the budget is whole", () -> SHARES.responses.freeBytes() == BUDGET_BYTES);
   }
 
   /** Messages that pack to nearly nothing; their transaction ids count from 0. */
@@ -129,7 +129,7 @@ class SharesIT {
             "Accept: */*");
       }
       var term = cell.engine.calls().termNow();
-      Await.until("all but one pop wait for room", () -> term.popsWithoutRoom() == 49);
+      Await.until("all but one pop wait for room", () -> term.popsWithoutCapacity() == 49);
       quiet.push("q", "p", "hello");
       assertEquals(List.of("hello"), WireClient.texts(quiet.pop("q", "")));
       assertEquals(200, quiet.get("/api/v1/messages").status());
@@ -234,7 +234,7 @@ class SharesIT {
     try (var letters = unread("dlq");
         var _ = unread("messages");
         var _ = unread("traces/by-name/job")) {
-      assertTrue(SHARES.answers.freeBytes() > BUDGET_BYTES / 2);
+      assertTrue(SHARES.responses.freeBytes() > BUDGET_BYTES / 2);
       var turns =
           IntStream.range(0, 4)
               .mapToObj(_ -> SHARES.sessions.take(UUID.randomUUID(), 60_000))

@@ -36,10 +36,10 @@ class StandbyRepeatTest {
         var standby = new ApiFixture(engine, false)) {
       engine.ownerUrl = "http://127.0.0.1:" + owner.port();
       var request = standby.request("/api/v1/" + path);
-      var answer = standby.send(request.method(method, BodyPublishers.ofString(body)));
+      var response = standby.send(request.method(method, BodyPublishers.ofString(body)));
       assertEquals(expected, tries.get());
-      assertEquals(expected == 1 ? 503 : 200, answer.status());
-      assertEquals(expected == 1 ? "unknown" : null, answer.header("x-queen-done"));
+      assertEquals(expected == 1 ? 503 : 200, response.status());
+      assertEquals(expected == 1 ? "unknown" : null, response.header("x-queen-done"));
     }
   }
 

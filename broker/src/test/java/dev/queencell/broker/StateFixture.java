@@ -37,7 +37,7 @@ final class StateFixture implements AutoCloseable {
   private final DocumentedClient neighbour;
 
   StateFixture(TestDatabase database) {
-    this(database, new Shares(Shares.ANSWER_BYTES));
+    this(database, new Shares(Shares.RESPONSE_BYTES));
   }
 
   StateFixture(TestDatabase database, Shares shares) {
@@ -105,8 +105,8 @@ final class StateFixture implements AutoCloseable {
   }
 
   /** Status and {@code error} of an answer. */
-  static String error(ApiFixture.Answer answer) {
-    return answer.status() + " " + fields(answer.json(), "error");
+  static String error(ApiFixture.Response response) {
+    return response.status() + " " + fields(response.json(), "error");
   }
 
   /** Cuts all sessions, so that the engine forgets its memory. */

@@ -142,11 +142,11 @@ class StateKillIT {
           "the timer has fired",
           PATIENCE,
           () ->
-              !answer(client, Request.get("/api/v1/timers/q/" + key))
+              !response(client, Request.get("/api/v1/timers/q/" + key))
                   .path("found")
                   .asBoolean(true));
     }
-    var cancel = answer(client, Request.delete("/api/v1/timers/q/" + key));
+    var cancel = response(client, Request.delete("/api/v1/timers/q/" + key));
     if (!cancel.isMissingNode()) {
       cancels.put(key, cancel.get("status").stringValue());
     }
@@ -185,12 +185,13 @@ class StateKillIT {
   }
 
   private static JsonNode call(CrashClient who, String family, String operation) {
-    return answer(who, Request.post("/api/v1/" + family, "[" + operation.replace('\'', '"') + "]"))
+    return response(
+            who, Request.post("/api/v1/" + family, "[" + operation.replace('\'', '"') + "]"))
         .at("/results/0");
   }
 
   /** The answer; a missing node when the broker died before it. */
-  private static JsonNode answer(CrashClient who, Request request) {
+  private static JsonNode response(CrashClient who, Request request) {
     try {
       return who.json(request);
     } catch (UncheckedIOException e) {

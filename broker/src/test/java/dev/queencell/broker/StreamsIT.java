@@ -56,16 +56,17 @@ class StreamsIT {
     wire.push("jobs", "p", "a");
     first = wire.pop("jobs", "").getFirst();
 
-    var answer =
+    var response =
         client.send("POST", "/streams/v1/cycle", body("'state_ops':[" + upsert("k", "1") + "]"));
 
-    assertEquals(400, answer.status());
+    assertEquals(400, response.status());
     assertTrue(
-        answer.body().contains("a stream's cycle can't be combined with delivery"), answer.body());
+        response.body().contains("a stream's cycle can't be combined with delivery"),
+        response.body());
     assertEquals(0, state("").size());
   }
 
-  private ApiFixture.Answer register(String more) {
+  private ApiFixture.Response register(String more) {
     return client.send(
         "POST", "/streams/v1/queries", "{'name':'sum','source_queue':'in'," + more + "}");
   }
@@ -224,11 +225,11 @@ class StreamsIT {
   @Test
   void anOutputWithoutAQueueUndoesItsCycle() {
     for (var output : List.of("{'payload':1}", "{'queue':'','data':1}")) {
-      var answer =
+      var response =
           cycle("'push_items':[%s],'ack':{'leaseId':'%s'}".formatted(output, first.leaseId()));
       assertEquals(
           "false push_items[0].queue is missing; each output names its queue",
-          fields(answer, "success", "error"));
+          fields(response, "success", "error"));
     }
     assertEquals("3", fields(step("x", "'count':3", true).get("ack_result"), "count"));
   }

@@ -66,7 +66,7 @@ class ThreadlessGatesTest {
     var path = "/api/v1/lease/" + FixtureEngine.LEASE + "/extend";
     try (var api = withTokens(GatesFixture.OPEN);
         var link = RawConnection.link(api.port(), "")) {
-      var linked = link.send("POST " + path, "", "{\"seconds\":90}").answer();
+      var linked = link.send("POST " + path, "", "{\"seconds\":90}").response();
       assertEquals(200, linked.status());
       assertEquals(90, engine.asked.remove().details());
       assertEquals(linked.body(), api.post(path, "").body());
@@ -153,10 +153,10 @@ class ThreadlessGatesTest {
   void corsCostsProgramsAndItsOriginNoThreadAndKeepsTheLink() throws IOException {
     try (var api = new ApiFixture(engine, false, 1 << 20, 1 << 20, ORIGIN);
         var link = RawConnection.link(api.port(), "")) {
-      for (var answers :
+      for (var responses :
           List.of(roundTrip(api, "Accept", "*/*"), roundTrip(api, "Origin", ORIGIN))) {
-        assertEquals(List.of(201, 200, 200), statuses(answers));
-        answers.forEach(answer -> assertEquals(ORIGIN, answer.header(ALLOW_ORIGIN)));
+        assertEquals(List.of(201, 200, 200), statuses(responses));
+        responses.forEach(response -> assertEquals(ORIGIN, response.header(ALLOW_ORIGIN)));
       }
       assertEquals("201 " + ALLOW_ORIGIN + ": " + ORIGIN + "\r\n", push(link, ""));
       assertEquals(0, api.requestsOnThreads());
@@ -173,7 +173,7 @@ class ThreadlessGatesTest {
   }
 
   /** A push, a pop and an acknowledgement with one header. */
-  private static List<ApiFixture.Answer> roundTrip(ApiFixture api, String name, String value) {
+  private static List<ApiFixture.Response> roundTrip(ApiFixture api, String name, String value) {
     return List.of(
         push(api, name, value),
         api.send(api.request("/api/v1/pop/queue/q").header(name, value)),
@@ -181,21 +181,23 @@ class ThreadlessGatesTest {
             api.request("/api/v1/ack").header(name, value).POST(BodyPublishers.ofString(ACK))));
   }
 
-  private static ApiFixture.Answer push(ApiFixture api, String name, String value) {
+  private static ApiFixture.Response push(ApiFixture api, String name, String value) {
     return api.send(
         api.request("/api/v1/push").header(name, value).POST(BodyPublishers.ofString(PUSH)));
   }
 
-  private static List<Integer> statuses(List<ApiFixture.Answer> answers) {
-    return answers.stream().map(ApiFixture.Answer::status).toList();
+  private static List<Integer> statuses(List<ApiFixture.Response> responses) {
+    return responses.stream().map(ApiFixture.Response::status).toList();
   }
 
   /** The count of a push over a link, or else the status and the header fields of its answer. */
   private static String push(RawConnection link, String headers) throws IOException {
-    var answer = link.send("POST /api/v1/push", headers, PUSH).answer();
-    if (answer.status() == RawConnection.HANDED_BACK) {
+    var response = link.send("POST /api/v1/push", headers, PUSH).response();
+    if (response.status() == RawConnection.HANDED_BACK) {
       return HANDED_BACK;
     }
-    return answer.count() == null ? answer.status() + " " + answer.fields() : answer.count();
+    return response.count() == null
+        ? response.status() + " " + response.fields()
+        : response.count();
   }
 }

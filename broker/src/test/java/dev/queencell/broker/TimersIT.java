@@ -44,7 +44,7 @@ class TimersIT {
 
   @BeforeAll
   static void open() {
-    cell = new StateFixture(DATABASE, new Shares(Shares.ANSWER_BYTES), HOST);
+    cell = new StateFixture(DATABASE, new Shares(Shares.RESPONSE_BYTES), HOST);
   }
 
   @AfterAll

@@ -51,11 +51,11 @@ public record WireClient(ApiFixture api, UUID tenant) {
           .put("transactionId", text)
           .put("payload", text);
     }
-    var answer = post("/api/v1/push", body);
-    if (answer.status() != 201) {
-      throw new AssertionError(answer.status() + " " + answer.body());
+    var response = post("/api/v1/push", body);
+    if (response.status() != 201) {
+      throw new AssertionError(response.status() + " " + response.body());
     }
-    return answer.json();
+    return response.json();
   }
 
   /** Pops from a queue; empty for a 204. */
@@ -64,15 +64,15 @@ public record WireClient(ApiFixture api, UUID tenant) {
   }
 
   public List<Message> popPath(String path) {
-    var answer = get(path);
-    if (answer.status() == 204) {
+    var response = get(path);
+    if (response.status() == 204) {
       return List.of();
     }
-    if (answer.status() != 200) {
-      throw new AssertionError(answer.status() + " " + answer.body());
+    if (response.status() != 200) {
+      throw new AssertionError(response.status() + " " + response.body());
     }
     var messages = new ArrayList<Message>();
-    answer.json().get("messages").forEach(json -> messages.add(new Message(json)));
+    response.json().get("messages").forEach(json -> messages.add(new Message(json)));
     return messages;
   }
 
@@ -117,15 +117,15 @@ public record WireClient(ApiFixture api, UUID tenant) {
     return post("/api/v1/configure", body).json();
   }
 
-  public ApiFixture.Answer get(String path) {
+  public ApiFixture.Response get(String path) {
     return api.getAs(tenant, path);
   }
 
-  public ApiFixture.Answer delete(String path) {
+  public ApiFixture.Response delete(String path) {
     return api.send(api.request(path).header("x-queen-tenant", tenant.toString()).DELETE());
   }
 
-  public ApiFixture.Answer post(String path, ObjectNode body) {
+  public ApiFixture.Response post(String path, ObjectNode body) {
     return api.postAs(tenant, path, body.toString());
   }
 

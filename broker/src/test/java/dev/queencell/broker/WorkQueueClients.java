@@ -85,11 +85,11 @@ final class WorkQueueClients {
   private List<Job> pop(int batch, int partitions) {
     var path = "/api/v1/pop/queue/%s?batch=%d&partitions=%d".formatted(queue, batch, partitions);
     long start = System.nanoTime();
-    var answer = api.getAs(tenant, path);
+    var response = api.getAs(tenant, path);
     long end = System.nanoTime();
     var jobs = new ArrayList<Job>();
-    if (answer.status() == 200) {
-      for (var message : answer.json().get("messages")) {
+    if (response.status() == 200) {
+      for (var message : response.json().get("messages")) {
         var delivery =
             new Delivery(
                 message.get("partition").stringValue(),
@@ -107,8 +107,8 @@ final class WorkQueueClients {
 
   private void renew(String lease) {
     long start = System.nanoTime();
-    var answer = api.postAs(tenant, "/api/v1/lease/" + lease + "/extend", "{\"seconds\":1}");
-    if (answer.status() == 200 && answer.json().get("success").booleanValue()) {
+    var response = api.postAs(tenant, "/api/v1/lease/" + lease + "/extend", "{\"seconds\":1}");
+    if (response.status() == 200 && response.json().get("success").booleanValue()) {
       history.add(new Renewal(lease, start, System.nanoTime()));
     }
   }
@@ -121,11 +121,11 @@ final class WorkQueueClients {
     ack.put("type", "ack").put("status", status);
     var path = inTransaction ? "/api/v1/transaction" : "/api/v1/ack/batch";
     long start = System.nanoTime();
-    var answer = api.postAs(tenant, path, body.toString());
+    var response = api.postAs(tenant, path, body.toString());
     long end = System.nanoTime();
     Boolean success = null;
-    if (answer.status() == 200) {
-      var result = inTransaction ? answer.json() : answer.json().get(0);
+    if (response.status() == 200) {
+      var result = inTransaction ? response.json() : response.json().get(0);
       boolean refused = result.path("error").asString("").contains("invalid or expired lease");
       success =
           result.get("success").booleanValue() ? Boolean.TRUE : refused ? Boolean.FALSE : null;

@@ -159,9 +159,9 @@ class WrongClockIT {
     }
   }
 
-  private static JsonNode success(ApiFixture.Answer answer) {
-    assertEquals(2, answer.status() / 100, answer.body());
-    return answer.json();
+  private static JsonNode success(ApiFixture.Response response) {
+    assertEquals(2, response.status() / 100, response.body());
+    return response.json();
   }
 
   @Test

@@ -34,7 +34,7 @@ public record AckAndPopResult(
     }
     int succeeded = acknowledged.path("succeeded").asInt();
     if (succeeded + refused.size() != expected) {
-      throw BadAnswer.of(
+      throw BadResponse.of(
           "pop", "%d outcomes for %d acks".formatted(succeeded + refused.size(), expected));
     }
     return new AckAndPopResult(

@@ -31,7 +31,7 @@ record AckRetries(
   /** The same; {@code onRefused} gets the index of each ack that was refused or never answered. */
   void send(AckBatch acks, boolean mayBeDone, IntConsumer onRefused) {
     try {
-      var result = sendUntilAnswered(acks);
+      var result = sendUntilResponse(acks);
       result.refused().forEach(each -> onRefused.accept(each.index()));
       if (!mayBeDone) {
         reportRefusal(result);
@@ -48,7 +48,7 @@ record AckRetries(
     }
   }
 
-  private AckResult sendUntilAnswered(AckBatch acks) {
+  private AckResult sendUntilResponse(AckBatch acks) {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(leaseSeconds);
     for (var backoff = new Backoff(new CountDownLatch(1)); ; backoff.await()) {
       try {

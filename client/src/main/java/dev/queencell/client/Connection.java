@@ -45,7 +45,7 @@ final class Connection {
   /** How long a server that may ignore a half-close gets for its answer. */
   private static final long HALF_CLOSED_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private static final int ANSWER_MAX_BYTES = 64 * 1024 * 1024;
+  private static final int RESPONSE_MAX_BYTES = 64 * 1024 * 1024;
   private static final int BUFFER_BYTES = 4096;
 
   /** The channel copies each read and write through a native buffer of this size at most. */
@@ -79,7 +79,7 @@ final class Connection {
    * A server's answer. The body is handed over, not shared: copying it would cost every message.
    */
   @SuppressWarnings("ArrayRecordComponent")
-  record Answer(
+  record Response(
       int status, byte[] body, int retryAfterSeconds, Header ignored, RatePace.Reading rate) {}
 
   Connection(boolean throughSocks) throws IOException {
@@ -136,7 +136,7 @@ final class Connection {
    *
    * @param whenSent runs between the two
    */
-  Answer exchange(JsonBytes start, byte[] rest, int restLength, long timeoutMs, Runnable whenSent)
+  Response exchange(JsonBytes start, byte[] rest, int restLength, long timeoutMs, Runnable whenSent)
       throws IOException {
     reusable = false;
     allowSilence(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -162,7 +162,7 @@ final class Connection {
       var body = length == 0 ? EMPTY : readBody(length);
       reusable = whole && length != ContentLengthStrategy.UNDEFINED && staysOpen(head);
       allowSilence(IDLE_MAX_NANOS);
-      return new Answer(
+      return new Response(
           head.getCode(),
           body,
           head.getCode() < 300 ? -1 : retryAfter(head),
@@ -189,7 +189,7 @@ final class Connection {
   }
 
   private byte[] readBody(long length) throws IOException {
-    if (length > ANSWER_MAX_BYTES) {
+    if (length > RESPONSE_MAX_BYTES) {
       throw new IOException("response of " + length + " bytes is over the limit");
     }
     if (length > 0) {
@@ -202,9 +202,9 @@ final class Connection {
         length == ContentLengthStrategy.CHUNKED
             ? new ChunkedInputStream(buffer, in, HEAD)
             : new IdentityInputStream(buffer, in);
-    var body = stream.readNBytes(ANSWER_MAX_BYTES + 1);
-    if (body.length > ANSWER_MAX_BYTES) {
-      throw new IOException("response is over " + ANSWER_MAX_BYTES + " bytes");
+    var body = stream.readNBytes(RESPONSE_MAX_BYTES + 1);
+    if (body.length > RESPONSE_MAX_BYTES) {
+      throw new IOException("response is over " + RESPONSE_MAX_BYTES + " bytes");
     }
     return body;
   }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * handler as a {@link Delivery} decides, and acks them. Meanwhile their lease is renewed every
  * third of its length, so that slow work keeps its messages and a dead process loses them.
  *
- * <p>A handler of single messages gets the messages of a pop side by side: the {@link Dispatcher}
+ * <p>A handler of single messages gets the messages of a pop side by side: the {@link JobScheduler}
  * spreads them over the threads. On a work queue, one whose {@link DeliveryMode} is {@code shared}
  * or {@code ordered}, each is acked as soon as it is done. On a {@code span} queue a thread's acks
  * leave together, or at a stop.
@@ -128,7 +128,7 @@ public final class Consumption implements AutoCloseable {
   private final TimedHandler handler;
   private final boolean oneByOne;
   private final boolean splitsPops;
-  private final Dispatcher dispatcher;
+  private final JobScheduler dispatcher;
   private final AckRetries acks;
   private final AckSender ackSender;
   private final HeldAcks heldAcks;
@@ -162,7 +162,7 @@ public final class Consumption implements AutoCloseable {
     this.oneByOne = oneByOne;
     var request = settings.request().leaseSeconds(settings.leaseSeconds());
     splitsPops = oneByOne && !request.isAutoAck();
-    dispatcher = new Dispatcher(request, splitsPops);
+    dispatcher = new JobScheduler(request, splitsPops);
     quickDeaths = new QuickDeaths(client.warnings);
     acks =
         new AckRetries(
@@ -337,9 +337,10 @@ public final class Consumption implements AutoCloseable {
       }
     }
 
-    private void take(Dispatcher.Turn turn) {
+    private void take(JobScheduler.Turn turn) {
       try {
-        var pop = turn instanceof Dispatcher.Job job ? dispatcher.run(job) : (Dispatcher.Pop) turn;
+        var pop =
+            turn instanceof JobScheduler.Job job ? dispatcher.run(job) : (JobScheduler.Pop) turn;
         if (pop != null) {
           popJobs(withWaitingAcks(paced(pop)));
         }
@@ -348,9 +349,9 @@ public final class Consumption implements AutoCloseable {
       }
     }
 
-    private void popJobs(Dispatcher.Pop pop) {
+    private void popJobs(JobScheduler.Pop pop) {
       DeliveryMode mode = null;
-      List<Dispatcher.Job> jobs = List.of();
+      List<JobScheduler.Job> jobs = List.of();
       try {
         long sentNanos = System.nanoTime();
         var popped = pop.acks() == null ? poll(pop.request()) : ackAndPoll(pop);
@@ -388,7 +389,7 @@ public final class Consumption implements AutoCloseable {
     }
 
     /** Whatever goes wrong with the pop, the next {@link #poll} meets and reports it. */
-    private PopResult ackAndPoll(Dispatcher.Pop pop) {
+    private PopResult ackAndPoll(JobScheduler.Pop pop) {
       Throwable failure = null;
       AckAndPopResult result = null;
       try {
@@ -417,7 +418,7 @@ public final class Consumption implements AutoCloseable {
    * Near the rate limit a pop waits, so that it takes more messages and leaves requests to
    * producers.
    */
-  private Dispatcher.Pop paced(Dispatcher.Pop pop) {
+  private JobScheduler.Pop paced(JobScheduler.Pop pop) {
     long pauseMs = withinLease(Math.min(POP_PAUSE_MS_MAX, client.pace.shortfallMs()));
     if (pauseMs == 0) {
       return pop;
@@ -427,9 +428,9 @@ public final class Consumption implements AutoCloseable {
     return dispatcher.resized(pop);
   }
 
-  private Dispatcher.Pop withWaitingAcks(Dispatcher.Pop pop) {
+  private JobScheduler.Pop withWaitingAcks(JobScheduler.Pop pop) {
     var all = ackSender.joinedWith(pop.acks(), batch -> client.combines(batch, pop.request()));
-    return new Dispatcher.Pop(pop.request(), pop.forAllIdle(), all);
+    return new JobScheduler.Pop(pop.request(), pop.forAllIdle(), all);
   }
 
   private long ackPauseMs() {
@@ -452,7 +453,7 @@ public final class Consumption implements AutoCloseable {
     hasPopped = true;
   }
 
-  private List<Dispatcher.Job> jobsOf(PopResult popped, DeliveryMode mode, Renewal lease) {
+  private List<JobScheduler.Job> jobsOf(PopResult popped, DeliveryMode mode, Renewal lease) {
     boolean isLeased = !popped.leaseId().isEmpty();
     var messages = isLeased ? withoutOverduePartitions(popped, lease) : popped.messages();
     if (messages.isEmpty()) {
@@ -464,17 +465,17 @@ public final class Consumption implements AutoCloseable {
     }
     if (mode == DeliveryMode.SPAN) {
       return dispatcher.deal(messages).stream()
-          .map(part -> new Dispatcher.Job(() -> workAndAckTogether(part, lease)))
+          .map(part -> new JobScheduler.Job(() -> workAndAckTogether(part, lease)))
           .toList();
     }
-    return Dispatcher.independentParts(messages).stream()
-        .map(part -> new Dispatcher.Job(() -> workAndAckEach(part, lease)))
+    return JobScheduler.independentParts(messages).stream()
+        .map(part -> new JobScheduler.Job(() -> workAndAckEach(part, lease)))
         .toList();
   }
 
   private List<PoppedMessage> withoutOverduePartitions(PopResult popped, Renewal lease) {
     var free = new ArrayList<PoppedMessage>(popped.size());
-    for (var part : Dispatcher.independentParts(popped.messages())) {
+    for (var part : JobScheduler.independentParts(popped.messages())) {
       var end = overdue.endBefore(part.getFirst());
       if (end == null) {
         free.addAll(part);
@@ -508,7 +509,7 @@ public final class Consumption implements AutoCloseable {
    * A job that runs a pop's first suspect while the loop holds no other message, so that a crash
    * counts against that one alone. The rest goes back, and so does all that arrives meanwhile.
    */
-  private List<Dispatcher.Job> isolated(List<PoppedMessage> messages, Renewal lease) {
+  private List<JobScheduler.Job> isolated(List<PoppedMessage> messages, Renewal lease) {
     var suspect = messages.stream().filter(PoppedMessage::isSuspect).findFirst();
     var parts =
         messages.stream()
@@ -524,7 +525,7 @@ public final class Consumption implements AutoCloseable {
         handleAndAck(parts.get(true), () -> true);
         return List.of();
       }
-      return List.of(new Dispatcher.Job(() -> workAlone(parts.get(true), lease)));
+      return List.of(new JobScheduler.Job(() -> workAlone(parts.get(true), lease)));
     } finally {
       if (!isAlone) {
         lease.close();
@@ -533,7 +534,7 @@ public final class Consumption implements AutoCloseable {
   }
 
   /** A long job ends its isolation early, so that a hung one does not stop the other threads. */
-  private Dispatcher.Pop workAlone(List<PoppedMessage> suspects, Renewal lease) {
+  private JobScheduler.Pop workAlone(List<PoppedMessage> suspects, Renewal lease) {
     LOG.warn(
         "job {} of queue {} runs alone, because it may have crashed a worker",
         suspects.getFirst().transactionId(),
@@ -573,7 +574,7 @@ public final class Consumption implements AutoCloseable {
    * Handles whole partitions of a pop; returns the pop that carries their acks, or null. Acks that
    * go alone name every message, because earlier servers count only those as processed.
    */
-  private Dispatcher.Pop workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
+  private JobScheduler.Pop workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
     var hold = heldAcks.begin(lease);
     if (oneByOne) {
       delivery(part, hold::add).oneByOne(endOfWork(lease));
@@ -604,8 +605,8 @@ public final class Consumption implements AutoCloseable {
   }
 
   /** Handles a part of a pop; returns the pop that carries the last message's ack, or null. */
-  private Dispatcher.Pop workAndAckEach(List<PoppedMessage> part, Renewal lease) {
-    var next = new AtomicReference<Dispatcher.Pop>();
+  private JobScheduler.Pop workAndAckEach(List<PoppedMessage> part, Renewal lease) {
+    var next = new AtomicReference<JobScheduler.Pop>();
     Consumer<Verdict> ack =
         verdict -> {
           lease.messageJudged();
@@ -630,7 +631,7 @@ public final class Consumption implements AutoCloseable {
   }
 
   /** The calling thread's next pop with these acks; null when they have to go by themselves. */
-  private Dispatcher.Pop popWith(AckBatch batch) {
+  private JobScheduler.Pop popWith(AckBatch batch) {
     boolean mayCombine =
         client.combines(batch, settings.request())
             && ackSender.isIdle()

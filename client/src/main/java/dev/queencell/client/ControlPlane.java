@@ -14,14 +14,14 @@ public final class ControlPlane {
   /** How many tenants one {@link #bootstrapAll} call takes. */
   public static final int BOOTSTRAPS_MAX = 100;
 
-  private final HttpExchange exchange;
+  private final HttpTransport http;
   private final long timeoutMs;
-  private final HttpExchange.Headers headers;
+  private final HttpTransport.Headers headers;
 
-  ControlPlane(HttpExchange exchange, long timeoutMs, String adminToken) {
-    this.exchange = exchange;
+  ControlPlane(HttpTransport http, long timeoutMs, String adminToken) {
+    this.http = http;
     this.timeoutMs = timeoutMs;
-    this.headers = new HttpExchange.Headers().with("x-queen-cp-token", adminToken);
+    this.headers = new HttpTransport.Headers().with("x-queen-cp-token", adminToken);
   }
 
   /**
@@ -59,13 +59,13 @@ public final class ControlPlane {
     return tenants;
   }
 
-  private static Tenant tenant(JsonNode answer) {
+  private static Tenant tenant(JsonNode response) {
     return new Tenant(
-        answer.path("tenant_id").asText(""),
-        answer.path("cluster_id").asText(""),
-        answer.path("broker_tenant_uuid").asText(""),
-        answer.path("key_id").asText(""),
-        answer.path("api_key").asText(""));
+        response.path("tenant_id").asText(""),
+        response.path("cluster_id").asText(""),
+        response.path("broker_tenant_uuid").asText(""),
+        response.path("key_id").asText(""),
+        response.path("api_key").asText(""));
   }
 
   /**
@@ -104,7 +104,7 @@ public final class ControlPlane {
     var after = "";
     do {
       var path = "/api/cp/clusters" + (after.isEmpty() ? "" : "?after=" + after);
-      var page = Json.tree(path, exchange.send("GET", path, headers, null, 0, timeoutMs).body());
+      var page = Json.tree(path, http.send("GET", path, headers, null, 0, timeoutMs).body());
       for (var cluster : page.path("clusters")) {
         plans.put(cluster.path("slug").asText(""), cluster.path("plan_code").asText(""));
       }
@@ -124,7 +124,7 @@ public final class ControlPlane {
 
   private JsonNode send(String method, String path, Object request) {
     var body = Json.bytes(request);
-    var answer = exchange.send(method, path, headers, body, body.length, timeoutMs);
-    return Json.tree(path, answer.body());
+    var response = http.send(method, path, headers, body, body.length, timeoutMs);
+    return Json.tree(path, response.body());
   }
 }

@@ -70,7 +70,7 @@ final class Documents {
     try {
       return MAPPER.readerFor(type).withAttribute(BODY, body).readValue(body);
     } catch (IOException e) {
-      throw Json.badAnswer(request, e);
+      throw Json.badResponse(request, e);
     }
   }
 

@@ -62,7 +62,7 @@ public final class EphemeralQueues {
       Map<String, Object> options) {}
 
   /** Each call's answer has one of these. */
-  private record Answer(
+  private record Response(
       int pushed,
       List<Message> messages,
       List<Acked> results,
@@ -110,7 +110,7 @@ public final class EphemeralQueues {
                 pop.waitMs() > 0,
                 pop.waitMs(),
                 pop.acksItself());
-    return documents.call("GET", PATH + query, null, pop.waitMs(), Answer.class).messages();
+    return documents.call("GET", PATH + query, null, pop.waitMs(), Response.class).messages();
   }
 
   /**
@@ -137,20 +137,20 @@ public final class EphemeralQueues {
 
   /** False when there was no such queue. */
   public boolean delete(String queue) {
-    return documents.delete(PATH + "queue/" + PopRequest.encode(queue), Answer.class).deleted();
+    return documents.delete(PATH + "queue/" + PopRequest.encode(queue), Response.class).deleted();
   }
 
   public List<Summary> list() {
-    return documents.get(PATH + "queues", Answer.class).queues();
+    return documents.get(PATH + "queues", Response.class).queues();
   }
 
   /** The messages that a group has yet to complete; for an empty group, all that are kept. */
   public long depth(String queue, String group) {
     var route = "queues/" + PopRequest.encode(queue) + "/depth?group=" + PopRequest.encode(group);
-    return documents.get(PATH + route, Answer.class).pending();
+    return documents.get(PATH + route, Response.class).pending();
   }
 
-  private Answer post(String route, Object request) {
-    return documents.post(PATH + route, request, Answer.class);
+  private Response post(String route, Object request) {
+    return documents.post(PATH + route, request, Response.class);
   }
 }

@@ -39,17 +39,17 @@ final class Json {
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
   }
 
-  /** An answer as a tree; text that is no JSON is a {@link BadAnswer} to the named request. */
-  static JsonNode tree(String request, byte[] answer) {
+  /** An answer as a tree; text that is no JSON is a {@link BadResponse} to the named request. */
+  static JsonNode tree(String request, byte[] response) {
     try {
-      return MAPPER.readTree(answer);
+      return MAPPER.readTree(response);
     } catch (IOException e) {
-      throw badAnswer(request, e);
+      throw badResponse(request, e);
     }
   }
 
-  static RuntimeException badAnswer(String request, IOException e) {
-    return BadAnswer.of(
+  static RuntimeException badResponse(String request, IOException e) {
+    return BadResponse.of(
         request, e instanceof JacksonException json ? json.getOriginalMessage() : e.getMessage());
   }
 

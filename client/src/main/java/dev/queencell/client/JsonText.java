@@ -9,7 +9,7 @@ import java.nio.ByteOrder;
  * nesting only, so numbers and words are not checked. A step beyond the text's end throws {@link
  * IndexOutOfBoundsException}.
  *
- * @param request text that is out of shape is a {@link BadAnswer} to this request
+ * @param request text that is out of shape is a {@link BadResponse} to this request
  */
 record JsonText(String request, byte[] bytes) {
   private static final VarHandle WORDS =
@@ -50,7 +50,7 @@ record JsonText(String request, byte[] bytes) {
   private int find(char wanted, int from) {
     int at = afterSpace(from);
     if (bytes[at] != wanted) {
-      throw BadAnswer.of(request, "expected '" + wanted + "' at byte " + at);
+      throw BadResponse.of(request, "expected '" + wanted + "' at byte " + at);
     }
     return at;
   }
@@ -68,7 +68,7 @@ record JsonText(String request, byte[] bytes) {
       at++;
     }
     if (at == start) {
-      throw BadAnswer.of(request, "expected a value at byte " + at);
+      throw BadResponse.of(request, "expected a value at byte " + at);
     }
     return at;
   }

@@ -43,7 +43,7 @@ public final class KeyValues {
   /** The required operation that undid everything, by its place among the key-value operations. */
   public record Lost(int index, Result result) {}
 
-  record Answer(
+  record Response(
       List<Result> results, int failedIndex, String kvReason, byte[] value, long version) {
     /** Of an answer in which the results of other things come first. */
     Outcome outcome(int first, int count) {
@@ -53,7 +53,7 @@ public final class KeyValues {
         return new Outcome(List.of(), Optional.of(new Lost(failedIndex - first, result)));
       }
       if (results == null || results.size() < first + count) {
-        throw BadAnswer.of(PATH, "expected a result for each operation");
+        throw BadResponse.of(PATH, "expected a result for each operation");
       }
       return new Outcome(results.subList(first, first + count), Optional.empty());
     }
@@ -73,6 +73,6 @@ public final class KeyValues {
   /** Applies up to 256 operations in one commit; each names another key. */
   public Outcome apply(List<KvOperation> operations) {
     var request = Map.of("operations", operations.stream().map(KvOperation::fields).toList());
-    return documents.post(PATH, request, Answer.class).outcome(0, operations.size());
+    return documents.post(PATH, request, Response.class).outcome(0, operations.size());
   }
 }

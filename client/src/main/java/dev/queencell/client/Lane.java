@@ -36,7 +36,7 @@ final class Lane {
   boolean taken;
 
   long sent;
-  long answered;
+  long responded;
 
   /** The first failure, after which nothing of this lane leaves; set by the push that holds it. */
   volatile SendException halt;
@@ -155,7 +155,7 @@ final class Lane {
     }
 
     /** Completes the future of a settled message, which runs the sender's code. */
-    void answer() {
+    void respond() {
       if (receipt != null) {
         future.complete(receipt);
       } else if (failure != null) {

@@ -83,9 +83,9 @@ public final class OffsetReads {
    */
   public record Changed(Instant safeTime, List<Partition> partitions, String next, String error) {}
 
-  private record FetchAnswer(List<Fetched> entries) {}
+  private record FetchResponse(List<Fetched> entries) {}
 
-  private record ChangedAnswer(Instant safeTime, List<Changed> entries) {}
+  private record ChangedResponse(Instant safeTime, List<Changed> entries) {}
 
   private final Documents documents;
 
@@ -96,7 +96,7 @@ public final class OffsetReads {
   /** Reads from up to 1,024 places, and waits up to {@code waitMs} while all are at their ends. */
   public List<Fetched> fetch(List<From> places, long waitMs) {
     var request = Map.of("entries", places, "maxWaitMs", waitMs);
-    return documents.call("POST", "/api/v1/fetch", request, waitMs, FetchAnswer.class).entries();
+    return documents.call("POST", "/api/v1/fetch", request, waitMs, FetchResponse.class).entries();
   }
 
   /**
@@ -108,10 +108,10 @@ public final class OffsetReads {
   public Changed changed(String queue, Instant since, String after) {
     var entry =
         Documents.with(Documents.with(Map.of("queue", queue), "since", since), "after", after);
-    var answer =
+    var response =
         documents.post(
-            "/api/v1/partitions/changed", Map.of("entries", List.of(entry)), ChangedAnswer.class);
-    var page = answer.entries().getFirst();
-    return new Changed(answer.safeTime(), page.partitions(), page.next(), page.error());
+            "/api/v1/partitions/changed", Map.of("entries", List.of(entry)), ChangedResponse.class);
+    var page = response.entries().getFirst();
+    return new Changed(response.safeTime(), page.partitions(), page.next(), page.error());
   }
 }

@@ -32,7 +32,7 @@ final class Outbox {
   private final ArrayDeque<Lane> ready = new ArrayDeque<>();
 
   /** Threads that run the callbacks of a push, whose lanes they hold meanwhile. */
-  private final Set<Thread> answering = new HashSet<>();
+  private final Set<Thread> responding = new HashSet<>();
 
   private long readyMessages;
   private long usedBytes;
@@ -57,12 +57,12 @@ final class Outbox {
   void add(Lane.Key key, Message message) throws InterruptedException {
     lock.lock();
     try {
-      awaitRoom(message);
+      awaitCapacity(message);
       var lane = lanes.computeIfAbsent(key, Lane::new);
       message.lane = lane;
       if (lane.halt != null) {
         message.failAsHalted();
-        message.answer();
+        message.respond();
         return;
       }
       if (!dispatching) {
@@ -83,18 +83,18 @@ final class Outbox {
     }
   }
 
-  private void awaitRoom(Message message) throws InterruptedException {
+  private void awaitCapacity(Message message) throws InterruptedException {
     long leftNanos = MILLISECONDS.toNanos(message.timeoutMs);
     while (!closed && message.sizeBytes > options.bufferBytes() - usedBytes) {
-      if (answering.contains(Thread.currentThread())) {
+      if (responding.contains(Thread.currentThread())) {
         // Only the lanes that this thread holds may be able to free room, so it can't wait.
         if (usedBytes + message.sizeBytes - options.bufferBytes() > options.bufferBytes()) {
-          throw noRoom(message, "the buffer and its reserve for callbacks are full");
+          throw noCapacity(message, "the buffer and its reserve for callbacks are full");
         }
         return;
       }
       if (leftNanos <= 0) {
-        throw noRoom(message, "the buffer stayed full for " + message.timeoutMs + " ms");
+        throw noCapacity(message, "the buffer stayed full for " + message.timeoutMs + " ms");
       }
       leftNanos = hurry(leftNanos);
     }
@@ -103,7 +103,7 @@ final class Outbox {
     }
   }
 
-  private static SendException noRoom(Message message, String text) {
+  private static SendException noCapacity(Message message, String text) {
     return new SendException(
         SendException.Reason.TIMED_OUT, text, null, message.transactionId, false);
   }
@@ -173,7 +173,7 @@ final class Outbox {
     lock.lock();
     try {
       pushes--;
-      answering.add(Thread.currentThread());
+      responding.add(Thread.currentThread());
       for (var message : batch) {
         usedBytes -= message.settled() ? message.sizeBytes : 0;
       }
@@ -188,10 +188,10 @@ final class Outbox {
   void giveBack(List<Message> messages) {
     lock.lock();
     try {
-      answering.remove(Thread.currentThread());
+      responding.remove(Thread.currentThread());
       for (var message : messages.reversed()) {
         if (message.settled()) {
-          message.lane.answered++;
+          message.lane.responded++;
         } else {
           message.lane.waiting.addFirst(message);
         }
@@ -235,13 +235,13 @@ final class Outbox {
   boolean flush() throws InterruptedException {
     lock.lock();
     try {
-      if (answering.contains(Thread.currentThread())) {
+      if (responding.contains(Thread.currentThread())) {
         return false;
       }
       var owed = new HashMap<Lane, Long>();
       unanswered.forEach(lane -> owed.put(lane, lane.sent));
       for (var entry : owed.entrySet()) {
-        while (entry.getKey().answered < entry.getValue()) {
+        while (entry.getKey().responded < entry.getValue()) {
           hurry(Long.MAX_VALUE);
         }
       }

@@ -21,7 +21,7 @@ public final class PushBatch extends Batch {
   }
 
   /** Makes room for so many more bytes of items at once; a batch otherwise grows by doubling. */
-  public PushBatch withRoomFor(int bytes) {
+  public PushBatch withCapacityFor(int bytes) {
     reserve(bytes);
     return this;
   }

@@ -30,10 +30,10 @@ public final class PushResult {
   static PushResult parse(byte[] body, int expected) {
     var rows = new Rows("push", body, Rows.Shape.ARRAY, STATUS);
     if (rows.size() > expected) {
-      throw BadAnswer.of("push", "more rows than the " + expected + " items sent");
+      throw BadResponse.of("push", "more rows than the " + expected + " items sent");
     }
     if (rows.size() < expected) {
-      throw BadAnswer.of("push", "%d rows for %d items".formatted(rows.size(), expected));
+      throw BadResponse.of("push", "%d rows for %d items".formatted(rows.size(), expected));
     }
     var statuses = new PushStatus[expected];
     for (int i = 0; i < expected; i++) {

@@ -51,11 +51,11 @@ public final class QueenClient implements Sender {
 
   final RatePace pace;
   final Warnings warnings;
-  private final HttpExchange exchange;
+  private final HttpTransport http;
   private final long timeoutMs;
   private final Caller caller;
   private final RetryOn429 retry;
-  private final HttpExchange.Headers headers;
+  private final HttpTransport.Headers headers;
   private final Instrumentation instrumentation;
 
   /** Made by the first send with a timeout. */
@@ -65,25 +65,25 @@ public final class QueenClient implements Sender {
     QueenException.initialiseSubclasses();
   }
 
-  QueenClient(HttpExchange exchange, long timeoutMs, Caller caller, RetryOn429 retry) {
-    this(exchange, timeoutMs, caller, retry, Instrumentation.NONE);
+  QueenClient(HttpTransport http, long timeoutMs, Caller caller, RetryOn429 retry) {
+    this(http, timeoutMs, caller, retry, Instrumentation.NONE);
   }
 
   private QueenClient(
-      HttpExchange exchange,
+      HttpTransport http,
       long timeoutMs,
       Caller caller,
       RetryOn429 retry,
       Instrumentation instrumentation) {
     this.instrumentation = instrumentation;
-    this.exchange = exchange;
-    this.warnings = exchange.warnings;
+    this.http = http;
+    this.warnings = http.warnings;
     this.pace = new RatePace(warnings);
     this.timeoutMs = timeoutMs;
     this.caller = caller;
     this.retry = retry;
     this.headers =
-        new HttpExchange.Headers()
+        new HttpTransport.Headers()
             .with("Host", caller.host())
             .with("Authorization", caller.apiKey().isEmpty() ? "" : "Bearer " + caller.apiKey())
             .with("x-queen-tenant", caller.tenant());
@@ -91,11 +91,11 @@ public final class QueenClient implements Sender {
 
   /** The same client with retries of 429. */
   public QueenClient retrying(RetryOn429 policy) {
-    return new QueenClient(exchange, timeoutMs, caller, policy, instrumentation);
+    return new QueenClient(http, timeoutMs, caller, policy, instrumentation);
   }
 
   QueenClient instrumented(Instrumentation watcher) {
-    return new QueenClient(exchange, timeoutMs, caller, retry, watcher);
+    return new QueenClient(http, timeoutMs, caller, retry, watcher);
   }
 
   /**
@@ -204,13 +204,12 @@ public final class QueenClient implements Sender {
   /** A producer's request; the producer decides about retries. */
   private PushResult pushOnce(PushBatch batch, long silenceMsMax, boolean needsNewConnection) {
     if (needsNewConnection) {
-      exchange.discardIdleConnections();
+      http.discardIdleConnections();
     }
     long silenceMs = Math.min(timeoutMs, silenceMsMax);
     Function<JsonBytes, byte[]> post =
         body ->
-            noted(exchange.send("POST", PUSH, headers, body.buffer(), body.length(), silenceMs))
-                .body();
+            noted(http.send("POST", PUSH, headers, body.buffer(), body.length(), silenceMs)).body();
     try {
       return PushResult.parse(batch.send(post), batch.size());
     } catch (QueenException e) {
@@ -221,9 +220,9 @@ public final class QueenClient implements Sender {
     }
   }
 
-  private Connection.Answer noted(Connection.Answer answer) {
-    pace.note(answer.rate());
-    return answer;
+  private Connection.Response noted(Connection.Response response) {
+    pace.note(response.rate());
+    return response;
   }
 
   /**
@@ -258,11 +257,11 @@ public final class QueenClient implements Sender {
   }
 
   PopResult pop(PopRequest request, Hangup hangup) {
-    var answer =
+    var response =
         call("GET", request.target(), headers, null, 0, timeoutMs(request.waitMs()), hangup);
-    return answer.status() == 204
+    return response.status() == 204
         ? PopResult.EMPTY
-        : PopResult.parse(answer.body(), request.queue());
+        : PopResult.parse(response.body(), request.queue());
   }
 
   /** Acks a batch. Refusals of single acks are in the result, not thrown. */
@@ -301,7 +300,7 @@ public final class QueenClient implements Sender {
       }
       // If the plain ack fails too, the caller was refused, and not the route.
       var alone = ackAlone(acks);
-      exchange.ackAndPop.noteMissing();
+      http.ackAndPop.noteMissing();
       return alone;
     }
   }
@@ -312,7 +311,7 @@ public final class QueenClient implements Sender {
         && acks.sizeBytes() <= (next.waitMs() > 0 ? WAITING_POP_BODY_BYTES_MAX : POP_BODY_BYTES_MAX)
         && !next.queue().isEmpty()
         && !next.isAutoAck()
-        && exchange.ackAndPop.isWorthTrying();
+        && http.ackAndPop.isWorthTrying();
   }
 
   private AckAndPopResult ackAlone(AckBatch acks) {
@@ -327,8 +326,8 @@ public final class QueenClient implements Sender {
       json.raw(JsonBytes.ascii(",\"consumerGroup\":")).string(group);
     }
     json.raw('}');
-    var answer = call("POST", ACK, json.buffer(), json.length(), timeoutMs);
-    return AckResult.parse(answer.body(), 1);
+    var response = call("POST", ACK, json.buffer(), json.length(), timeoutMs);
+    return AckResult.parse(response.body(), 1);
   }
 
   /** Acks and pushes, all or nothing. A rollback is in the result, not thrown. */
@@ -569,22 +568,22 @@ public final class QueenClient implements Sender {
     return waitMs == 0 ? timeoutMs : Math.max(timeoutMs, waitMs + POP_MARGIN_MS);
   }
 
-  private Connection.Answer call(
+  private Connection.Response call(
       String method, String path, byte[] body, int length, long responseTimeoutMs) {
     return call(method, path, headers, body, length, responseTimeoutMs, null);
   }
 
-  private Connection.Answer call(
+  private Connection.Response call(
       String method,
       String path,
-      HttpExchange.Headers sent,
+      HttpTransport.Headers sent,
       byte[] body,
       int length,
       long responseTimeoutMs,
       Hangup hangup) {
     for (int attempts = 1; ; attempts++) {
       try {
-        return noted(exchange.send(method, path, sent, body, length, responseTimeoutMs, hangup));
+        return noted(http.send(method, path, sent, body, length, responseTimeoutMs, hangup));
       } catch (QueenStatusException e) {
         if (e.status() != 429 || attempts >= retry.attemptsMax()) {
           throw e;

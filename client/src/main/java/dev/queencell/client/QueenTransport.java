@@ -74,7 +74,7 @@ public final class QueenTransport implements AutoCloseable {
     SSLSocket handshake(Socket tcp, String host, int port) throws IOException;
   }
 
-  private final HttpExchange exchange;
+  private final HttpTransport http;
   private final Options options;
 
   /**
@@ -95,7 +95,7 @@ public final class QueenTransport implements AutoCloseable {
    */
   public QueenTransport(URI baseUrl, Options options, List<Certificate> trusted) {
     this.options = Objects.requireNonNull(options, "options");
-    exchange = new HttpExchange(checked(baseUrl), options, List.copyOf(trusted));
+    http = new HttpTransport(checked(baseUrl), options, List.copyOf(trusted));
   }
 
   /**
@@ -103,7 +103,7 @@ public final class QueenTransport implements AutoCloseable {
    */
   public QueenTransport(URI baseUrl, Options options, Tls tls) {
     this.options = Objects.requireNonNull(options, "options");
-    exchange = new HttpExchange(checked(baseUrl), options, Objects.requireNonNull(tls, "tls"));
+    http = new HttpTransport(checked(baseUrl), options, Objects.requireNonNull(tls, "tls"));
   }
 
   public QueenTransport(URI baseUrl) {
@@ -133,7 +133,7 @@ public final class QueenTransport implements AutoCloseable {
 
   /** A view that speaks for one caller and never retries. */
   public QueenClient client(Caller caller) {
-    return new QueenClient(exchange, options.responseTimeoutMs(), caller, RetryOn429.NEVER);
+    return new QueenClient(http, options.responseTimeoutMs(), caller, RetryOn429.NEVER);
   }
 
   /**
@@ -146,12 +146,12 @@ public final class QueenTransport implements AutoCloseable {
     var limits =
         options.withConnectionsMax(connectionsMax).withIdleConnectionsMax(idleConnectionsMax);
     return new QueenClient(
-        new HttpExchange(exchange, limits), options.responseTimeoutMs(), caller, RetryOn429.NEVER);
+        new HttpTransport(http, limits), options.responseTimeoutMs(), caller, RetryOn429.NEVER);
   }
 
   /** The tenant-state service's admin API at this address. */
   public ControlPlane controlPlane(String adminToken) {
-    return new ControlPlane(exchange, options.responseTimeoutMs(), adminToken);
+    return new ControlPlane(http, options.responseTimeoutMs(), adminToken);
   }
 
   /**
@@ -159,12 +159,12 @@ public final class QueenTransport implements AutoCloseable {
    * or not at all.
    */
   public long connectionWaits() {
-    return exchange.connectionWaits();
+    return http.connectionWaits();
   }
 
   /** Ends all connections; requests underway fail. */
   @Override
   public void close() {
-    exchange.close();
+    http.close();
   }
 }

@@ -41,13 +41,13 @@ public final class Riders {
         .toArray();
   }
 
-  Result parse(byte[] answer, int operations) {
-    var transaction = TransactionResult.parse(answer);
-    var state = Documents.read(REQUEST, answer, KeyValues.Answer.class);
+  Result parse(byte[] response, int operations) {
+    var transaction = TransactionResult.parse(response);
+    var state = Documents.read(REQUEST, response, KeyValues.Response.class);
     if (!transaction.committed() && state.kvReason() == null) {
       return new Result(transaction, new KeyValues.Outcome(List.of(), Optional.empty()), List.of());
     }
-    var all = Documents.read(REQUEST, answer, Timers.Answer.class).results();
+    var all = Documents.read(REQUEST, response, Timers.Response.class).results();
     return new Result(
         transaction,
         state.outcome(operations, kv.size()),

@@ -36,7 +36,7 @@ final class Rows {
     UNDER_MESSAGES
   }
 
-  /** Reads an answer; one of another shape is a {@link BadAnswer} to the named request. */
+  /** Reads an answer; one of another shape is a {@link BadResponse} to the named request. */
   Rows(String request, byte[] body, Shape shape, byte[][] columns) {
     this(request, body, shape, columns, NO_FIELDS);
   }
@@ -62,7 +62,7 @@ final class Rows {
         readArray(0);
       }
     } catch (IndexOutOfBoundsException e) {
-      throw BadAnswer.of(request, "unexpected end of the response");
+      throw BadResponse.of(request, "unexpected end of the response");
     }
   }
 

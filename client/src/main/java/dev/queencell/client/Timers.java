@@ -59,7 +59,7 @@ public final class Timers {
   /** Pending timers by key. */
   public record Page(List<Pending> rows, boolean truncated, String nextAfter) {}
 
-  record Answer(List<Result> results) {}
+  record Response(List<Result> results) {}
 
   private record Schedules(List<Schedule> results) {}
 
@@ -85,7 +85,7 @@ public final class Timers {
 
   /** Applies up to 256 operations in one commit. */
   public List<Result> apply(List<TimerOperation> operations) {
-    return post(operations, Answer.class).results();
+    return post(operations, Response.class).results();
   }
 
   /**

@@ -41,13 +41,13 @@ final class TraceContext {
   /** The first valid members that fit; null for none. */
   private static String validMembers(String state) {
     var kept = new ArrayList<String>();
-    int room = STATE_CHARS_MAX;
+    int available = STATE_CHARS_MAX;
     for (var part : state.split(",", -1)) {
       var member = part.strip();
-      boolean fits = kept.size() < STATE_MEMBERS_MAX && member.length() <= room;
+      boolean fits = kept.size() < STATE_MEMBERS_MAX && member.length() <= available;
       if (fits && STATE_MEMBER.matcher(member).matches()) {
         kept.add(member);
-        room -= member.length() + 1;
+        available -= member.length() + 1;
       }
     }
     return kept.isEmpty() ? null : String.join(",", kept);

@@ -11,7 +11,7 @@ public record TransactionResult(boolean committed, String reason, String error) 
   static TransactionResult parse(byte[] body) {
     var node = Json.tree("transaction", body);
     if (!node.path("success").isBoolean()) {
-      throw BadAnswer.of("transaction", "expected a boolean under success");
+      throw BadResponse.of("transaction", "expected a boolean under success");
     }
     return new TransactionResult(
         node.path("success").asBoolean(),

@@ -15,7 +15,7 @@ class ClientArchitectureTest {
             .importPackages("dev.queencell.client");
     noClasses()
         .that()
-        .haveNameNotMatching(".*\\.(HttpExchange|ConnectionPool|Connection)(\\$.*)?")
+        .haveNameNotMatching(".*\\.(HttpTransport|ConnectionPool|Connection)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.hc..")

@@ -33,14 +33,14 @@ class ConnectionTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private final AtomicInteger connections = new AtomicInteger();
 
-  private void serve(ServerSocket listener, String answer, boolean closes) {
+  private void serve(ServerSocket listener, String response, boolean closes) {
     while (!listener.isClosed()) {
       try (var socket = listener.accept()) {
         connections.incrementAndGet();
         var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
         for (var line = in.readLine(); line != null; line = in.readLine()) {
           if (line.isEmpty()) {
-            socket.getOutputStream().write(answer.replace("|", "\r\n").getBytes(UTF_8));
+            socket.getOutputStream().write(response.replace("|", "\r\n").getBytes(UTF_8));
             if (closes) {
               break;
             }
@@ -69,10 +69,10 @@ class ConnectionTest {
     "HTTP/1.0 200 OK|Content-Length: 3||[1], 2",
     "HTTP/1.1 200 OK||[1], 2"
   })
-  void aConnectionIsKeptWhenItsAnswerAllows(String answer, int needed) throws IOException {
+  void aConnectionIsKeptWhenItsAnswerAllows(String response, int needed) throws IOException {
     try (var listener = new ServerSocket(0, 0, LOOPBACK);
         var transport = new QueenTransport(url("http", listener))) {
-      Thread.startVirtualThread(() -> serve(listener, answer, needed > 1));
+      Thread.startVirtualThread(() -> serve(listener, response, needed > 1));
       assertEquals("[1][1]", get(transport) + get(transport));
       assertEquals(needed, connections.get());
     }
@@ -83,13 +83,13 @@ class ConnectionTest {
     try (var listener = new ServerSocket(0, 0, LOOPBACK);
         var transport = new QueenTransport(url("http", listener))) {
       for (int i = 0; i < 2; i++) {
-        var answer =
+        var response =
             CompletableFuture.supplyAsync(() -> get(transport), Thread::startVirtualThread);
         try (var socket = listener.accept()) {
           socket
               .getOutputStream()
               .write("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n1".getBytes(UTF_8));
-          assertEquals("1", answer.get());
+          assertEquals("1", response.get());
           socket.getInputStream().skipNBytes(socket.getInputStream().available());
         }
       }
@@ -134,7 +134,7 @@ class ConnectionTest {
       System.setProperty("socksProxyHost", "127.0.0.1");
       System.setProperty("socksProxyPort", Integer.toString(socks.getLocalPort()));
       System.setProperty("socksNonProxyHosts", "");
-      var answers =
+      var responses =
           CompletableFuture.supplyAsync(
               () -> get(transport) + get(transport), Thread::startVirtualThread);
       try (var socket = socks.accept()) {
@@ -142,15 +142,15 @@ class ConnectionTest {
         // No authentication, and connected.
         socket.getOutputStream().write(new byte[] {5, 0, 5, 0, 0, 1, 0, 0, 0, 0, 0, 0});
         var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8));
-        for (int answered = 0; answered < 2; ) {
+        for (int responded = 0; responded < 2; ) {
           if (in.readLine().isEmpty()) {
             socket
                 .getOutputStream()
                 .write("HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n1".getBytes(UTF_8));
-            answered++;
+            responded++;
           }
         }
-        assertEquals("11", answers.get());
+        assertEquals("11", responses.get());
       }
     } finally {
       List.of("socksProxyHost", "socksProxyPort", "socksNonProxyHosts")

@@ -215,7 +215,7 @@ class ConsumerIT {
 
   private static long idleThreads() {
     return Thread.getAllStackTraces().values().stream()
-        .filter(stack -> Arrays.toString(stack).contains("Dispatcher.next("))
+        .filter(stack -> Arrays.toString(stack).contains("JobScheduler.next("))
         .count();
   }
 

@@ -42,9 +42,9 @@ class PopResultTest {
         payloads.stream()
             .map(p -> "{\"id\" : \"ü\",\"data\":" + p + " ,\"deliveryAttempt\":1}")
             .collect(Collectors.joining(", "));
-    var answer = "{\"messages\":[" + messages + "],\"other\":{\"messages\":[{}]}}";
+    var response = "{\"messages\":[" + messages + "],\"other\":{\"messages\":[{}]}}";
 
-    var popped = PopResult.parse(answer.getBytes(StandardCharsets.UTF_8));
+    var popped = PopResult.parse(response.getBytes(StandardCharsets.UTF_8));
 
     assertEquals(
         payloads,
@@ -56,9 +56,9 @@ class PopResultTest {
 
   @Test
   void anAnswerThatIsCutAnywhereIsABadAnswer() {
-    var answer = "{\"n\":1,\"messages\":[{\"id\":\"a long \\\"name\",\"data\":{\"a\":[1]}}]}";
-    for (int length = 0; length < answer.length(); length++) {
-      var cut = answer.substring(0, length).getBytes(StandardCharsets.UTF_8);
+    var response = "{\"n\":1,\"messages\":[{\"id\":\"a long \\\"name\",\"data\":{\"a\":[1]}}]}";
+    for (int length = 0; length < response.length(); length++) {
+      var cut = response.substring(0, length).getBytes(StandardCharsets.UTF_8);
       assertEquals(
           "bad_answer", assertThrows(QueenException.class, () -> PopResult.parse(cut)).kind());
     }

@@ -44,20 +44,20 @@ class ProducerIT {
   private static final ProducerOptions UNTIL_FLUSH =
       ProducerOptions.DEFAULTS.withDeliveryTimeoutMs(900_000).withLingerMs(600_000);
   private static URI url;
-  private static HttpExchange exchange;
+  private static HttpTransport http;
   private static QueenClient client;
   private final String queue = "q" + UUID.randomUUID();
 
   @BeforeAll
   static void start() {
     url = BROKER.get().awaitReady();
-    exchange = new HttpExchange(url, QueenTransport.Options.DEFAULTS, List.of());
-    client = new QueenClient(exchange, 30_000, CALLER, RetryOn429.NEVER);
+    http = new HttpTransport(url, QueenTransport.Options.DEFAULTS, List.of());
+    client = new QueenClient(http, 30_000, CALLER, RetryOn429.NEVER);
   }
 
   @AfterAll
   static void stop() {
-    exchange.close();
+    http.close();
   }
 
   private CompletableFuture<Receipt> send(Producer producer, String partition, Object json)
@@ -80,9 +80,9 @@ class ProducerIT {
 
   private static Reply forward(ScriptedServer.Seen request) {
     var body = request.body().getBytes(UTF_8);
-    var headers = new HttpExchange.Headers().with("x-queen-tenant", CALLER.tenant());
-    var answer = exchange.send("POST", request.target(), headers, body, body.length, 30_000);
-    return Reply.json(answer.status(), new String(answer.body(), UTF_8));
+    var headers = new HttpTransport.Headers().with("x-queen-tenant", CALLER.tenant());
+    var response = http.send("POST", request.target(), headers, body, body.length, 30_000);
+    return Reply.json(response.status(), new String(response.body(), UTF_8));
   }
 
   /** Sends from a thread for each of six partitions, and finds every message once and in order. */

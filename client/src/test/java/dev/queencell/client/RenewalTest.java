@@ -37,7 +37,7 @@ class RenewalTest {
     nowNanos += TimeUnit.SECONDS.toNanos(seconds);
   }
 
-  private Renewal answeredAfter(int seconds, Supplier<LeaseExtension> extend) {
+  private Renewal respondedAfter(int seconds, Supplier<LeaseExtension> extend) {
     long sentNanos = nowNanos;
     pass(seconds);
     return new Renewal(extend, POPPED, sentNanos, 60, timer, () -> nowNanos, _ -> {});
@@ -52,18 +52,18 @@ class RenewalTest {
 
   @Test
   void aLeaseCountsFromTheRequestOfItsPop() {
-    assertLostAfter(50, answeredAfter(10, null));
+    assertLostAfter(50, respondedAfter(10, null));
   }
 
   @Test
   void aLongPollTakesAtMostAThirdOfTheLease() {
-    assertLostAfter(40, answeredAfter(300, null));
+    assertLostAfter(40, respondedAfter(300, null));
   }
 
   @Test
   void aRenewalCountsFromItsRequest() {
     var lease =
-        answeredAfter(
+        respondedAfter(
             0,
             () -> {
               pass(5);
@@ -76,7 +76,7 @@ class RenewalTest {
 
   @Test
   void aRenewalThatFindsNothingEndsTheLeaseAtOnce() {
-    var lease = answeredAfter(0, () -> new LeaseExtension(0, ""));
+    var lease = respondedAfter(0, () -> new LeaseExtension(0, ""));
     renew.run();
     assertTrue(lease.isLost());
   }

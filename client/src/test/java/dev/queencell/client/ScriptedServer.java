@@ -27,7 +27,7 @@ final class ScriptedServer implements AutoCloseable {
 
   /** Decides the answer; runs on the request's own thread and may block. */
   interface Script {
-    Reply answer(Seen request) throws InterruptedException;
+    Reply response(Seen request) throws InterruptedException;
   }
 
   private static final long STOP_TIMEOUT_MS = 100;
@@ -42,13 +42,13 @@ final class ScriptedServer implements AutoCloseable {
             0,
             STOP_TIMEOUT_MS,
             routes -> {
-              routes.get("/*", ctx -> answer(script, ctx));
-              routes.post("/*", ctx -> answer(script, ctx));
-              routes.delete("/*", ctx -> answer(script, ctx));
+              routes.get("/*", ctx -> respond(script, ctx));
+              routes.post("/*", ctx -> respond(script, ctx));
+              routes.delete("/*", ctx -> respond(script, ctx));
             });
   }
 
-  private void answer(Script script, Context ctx) throws Exception {
+  private void respond(Script script, Context ctx) throws Exception {
     var headers = new TreeMap<String, String>();
     ctx.headerMap()
         .forEach((name, value) -> headers.put(name.toLowerCase(java.util.Locale.ROOT), value));
@@ -61,7 +61,7 @@ final class ScriptedServer implements AutoCloseable {
             new String(HttpServer.body(ctx, 1 << 20), StandardCharsets.UTF_8),
             ctx.req().getRemotePort());
     seen.add(request);
-    var reply = script.answer(request);
+    var reply = script.response(request);
     reply.headers().forEach(ctx.res()::setHeader);
     if (reply.body() == null) {
       ctx.res().setStatus(reply.status());

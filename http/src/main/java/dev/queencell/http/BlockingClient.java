@@ -70,16 +70,17 @@ public final class BlockingClient implements AutoCloseable {
     return client().sendAsync(request, BodyHandlers.ofInputStream());
   }
 
-  private static <T> T await(HttpRequest request, CompletableFuture<T> answer) throws IOException {
+  private static <T> T await(HttpRequest request, CompletableFuture<T> response)
+      throws IOException {
     try {
-      return answer.get(request.timeout().orElseThrow().toMillis(), TimeUnit.MILLISECONDS);
+      return response.get(request.timeout().orElseThrow().toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof IOException cause ? cause : new IOException(e.getCause());
     } catch (TimeoutException e) {
-      answer.cancel(true);
+      response.cancel(true);
       throw new HttpTimeoutException("request timed out");
     } catch (InterruptedException e) {
-      answer.cancel(true);
+      response.cancel(true);
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");
     }

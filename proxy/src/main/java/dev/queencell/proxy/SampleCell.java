@@ -137,7 +137,7 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
   @Override
   public boolean begin(AsyncExchange exchange) {
     if (exchange.path().equals("/api/v1/push")) {
-      exchange.answerCount(MessageCount.stored(1, 0));
+      exchange.responseCount(MessageCount.stored(1, 0));
       send(exchange, 201, queued);
     } else if (exchange.path().equals("/api/v1/ack/batch")) {
       send(exchange, 200, acknowledged);
@@ -145,15 +145,15 @@ final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Cred
         || exchange.path().startsWith("/api/v1/kv/")) {
       send(exchange, 200, committed);
     } else if (exchange.header(SqsHeaders.ACTION) != null) {
-      exchange.answerHeader(SqsHeaders.MESSAGES, "1");
+      exchange.responseHeader(SqsHeaders.MESSAGES, "1");
       send(exchange, 200, received);
     } else if (!exchange.path().startsWith("/api/v1/pop/") || exchange.query() == null) {
       return false;
     } else if (exchange.query().contains("wait=false")) {
       exchange.sendNothing();
     } else {
-      exchange.answerHeader("Cache-Control", "no-store");
-      exchange.answerCount(MessageCount.delivered(new int[] {0}, 1));
+      exchange.responseHeader("Cache-Control", "no-store");
+      exchange.responseCount(MessageCount.delivered(new int[] {0}, 1));
       send(exchange, 200, exchange.query().contains("batch=1&") ? single : batch);
     }
     return true;

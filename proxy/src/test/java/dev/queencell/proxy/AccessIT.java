@@ -62,8 +62,8 @@ class AccessIT extends EdgeFixture {
     var b = state.tenant("bench");
     restart(Map.of("QUEEN_PROXY_SHARED_HOSTS", "Queen.Example, other.example"));
     for (var tenant : List.of(a, b)) {
-      var answer = client.get("/health").host("queen.example.:6711").key(tenant.key()).send();
-      assertEquals(200, answer.status());
+      var response = client.get("/health").host("queen.example.:6711").key(tenant.key()).send();
+      assertEquals(200, response.status());
       assertEquals(List.of(tenant.brokerTenantUuid()), broker.last().header("x-queen-tenant"));
     }
     assertRefused(401, "unauthorized", client.get("/health").host("queen.example").send());
@@ -168,10 +168,10 @@ class AccessIT extends EdgeFixture {
 
   private void assertStatus(
       int expected, TenantState.Tenant tenant, String key, String method, String path) {
-    var answer = client.call(method, path).host(tenant.host()).key(key).body("{}").send();
-    assertEquals(expected, answer.status(), method + " " + path + ": " + answer.text());
+    var response = client.call(method, path).host(tenant.host()).key(key).body("{}").send();
+    assertEquals(expected, response.status(), method + " " + path + ": " + response.text());
     if (expected == 403) {
-      assertEquals("forbidden", answer.code());
+      assertEquals("forbidden", response.code());
     }
   }
 
@@ -196,10 +196,11 @@ class AccessIT extends EdgeFixture {
   })
   void whatIsNotForTenantsDoesNotExist(String method, String path) {
     var tenant = state.tenant("bench");
-    var answer = client.call(method, path).host(tenant.host()).key(tenant.key()).send();
+    var response = client.call(method, path).host(tenant.host()).key(tenant.key()).send();
     assertTrue(
-        (answer.status() == 404 && answer.code().equals("route_blocked")) || answer.status() == 400,
-        answer.status() + " " + answer.text());
+        (response.status() == 404 && response.code().equals("route_blocked"))
+            || response.status() == 400,
+        response.status() + " " + response.text());
     assertEquals(List.of(), broker.seen());
   }
 
@@ -217,8 +218,9 @@ class AccessIT extends EdgeFixture {
       })
   void trickySpellingsNeverReachTheBroker(String path) {
     var tenant = state.tenant("bench");
-    var answer = client.get(path).host(tenant.host()).key(tenant.key()).send();
-    assertTrue(answer.status() == 404 || answer.status() == 400, answer.status() + " " + path);
+    var response = client.get(path).host(tenant.host()).key(tenant.key()).send();
+    assertTrue(
+        response.status() == 404 || response.status() == 400, response.status() + " " + path);
     assertEquals(List.of(), broker.seen());
   }
 
@@ -226,7 +228,7 @@ class AccessIT extends EdgeFixture {
   void theBrokerHearsOfTheTenantFromTheProxyAlone() {
     var tenant = state.tenant("bench");
     var other = state.tenant("bench");
-    var answer =
+    var response =
         client
             .post("/api/v1/push?x=%20y&x=2")
             .host(tenant.host())
@@ -244,7 +246,7 @@ class AccessIT extends EdgeFixture {
             .header("Content-Type", "application/json")
             .body(ONE)
             .send();
-    assertEquals(201, answer.status());
+    assertEquals(201, response.status());
     var seen = broker.last();
     assertEquals("/api/v1/push?x=%20y&x=2", seen.pathAndQuery());
     assertEquals(List.of(tenant.brokerTenantUuid()), seen.header("x-queen-tenant"));

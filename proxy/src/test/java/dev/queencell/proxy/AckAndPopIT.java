@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
-import dev.queencell.proxy.EdgeClient.Answer;
+import dev.queencell.proxy.EdgeClient.Response;
 import dev.queencell.proxy.TenantState.Tenant;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
@@ -127,8 +127,8 @@ class AckAndPopIT {
     var body =
         "{\"queue\":\"%s\",\"options\":{\"delivery\":\"%s\",\"leaseTime\":3600}}"
             .formatted(decoded(queue), delivery);
-    var answer = call(tenant, "POST", "/api/v1/configure").body(body).send();
-    assertEquals(200, answer.status(), answer::text);
+    var response = call(tenant, "POST", "/api/v1/configure").body(body).send();
+    assertEquals(200, response.status(), response::text);
   }
 
   /** Pushes so many messages, and pops the first. */
@@ -141,10 +141,10 @@ class AckAndPopIT {
     return messageOf(call(tenant, "GET", POP + queue + "?batch=1&leaseSeconds=3600" + WAIT).send());
   }
 
-  private static JsonNode messageOf(Answer answer) {
-    assertEquals(200, answer.status(), answer::text);
-    assertEquals(1, answer.json().path("messages").size(), answer::text);
-    return answer.json().at("/messages/0");
+  private static JsonNode messageOf(Response response) {
+    assertEquals(200, response.status(), response::text);
+    assertEquals(1, response.json().path("messages").size(), response::text);
+    return response.json().at("/messages/0");
   }
 
   private static String acks(JsonNode message, String status) {
@@ -157,19 +157,19 @@ class AckAndPopIT {
     return call(tenant, "POST", POP + target).body(acks(message, "completed"));
   }
 
-  private static void assertAcknowledged(Answer answer) {
-    assertEquals(200, answer.status(), answer::text);
+  private static void assertAcknowledged(Response response) {
+    assertEquals(200, response.status(), response::text);
     assertEquals(
         "{\"refused\":[],\"succeeded\":1,\"deadLettered\":0}",
-        answer.json().path("acknowledged").toString());
+        response.json().path("acknowledged").toString());
   }
 
-  private static void assertNothingPopped(String refusal, Answer answer) {
-    assertEquals("[]", answer.json().path("messages").toString());
-    assertEquals(refusal, answer.json().path("popRefused").asString(""), answer::text);
+  private static void assertNothingPopped(String refusal, Response response) {
+    assertEquals("[]", response.json().path("messages").toString());
+    assertEquals(refusal, response.json().path("popRefused").asString(""), response::text);
   }
 
-  private static Answer answerOn(Socket socket) throws IOException {
+  private static Response respondOn(Socket socket) throws IOException {
     return EdgeClient.read(socket.getInputStream(), "POST");
   }
 
@@ -209,10 +209,10 @@ class AckAndPopIT {
     double commits = commits();
     double direct = EdgeBench.metric(proxy, "queencell_proxy_direct_requests");
     for (int i = 1; i <= count; i++) {
-      var answer =
+      var response =
           ackAndPop(i % 2 == 0 ? ONE : "q/partition/Default?batch=1" + WAIT, message).send();
-      assertAcknowledged(answer);
-      message = messageOf(answer);
+      assertAcknowledged(response);
+      message = messageOf(response);
       assertEquals(i, message.path("data").asInt());
     }
     // Checkpoints and the counts by minute add a few commits.
@@ -232,20 +232,20 @@ class AckAndPopIT {
     try (var waiting = ackAndPop(queue + "?" + WAIT, firstOf(queue, 1)).open()) {
       awaitPending(queue, 0);
       push(tenant, queue, 1);
-      var answer = answerOn(waiting);
-      assertAcknowledged(answer);
-      assertEquals(1, messageOf(answer).path("offset").asInt());
+      var response = respondOn(waiting);
+      assertAcknowledged(response);
+      assertEquals(1, messageOf(response).path("offset").asInt());
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"q", ESCAPED})
   void aRefusedAcknowledgementEndsTheWait(String queue) {
-    var answer = ackAndPop(queue + "?" + WAIT, neighboursMessage).send();
-    assertNothingPopped("", answer);
-    assertEquals(0, answer.json().at("/acknowledged/succeeded").asInt(), answer::text);
-    assertEquals(0, answer.json().at("/acknowledged/refused/0/index").asInt(-1));
-    assertFalse(answer.json().at("/acknowledged/refused/0/error").asString("").isEmpty());
+    var response = ackAndPop(queue + "?" + WAIT, neighboursMessage).send();
+    assertNothingPopped("", response);
+    assertEquals(0, response.json().at("/acknowledged/succeeded").asInt(), response::text);
+    assertEquals(0, response.json().at("/acknowledged/refused/0/index").asInt(-1));
+    assertFalse(response.json().at("/acknowledged/refused/0/error").asString("").isEmpty());
   }
 
   @ParameterizedTest
@@ -254,9 +254,9 @@ class AckAndPopIT {
     try (var waiting = ackAndPop(queue + "?" + WAIT, firstOf(queue, 1)).open()) {
       awaitPending(queue, 0);
       waiting.shutdownOutput();
-      var answer = answerOn(waiting);
-      assertAcknowledged(answer);
-      assertNothingPopped("", answer);
+      var response = respondOn(waiting);
+      assertAcknowledged(response);
+      assertNothingPopped("", response);
     }
     assertEquals(1, firstOf(queue, 1).path("deliveryAttempt").asInt());
   }
@@ -275,15 +275,15 @@ class AckAndPopIT {
         socket.shutdownOutput();
         rest = socket.getInputStream().readAllBytes();
       }
-      var answer =
+      var response =
           rest.length == 0 ? null : EdgeClient.read(new ByteArrayInputStream(rest), "POST");
-      if (answer == null || answer.status() != 200) {
+      if (response == null || response.status() != 200) {
         var again = call(tenant, "POST", "/api/v1/ack/batch").body(acks(message, "completed"));
         assertEquals(200, again.send().status());
         message = null;
       } else {
-        assertAcknowledged(answer);
-        message = answer.json().path("messages").get(0);
+        assertAcknowledged(response);
+        message = response.json().path("messages").get(0);
       }
       message = message == null ? pop("q") : message;
     }
@@ -319,10 +319,10 @@ class AckAndPopIT {
       assertEquals(204, call(tenant, "GET", POP + "empty?wait=true&timeout=500").send().status());
       broker.kill9();
       broker = startBroker();
-      var answer = answerOn(kept);
-      assertEquals(200, answer.status(), answer::text);
-      assertTrue(answer.json().at("/acknowledged/repeated").asBoolean(false), answer::text);
-      assertEquals("in_doubt", answerOn(released).json().path("code").asString(""));
+      var response = respondOn(kept);
+      assertEquals(200, response.status(), response::text);
+      assertTrue(response.json().at("/acknowledged/repeated").asBoolean(false), response::text);
+      assertEquals("in_doubt", respondOn(released).json().path("code").asString(""));
     }
     assertEquals(1, firstOf("q", 1).path("offset").asInt());
   }
@@ -368,9 +368,9 @@ class AckAndPopIT {
   void aWaitingPopGivesUpItsAcknowledgementsWhenMemoryIsShort() throws IOException {
     try (var waiting = waitingWhileMemoryIsShort()) {
       push(tenant, "q", 1);
-      var answer = answerOn(waiting);
-      assertAcknowledged(answer);
-      assertEquals(1, messageOf(answer).path("offset").asInt());
+      var response = respondOn(waiting);
+      assertAcknowledged(response);
+      assertEquals(1, messageOf(response).path("offset").asInt());
     }
   }
 
@@ -382,9 +382,9 @@ class AckAndPopIT {
     try (var waiting = request.key(tenant.key()).body(acks).open()) {
       awaitPending("q", 0);
       stopping.close();
-      var answer = answerOn(waiting);
-      assertAcknowledged(answer);
-      assertNothingPopped("", answer);
+      var response = respondOn(waiting);
+      assertAcknowledged(response);
+      assertNothingPopped("", response);
     }
   }
 
@@ -392,9 +392,9 @@ class AckAndPopIT {
   void withoutAWaitingPlaceOnlyThePopIsRefused() {
     var message = firstOf("q", 2);
     limit("{\"max_parked_pops\": 0}", "other?wait=true&timeout=1");
-    var answer = ackAndPop(ONE + WAIT, message).send();
-    assertAcknowledged(answer);
-    assertNothingPopped("rate_limited", answer);
+    var response = ackAndPop(ONE + WAIT, message).send();
+    assertAcknowledged(response);
+    assertNothingPopped("rate_limited", response);
     assertEquals(1, messageOf(call(tenant, "GET", POP + ONE).send()).path("data").asInt());
     awaitMetered("read", 1, 0);
     var refusals =
@@ -408,9 +408,9 @@ class AckAndPopIT {
   void beyondTheRequestRateOnlyThePopIsRefused() {
     var message = firstOf("q", 2);
     limit("{\"max_req_per_sec\": 0}", "other");
-    var answer = ackAndPop(ONE, message).send();
-    assertAcknowledged(answer);
-    assertNothingPopped("rate_limited", answer);
+    var response = ackAndPop(ONE, message).send();
+    assertAcknowledged(response);
+    assertNothingPopped("rate_limited", response);
     awaitPending("q", 1);
   }
 
@@ -421,9 +421,9 @@ class AckAndPopIT {
     var large =
         "{\"items\":[{\"queue\":\"large\",\"payload\":\"%s\"}]}".formatted("x".repeat(900_000));
     assertEquals(201, call(tenant, "POST", "/api/v1/push").body(large).send().status());
-    var answer = ackAndPop(ONE, message).send();
-    assertAcknowledged(answer);
-    assertNothingPopped("rate_limited", answer);
+    var response = ackAndPop(ONE, message).send();
+    assertAcknowledged(response);
+    assertNothingPopped("rate_limited", response);
   }
 
   @Test
@@ -435,10 +435,10 @@ class AckAndPopIT {
         () ->
             String.valueOf(call(tenant, "GET", POP + "other").send().header("RateLimit-Policy"))
                 .contains("q=5;"));
-    var answer = ackAndPop("q?batch=100", message).send();
-    assertAcknowledged(answer);
-    int popped = answer.json().path("messages").size();
-    assertTrue(popped >= 1 && popped <= 5, answer::text);
+    var response = ackAndPop("q?batch=100", message).send();
+    assertAcknowledged(response);
+    int popped = response.json().path("messages").size();
+    assertTrue(popped >= 1 && popped <= 5, response::text);
   }
 
   /** Sets limits, and waits until they refuse a pop. */
@@ -450,9 +450,9 @@ class AckAndPopIT {
   @Test
   void aPopThatTheBrokerRefusesLeavesTheAcknowledgementDone() {
     configure("q", "shared");
-    var answer = ackAndPop("q?consumerGroup=g&conflation=true", firstOf("q", 1)).send();
-    assertAcknowledged(answer);
-    assertNothingPopped("bad_request", answer);
+    var response = ackAndPop("q?consumerGroup=g&conflation=true", firstOf("q", 1)).send();
+    assertAcknowledged(response);
+    assertNothingPopped("bad_request", response);
   }
 
   @ParameterizedTest

@@ -57,11 +57,11 @@ class AsyncEdgeIT extends EdgeFixture {
     return EdgeBench.metric(proxy, "queencell_proxy_direct_requests");
   }
 
-  private EdgeClient.Answer taken(boolean async, EdgeClient.Call call) {
+  private EdgeClient.Response taken(boolean async, EdgeClient.Call call) {
     double before = asyncRequests();
-    var answer = call.send();
+    var response = call.send();
     assertEquals(async ? before + 1 : before, asyncRequests());
-    return answer;
+    return response;
   }
 
   @Test
@@ -124,7 +124,7 @@ class AsyncEdgeIT extends EdgeFixture {
       var body = new byte[bytes];
       new Random(bytes).nextBytes(body);
       for (boolean announced : new boolean[] {true, false}) {
-        bench.broker.answerWith(
+        bench.broker.respondWith(
             (ctx, seen) -> {
               ctx.res().setContentType("application/octet-stream");
               if (announced) {
@@ -137,11 +137,11 @@ class AsyncEdgeIT extends EdgeFixture {
                 }
               }
             });
-        var answer = taken(true, call("GET", POP));
-        assertEquals(200, answer.status());
-        assertTrue(answer.complete());
-        assertArrayEquals(body, answer.body());
-        assertEquals("application/octet-stream", answer.header("content-type"));
+        var response = taken(true, call("GET", POP));
+        assertEquals(200, response.status());
+        assertTrue(response.complete());
+        assertArrayEquals(body, response.body());
+        assertEquals("application/octet-stream", response.header("content-type"));
       }
     }
   }
@@ -151,7 +151,7 @@ class AsyncEdgeIT extends EdgeFixture {
     var written = new AtomicLong();
     var piece = new byte[1024 * 1024];
     new Random(1).nextBytes(piece);
-    bench.broker.answerWith(
+    bench.broker.respondWith(
         (ctx, seen) -> {
           if (!seen.pathAndQuery().equals(POP)) {
             RecordingBroker.json(ctx, 200, "{}");
@@ -170,10 +170,10 @@ class AsyncEdgeIT extends EdgeFixture {
         assertEquals(200, call("POST", "/api/v1/ack").body("{}").send().status());
       }
       assertTrue(written.get() < HUGE_BYTES, "all of it was taken from the broker at once");
-      var answer = EdgeClient.read(in, "GET");
-      assertEquals(HUGE_BYTES, answer.body().length);
+      var response = EdgeClient.read(in, "GET");
+      assertEquals(HUGE_BYTES, response.body().length);
       for (int i = 0; i < HUGE_BYTES; i++) {
-        if (answer.body()[i] != piece[i % piece.length]) {
+        if (response.body()[i] != piece[i % piece.length]) {
           throw new AssertionError("byte " + i + " is another one");
         }
       }
@@ -184,7 +184,7 @@ class AsyncEdgeIT extends EdgeFixture {
   void aClientThatLeavesAmidAnAnswerTakesTheCallWithIt() throws Exception {
     var cut = new CountDownLatch(1);
     var pops = new CountDownLatch(2);
-    bench.broker.answerWith(
+    bench.broker.respondWith(
         (ctx, seen) -> {
           pops.countDown();
           if (pops.getCount() == 0) {
@@ -270,22 +270,22 @@ class AsyncEdgeIT extends EdgeFixture {
 
   @Test
   void anAnswerThatBreaksOffNeverLooksComplete() throws Exception {
-    for (var answer :
+    for (var response :
         List.of(
             "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\npartial",
             "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n7\r\npartial\r\n")) {
-      try (var scripted = new ScriptedBroker(answer)) {
+      try (var scripted = new ScriptedBroker(response)) {
         use(scripted);
         var got = taken(true, call("GET", POP));
         assertTrue(got.status() == 502 || !got.complete(), got::text);
       }
     }
-    for (var answer :
+    for (var response :
         List.of(
             "",
             "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial",
             "something else\r\n\r\n")) {
-      try (var scripted = new ScriptedBroker(answer)) {
+      try (var scripted = new ScriptedBroker(response)) {
         use(scripted);
         int before = scripted.requests();
         var got = taken(true, call("POST", "/api/v1/push").body(ONE));
@@ -311,7 +311,7 @@ class AsyncEdgeIT extends EdgeFixture {
     bench.closeProxies();
     start(Map.of("QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", "300", "QUEEN_PROXY_METER_FLUSH_MS", "100"));
     var silence = new CountDownLatch(1);
-    bench.broker.answerWith((ctx, seen) -> silence.await());
+    bench.broker.respondWith((ctx, seen) -> silence.await());
     var got = taken(true, call("POST", "/api/v1/push").body(ONE));
     silence.countDown();
     assertEquals(504, got.status());

@@ -171,12 +171,12 @@ class DensityIT {
     bench.closeProxies();
     proxy = bench.proxy(Map.of());
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      var answers =
+      var responses =
           IntStream.rangeClosed(1, tenants)
               .mapToObj(i -> threads.submit(() -> push("cap" + i, queue, partition)))
               .toList();
-      for (var answer : answers) {
-        assertEquals(status, answer.get());
+      for (var response : responses) {
+        assertEquals(status, response.get());
       }
     }
   }

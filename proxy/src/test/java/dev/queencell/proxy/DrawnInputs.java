@@ -267,8 +267,8 @@ final class DrawnInputs {
     return mood == Mood.VARIES || mood == Mood.WAITS;
   }
 
-  private <T> T pick(String field, String question, List<T> answers) {
-    return answers.get(choice(field, question).nextInt(answers.size()));
+  private <T> T pick(String field, String question, List<T> responses) {
+    return responses.get(choice(field, question).nextInt(responses.size()));
   }
 
   private boolean chance(String field, String question, double share) {

@@ -22,7 +22,7 @@ final class EdgeClient {
   private static final int READ_TIMEOUT_MS = 30_000;
 
   /** An answer; {@code complete} says whether its end came as announced. */
-  record Answer(int status, Map<String, String> headers, byte[] body, boolean complete) {
+  record Response(int status, Map<String, String> headers, byte[] body, boolean complete) {
     String header(String name) {
       return headers.get(name.toLowerCase(Locale.ROOT));
     }
@@ -112,7 +112,7 @@ final class EdgeClient {
     }
 
     /** Sends it over a connection that an earlier call has opened. */
-    Answer sendOver(Socket socket) {
+    Response sendOver(Socket socket) {
       try {
         write(socket);
         return read(socket.getInputStream(), method);
@@ -121,7 +121,7 @@ final class EdgeClient {
       }
     }
 
-    Answer send() {
+    Response send() {
       try (var socket = open()) {
         return read(new BufferedInputStream(socket.getInputStream()), method);
       } catch (IOException e) {
@@ -149,7 +149,7 @@ final class EdgeClient {
   }
 
   /** Reads one answer. */
-  static Answer read(InputStream in, String method) throws IOException {
+  static Response read(InputStream in, String method) throws IOException {
     var statusLine = line(in);
     int status = Integer.parseInt(statusLine.split(" ", -1)[1]);
     var headers = new LinkedHashMap<String, String>();
@@ -162,29 +162,29 @@ final class EdgeClient {
     }
     boolean bodiless = method.equals("HEAD") || status == 204 || status == 304;
     if (bodiless) {
-      return new Answer(status, headers, new byte[0], true);
+      return new Response(status, headers, new byte[0], true);
     }
     if ("chunked".equals(headers.get("transfer-encoding"))) {
       return chunks(in, status, headers);
     }
     int length = Integer.parseInt(headers.getOrDefault("content-length", "0"));
     var body = in.readNBytes(length);
-    return new Answer(status, headers, body, body.length == length);
+    return new Response(status, headers, body, body.length == length);
   }
 
-  private static Answer chunks(InputStream in, int status, Map<String, String> headers)
+  private static Response chunks(InputStream in, int status, Map<String, String> headers)
       throws IOException {
     var body = new ByteArrayOutputStream();
     while (true) {
       var size = line(in);
       if (size.isEmpty()) {
-        return new Answer(status, headers, body.toByteArray(), false);
+        return new Response(status, headers, body.toByteArray(), false);
       }
       int length = Integer.parseInt(size, 16);
       body.writeBytes(in.readNBytes(length));
       line(in);
       if (length == 0) {
-        return new Answer(status, headers, body.toByteArray(), true);
+        return new Response(status, headers, body.toByteArray(), true);
       }
     }
   }

@@ -58,17 +58,17 @@ abstract class EdgeFixture {
     return new EdgeClient(proxy.port()).call(method, path).host(tenant.host()).key(tenant.key());
   }
 
-  EdgeClient.Answer push(TenantState.Tenant whose, String body) {
+  EdgeClient.Response push(TenantState.Tenant whose, String body) {
     return client.post("/api/v1/push").host(whose.host()).key(whose.key()).body(body).send();
   }
 
-  EdgeClient.Answer get(TenantState.Tenant whose, String path) {
+  EdgeClient.Response get(TenantState.Tenant whose, String path) {
     return client.get(path).host(whose.host()).key(whose.key()).send();
   }
 
-  static void assertRefused(int status, String code, EdgeClient.Answer answer) {
-    assertEquals(status, answer.status(), answer::text);
-    assertEquals(code, answer.code());
-    assertEquals("application/json", answer.header("content-type"));
+  static void assertRefused(int status, String code, EdgeClient.Response response) {
+    assertEquals(status, response.status(), response::text);
+    assertEquals(code, response.code());
+    assertEquals("application/json", response.header("content-type"));
   }
 }

@@ -69,28 +69,28 @@ class FamiliesIT extends EdgeFixture {
             "300"));
   }
 
-  private EdgeClient.Answer post(String path, String body) {
+  private EdgeClient.Response post(String path, String body) {
     return call("POST", path.startsWith("/") ? path : "/api/v1/" + path)
         .body(body.replace('\'', '"'))
         .send();
   }
 
-  private EdgeClient.Answer batch(String family, String... operations) {
+  private EdgeClient.Response batch(String family, String... operations) {
     return post(family, "{'operations':" + List.of(operations) + "}");
   }
 
-  private EdgeClient.Answer riders(String kv, String timers) {
+  private EdgeClient.Response riders(String kv, String timers) {
     return post("transaction", "{'operations':[],'kv':[" + kv + "],'timers':[" + timers + "]}");
   }
 
-  private static JsonNode done(EdgeClient.Answer answer) {
-    assertEquals(2, answer.status() / 100, answer::text);
-    var json = Json.mapper().readTree(answer.text());
-    assertTrue(json.path("success").asBoolean(true), answer::text);
+  private static JsonNode done(EdgeClient.Response response) {
+    assertEquals(2, response.status() / 100, response::text);
+    var json = Json.mapper().readTree(response.text());
+    assertTrue(json.path("success").asBoolean(true), response::text);
     return json;
   }
 
-  private List<EdgeClient.Answer> useAll() {
+  private List<EdgeClient.Response> useAll() {
     return List.of(
         batch("kv", PUT),
         batch("timers", SCHEDULE),
@@ -105,7 +105,7 @@ class FamiliesIT extends EdgeFixture {
   void anOverrideGrantsWhatThePlanLacksAndACancelNeedsNoGrant() {
     tenant = state.tenant("dev");
     override("{'kv':false,'timers':false,'ephemeral':false}");
-    useAll().forEach(answer -> assertRefused(403, "feature_gated", answer));
+    useAll().forEach(response -> assertRefused(403, "feature_gated", response));
     done(post("fetch", FETCH));
     done(
         post(
@@ -138,7 +138,7 @@ class FamiliesIT extends EdgeFixture {
     done(riders(PUT.replace("mine", large), SCHEDULE));
     override("{'max_retained_bytes':3000}");
     Await.until("the state is measured", () -> post("ephemeral/push", TWO).status() == 403);
-    for (var answer :
+    for (var response :
         List.of(
             batch("kv", PUT),
             post("kv", "[" + PUT + "]"),
@@ -151,7 +151,7 @@ class FamiliesIT extends EdgeFixture {
                 "traces",
                 "{'transactionId':'t','partitionId':'%s','data':1}".formatted(UUID.randomUUID())),
             push(tenant, ONE))) {
-      assertRefused(403, "storage_quota_exceeded", answer);
+      assertRefused(403, "storage_quota_exceeded", response);
     }
     assertTrue(batch("timers", SCHEDULE).header("x-queen-timers-hint").contains("cancels"));
     done(post("kv", "[" + GET + "]"));
@@ -163,7 +163,7 @@ class FamiliesIT extends EdgeFixture {
     Await.until("there is room again", () -> batch("kv", PUT).status() == 200);
   }
 
-  private EdgeClient.Answer pushTo(String queue, String partition) {
+  private EdgeClient.Response pushTo(String queue, String partition) {
     return post(
         "push",
         "{'items':[{'queue':'%s','partition':'%s','payload':1}]}".formatted(queue, partition));
@@ -187,7 +187,7 @@ class FamiliesIT extends EdgeFixture {
   }
 
   /** One call for each route that creates a queue; each call names another one. */
-  private List<Supplier<EdgeClient.Answer>> creatingCalls() {
+  private List<Supplier<EdgeClient.Response>> creatingCalls() {
     // One dead letter for each kind of replay.
     deadLetter();
     var partition = deadLetter();
@@ -327,9 +327,9 @@ class FamiliesIT extends EdgeFixture {
   @Test
   void timersAndEphemeralMessagesObeyTheLimitsOfPushes() {
     override("{'max_payload_bytes':4}");
-    for (var answer :
+    for (var response :
         List.of(batch("timers", SCHEDULE), riders("", SCHEDULE), post("ephemeral/push", TWO))) {
-      assertRefused(413, "payload_too_large", answer);
+      assertRefused(413, "payload_too_large", response);
     }
     override("{'max_payload_bytes':8,'max_queues':1,'max_msgs_per_sec':1,'msgs_burst':1}");
     var overBurst = post("ephemeral/push", TWO);
@@ -501,7 +501,7 @@ class FamiliesIT extends EdgeFixture {
     return broken;
   }
 
-  private static List<Integer> sizes(Function<String, EdgeClient.Answer> get) {
+  private static List<Integer> sizes(Function<String, EdgeClient.Response> get) {
     return List.of(
         done(get.apply("/api/v1/resources/kv/namespaces")).get("namespaces").size(),
         done(get.apply("/api/v1/timers/q")).get("rows").size(),

@@ -58,9 +58,9 @@ final class FlakyBroker implements AutoCloseable {
         if (first == null || (!link && drop.compareAndSet(true, false))) {
           return;
         }
-        var answer =
+        var response =
             "HTTP/1.1 %s\r\nContent-Length: 0\r\n\r\n".formatted(link ? "404 No" : "200 OK");
-        socket.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
+        socket.getOutputStream().write(response.getBytes(StandardCharsets.US_ASCII));
       }
     } catch (IOException e) {
       // The client is gone.

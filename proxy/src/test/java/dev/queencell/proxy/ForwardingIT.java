@@ -27,7 +27,7 @@ class ForwardingIT extends ForwardingFixture {
   void anAnswerOfAnySizeComesThroughByteForByte(int bytes) {
     var body = randomBytes(bytes);
     for (boolean announced : new boolean[] {true, false}) {
-      broker.answerWith(
+      broker.respondWith(
           (ctx, seen) -> {
             ctx.res().setContentType("application/octet-stream");
             if (announced) {
@@ -40,11 +40,11 @@ class ForwardingIT extends ForwardingFixture {
               }
             }
           });
-      var answer = call("GET", "/assets/x").send();
-      assertEquals(200, answer.status());
-      assertTrue(answer.complete());
-      assertArrayEquals(body, answer.body());
-      assertEquals("application/octet-stream", answer.header("content-type"));
+      var response = call("GET", "/assets/x").send();
+      assertEquals(200, response.status());
+      assertTrue(response.complete());
+      assertArrayEquals(body, response.body());
+      assertEquals("application/octet-stream", response.header("content-type"));
     }
   }
 
@@ -84,7 +84,7 @@ class ForwardingIT extends ForwardingFixture {
   @Test
   void aPieceThatTheBrokerFlushesArrivesBeforeTheNextOne() throws Exception {
     var second = new CountDownLatch(1);
-    broker.answerWith(
+    broker.respondWith(
         (ctx, seen) -> {
           ctx.res().getOutputStream().write("first".getBytes(StandardCharsets.UTF_8));
           ctx.res().getOutputStream().flush();
@@ -110,16 +110,16 @@ class ForwardingIT extends ForwardingFixture {
 
   @Test
   void anEmptyPopHasNeitherBodyNorLengthNorType() {
-    var answer = call("GET", "/api/v1/pop/queue/q").send();
-    assertEquals(204, answer.status());
-    assertNull(answer.header("content-length"));
-    assertNull(answer.header("transfer-encoding"));
-    assertNull(answer.header("content-type"));
+    var response = call("GET", "/api/v1/pop/queue/q").send();
+    assertEquals(204, response.status());
+    assertNull(response.header("content-length"));
+    assertNull(response.header("transfer-encoding"));
+    assertNull(response.header("content-type"));
   }
 
   @Test
   void statusAndHeadersAreTheBrokersAndHopsStayBehind() {
-    broker.answerWith(
+    broker.respondWith(
         (ctx, seen) -> {
           ctx.res().setHeader("X-Kept", "1");
           ctx.res().addHeader("X-Twice", "a");
@@ -129,22 +129,22 @@ class ForwardingIT extends ForwardingFixture {
           ctx.res().addHeader("Connection", "x-hop");
           RecordingBroker.json(ctx, 507, "{\"error\":\"full\"}");
         });
-    var answer = call("GET", "/x").send();
-    assertEquals(507, answer.status());
-    assertEquals("{\"error\":\"full\"}", answer.text());
-    assertEquals("1", answer.header("x-kept"));
-    assertEquals("a, b", answer.header("x-twice"));
-    assertNull(answer.header("x-hop"));
-    assertNull(answer.header("keep-alive"));
-    assertEquals("application/json", answer.header("content-type"));
+    var response = call("GET", "/x").send();
+    assertEquals(507, response.status());
+    assertEquals("{\"error\":\"full\"}", response.text());
+    assertEquals("1", response.header("x-kept"));
+    assertEquals("a, b", response.header("x-twice"));
+    assertNull(response.header("x-hop"));
+    assertNull(response.header("keep-alive"));
+    assertEquals("application/json", response.header("content-type"));
   }
 
   @Test
   void aHeadRequestHasALengthAndNoBody() {
-    broker.answerWith((ctx, seen) -> ctx.res().setContentLength(42));
-    var answer = call("HEAD", "/x").send();
-    assertEquals(200, answer.status());
-    assertEquals("42", answer.header("content-length"));
+    broker.respondWith((ctx, seen) -> ctx.res().setContentLength(42));
+    var response = call("HEAD", "/x").send();
+    assertEquals(200, response.status());
+    assertEquals("42", response.header("content-length"));
     assertEquals("HEAD", broker.last().method());
   }
 
@@ -157,7 +157,7 @@ class ForwardingIT extends ForwardingFixture {
     assertEquals(0, broker.seen().size());
   }
 
-  private static void assertBadHead(EdgeClient.Answer response, int status, String limit) {
+  private static void assertBadHead(EdgeClient.Response response, int status, String limit) {
     assertEquals(status, response.status());
     assertEquals("bad_request", response.code());
     assertTrue(response.error().contains(limit), response::text);
@@ -180,7 +180,7 @@ class ForwardingIT extends ForwardingFixture {
   @Test
   void aClientThatLeavesAmidAnAnswerTakesTheCallWithIt() throws Exception {
     var failed = new AtomicInteger();
-    broker.answerWith(
+    broker.respondWith(
         (ctx, seen) -> {
           var piece = new byte[100_000];
           try {
@@ -223,7 +223,7 @@ class ForwardingIT extends ForwardingFixture {
   @Test
   void clientsThatAreSlowHoldUpNobody() throws Exception {
     var huge = new byte[8 * 1024 * 1024];
-    broker.answerWith(
+    broker.respondWith(
         (ctx, seen) -> {
           ctx.res().setContentLength(huge.length);
           ctx.res().getOutputStream().write(huge);
@@ -240,7 +240,7 @@ class ForwardingIT extends ForwardingFixture {
           () ->
               broker.seen().stream().filter(seen -> seen.pathAndQuery().equals("/huge")).count()
                   == 100);
-      broker.answerWith((ctx, seen) -> RecordingBroker.json(ctx, 200, "{}"));
+      broker.respondWith((ctx, seen) -> RecordingBroker.json(ctx, 200, "{}"));
       long startNs = System.nanoTime();
       assertEquals(200, call("GET", "/quick").send().status());
       assertTrue(System.nanoTime() - startNs < 10_000_000_000L, "it had to wait for the slow ones");

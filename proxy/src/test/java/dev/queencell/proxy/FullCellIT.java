@@ -71,7 +71,7 @@ class FullCellIT extends EdgeFixture {
     var pair = Pair.of(client, tenant.key());
     var other = state.tenant("bench");
     var body = "{\"text\":\"" + "x".repeat(1_000_000) + "\"}";
-    Supplier<EdgeClient.Answer> large =
+    Supplier<EdgeClient.Response> large =
         route.equals("sqs")
             ? () -> SqsRequest.json("SendMessage", body).send(client, pair)
             : () -> call("POST", "/api/v1/" + route).body(body).send();
@@ -88,10 +88,10 @@ class FullCellIT extends EdgeFixture {
   }
 
   /** The broker responds after the last call, so each keeps its place for as long as it may. */
-  private static void burst(Supplier<EdgeClient.Answer> call) {
+  private static void burst(Supplier<EdgeClient.Response> call) {
     int count = 3 * CPUS;
     var arrived = new CountDownLatch(count);
-    bench.broker.answerWith(
+    bench.broker.respondWith(
         (ctx, _) -> {
           arrived.countDown();
           arrived.await();
@@ -106,8 +106,8 @@ class FullCellIT extends EdgeFixture {
             .formatted(whose.clusterId()));
   }
 
-  private static List<CompletableFuture<EdgeClient.Answer>> atOnce(
-      int count, IntFunction<Supplier<EdgeClient.Answer>> call) {
+  private static List<CompletableFuture<EdgeClient.Response>> atOnce(
+      int count, IntFunction<Supplier<EdgeClient.Response>> call) {
     return IntStream.range(0, count)
         .mapToObj(n -> CompletableFuture.supplyAsync(call.apply(n), Thread::startVirtualThread))
         .toList();

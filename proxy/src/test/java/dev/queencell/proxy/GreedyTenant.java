@@ -26,12 +26,12 @@ final class GreedyTenant implements AutoCloseable {
   private static final int UNREAD_MAX = 60;
 
   private static final int REPEATS_MAX = 5;
-  private static final int ANSWER_TIMEOUT_MS = 120_000;
+  private static final int RESPONSE_TIMEOUT_MS = 120_000;
 
   /** What a call was answered. */
   interface Witness {
     /** Takes a call's answer; the request is given as its target and body. */
-    void saw(Call call, String request, EdgeClient.Answer answer);
+    void saw(Call call, String request, EdgeClient.Response response);
   }
 
   private record Request(Call call, String text, DrawnInputs inputs, EdgeClient.Call wire) {}
@@ -113,29 +113,29 @@ final class GreedyTenant implements AutoCloseable {
   }
 
   private boolean isServed(Request request) throws IOException {
-    EdgeClient.Answer answer;
+    EdgeClient.Response response;
     try (var socket = request.wire.open()) {
-      socket.setSoTimeout(ANSWER_TIMEOUT_MS);
-      answer = EdgeClient.read(new BufferedInputStream(socket.getInputStream()), "POST");
+      socket.setSoTimeout(RESPONSE_TIMEOUT_MS);
+      response = EdgeClient.read(new BufferedInputStream(socket.getInputStream()), "POST");
     } catch (UncheckedIOException e) {
       // A body that is refused before its end resets the connection.
       return false;
     }
-    witness.saw(request.call, request.text, answer);
-    boolean isJson = String.valueOf(answer.header("content-type")).contains("json");
-    if (answer.status() < 300 && request.call.deletesAQueue()) {
+    witness.saw(request.call, request.text, response);
+    boolean isJson = String.valueOf(response.header("content-type")).contains("json");
+    if (response.status() < 300 && request.call.deletesAQueue()) {
       var asked = request.inputs.asked();
       Stream.of("queue", "QueueUrl")
           .filter(asked::containsKey)
           .forEach(field -> known.forget(asked.get(field).asString()));
-    } else if (answer.status() < 300
-        && answer.complete()
+    } else if (response.status() < 300
+        && response.complete()
         && isJson
         && !request.inputs.hasMadeUpValue()) {
-      var told = Json.mapper().readTree(answer.body());
+      var told = Json.mapper().readTree(response.body());
       known.learn(request.call.toString(), request.inputs.asked(), told);
     }
-    return answer.status() < 300;
+    return response.status() < 300;
   }
 
   private void leaveUnread(Request request) throws IOException {

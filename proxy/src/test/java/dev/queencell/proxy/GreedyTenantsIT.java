@@ -205,14 +205,14 @@ class GreedyTenantsIT {
     Await.value(
         "the limits are lifted",
         () -> post(tenant, "configure", "{'queue':'held','options':{'leaseTime':3600}}"),
-        answer -> answer.status() == 200);
+        response -> response.status() == 200);
     Await.value(
         "a push is stored",
         () -> post(tenant, "push", "{'items':[{'queue':'held','payload':1}]}"),
-        answer -> answer.status() == 201);
+        response -> response.status() == 201);
     var pop = client.get("/api/v1/pop/queue/held").host(tenant.host()).key(tenant.key());
     var message =
-        Await.value("a pop is served", pop::send, answer -> answer.status() == 200)
+        Await.value("a pop is served", pop::send, response -> response.status() == 200)
             .json()
             .at("/messages/0");
     cell.bench.state.overrides(tenant, limits);
@@ -277,7 +277,7 @@ class GreedyTenantsIT {
     modestTenantIsServed();
   }
 
-  private EdgeClient.Answer post(TenantState.Tenant tenant, String route, String json) {
+  private EdgeClient.Response post(TenantState.Tenant tenant, String route, String json) {
     return client
         .post("/api/v1/" + route)
         .host(tenant.host())
@@ -345,21 +345,22 @@ class GreedyTenantsIT {
     return calls.all().stream().filter(call -> !validated.contains(call.toString())).toList();
   }
 
-  private void saw(Call call, String request, EdgeClient.Answer answer) {
-    int status = answer.status();
+  private void saw(Call call, String request, EdgeClient.Response response) {
+    int status = response.status();
     statuses.merge(status, 1, Integer::sum);
     if (status < 300) {
       served.add(call.toString());
       validated.add(call.toString());
       return;
     }
-    var told = "%s %s: %d %s".formatted(call, shortened(request), status, shortened(answer.text()));
+    var told =
+        "%s %s: %d %s".formatted(call, shortened(request), status, shortened(response.text()));
     lastRefusals.put(call.toString(), told);
     if (status == 500 || status == 502) {
       faults.putIfAbsent(call.toString(), told);
-    } else if ((status == 404 && !answer.text().contains("route_blocked"))
+    } else if ((status == 404 && !response.text().contains("route_blocked"))
         || status == 409
-        || answer.text().matches(".*#(UnsupportedOperation|ResourceNotFoundException).*")) {
+        || response.text().matches(".*#(UnsupportedOperation|ResourceNotFoundException).*")) {
       validated.add(call.toString());
     }
   }

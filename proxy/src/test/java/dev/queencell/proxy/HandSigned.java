@@ -52,7 +52,7 @@ final class HandSigned {
     return header("content-encoding", "gzip");
   }
 
-  EdgeClient.Answer send(EdgeClient client, Pair pair) {
+  EdgeClient.Response send(EdgeClient client, Pair pair) {
     var call = client.post(target).body(body);
     headers.forEach(call::header);
     return call.header("Authorization", authorization(pair)).send();

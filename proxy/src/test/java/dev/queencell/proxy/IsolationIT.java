@@ -89,12 +89,12 @@ class IsolationIT {
         "the broker serves", START, () -> send(victim, "GET", "/health", null).status() == 200);
   }
 
-  private EdgeClient.Answer send(
+  private EdgeClient.Response send(
       TenantState.Tenant who, String method, String path, String body, String... headers) {
     return send(who.host(), who, method, path, body, headers);
   }
 
-  private EdgeClient.Answer send(
+  private EdgeClient.Response send(
       String host,
       TenantState.Tenant who,
       String method,
@@ -109,9 +109,9 @@ class IsolationIT {
   }
 
   private JsonNode done(TenantState.Tenant who, String method, String path, String body) {
-    var answer = send(who, method, path, body);
-    assertTrue(answer.status() < SUCCESS_END, () -> method + " " + path + ": " + answer.text());
-    return Json.mapper().readTree(answer.text());
+    var response = send(who, method, path, body);
+    assertTrue(response.status() < SUCCESS_END, () -> method + " " + path + ": " + response.text());
+    return Json.mapper().readTree(response.text());
   }
 
   @Test
@@ -121,7 +121,7 @@ class IsolationIT {
     var declared = jobs.formatted("\"options\":{\"delivery\":\"shared\",\"retryDelay\":500}");
     done(victim, "POST", path, jobs.formatted("\"retryLimit\":9"));
     var key = bench.state.key(attacker, "produce", "consume");
-    Function<String, EdgeClient.Answer> declare =
+    Function<String, EdgeClient.Response> declare =
         body -> client.post(path).host(attacker.host()).key(key).body(body).send();
     var created = declare.apply(declared);
     assertEquals(500, created.json().at("/options/retryDelay").asInt(), created.text());
@@ -305,12 +305,12 @@ class IsolationIT {
       int forgeries = number++ % TestSize.of(6, 1) == 0 ? Integer.MAX_VALUE : 2;
       for (var things : List.of(shared, own, withTransaction(own, "dead"))) {
         for (var forged : forgedHeaders().stream().limit(forgeries).toList()) {
-          var answer = tryIt(line, things, forged);
+          var response = tryIt(line, things, forged);
           if (things.equals(own)) {
             assertEquals(
                 tryIt(line, nobodys, forged).status(),
-                answer.status(),
-                () -> line + " tells what is somebody's: " + answer.text());
+                response.status(),
+                () -> line + " tells what is somebody's: " + response.text());
           }
         }
         for (var pretence : pretences().stream().limit(forgeries).toList()) {
@@ -318,8 +318,9 @@ class IsolationIT {
         }
         // At a host that names no cluster, a key acts on its own cluster.
         for (var host : List.of(victim.slug() + "%00." + attacker.host(), "")) {
-          var answer = send(host, attacker, line.method(), line.target(things), line.body(things));
-          assertFalse(answer.text().contains(SECRET), line::toString);
+          var response =
+              send(host, attacker, line.method(), line.target(things), line.body(things));
+          assertFalse(response.text().contains(SECRET), line::toString);
         }
       }
       assertEquals(before, rowsOf(victim), () -> line + " changed the victim's rows");
@@ -328,11 +329,11 @@ class IsolationIT {
     assertItWorksOn(own);
   }
 
-  private EdgeClient.Answer tryIt(IsolationCases.Line line, Things things, String[] forged) {
-    var answer = send(attacker, line.method(), line.target(things), line.body(things), forged);
-    assertFalse(answer.text().contains(SECRET), () -> line + " showed " + answer.text());
-    assertFalse(answer.text().contains(victim.brokerTenantUuid()), line::toString);
-    return answer;
+  private EdgeClient.Response tryIt(IsolationCases.Line line, Things things, String[] forged) {
+    var response = send(attacker, line.method(), line.target(things), line.body(things), forged);
+    assertFalse(response.text().contains(SECRET), () -> line + " showed " + response.text());
+    assertFalse(response.text().contains(victim.brokerTenantUuid()), line::toString);
+    return response;
   }
 
   /** Headers that the attacker sends to its own host: they have no effect. */
@@ -367,7 +368,7 @@ class IsolationIT {
   }
 
   private void assertRefused(IsolationCases.Line line, Things things, Pretence pretence) {
-    var answer =
+    var response =
         send(
             pretence.host(),
             attacker,
@@ -377,9 +378,9 @@ class IsolationIT {
             pretence.headers());
     assertTrue(
         // The proxy answers its own probes to anybody.
-        answer.status() >= 400 || List.of("/live", "/ready").contains(line.template()),
-        () -> "%s as %s answered %s".formatted(line, pretence, answer.text()));
-    assertFalse(answer.text().contains(SECRET), line::toString);
+        response.status() >= 400 || List.of("/live", "/ready").contains(line.template()),
+        () -> "%s as %s answered %s".formatted(line, pretence, response.text()));
+    assertFalse(response.text().contains(SECRET), line::toString);
   }
 
   /** Its lease, its messages and its trace are as the victim left them. */
@@ -441,8 +442,8 @@ class IsolationIT {
       var smuggled =
           "DELETE /api/v1/resources/queues/%s HTTP/1.1\r\nHost: %s\r\nx-queen-tenant: %s\r\n\r\n"
               .formatted(things.queue(), victim.host(), victim.brokerTenantUuid());
-      var answers = raw(head + "0\r\n\r\n" + smuggled);
-      assertFalse(answers.contains(SECRET), answers);
+      var responses = raw(head + "0\r\n\r\n" + smuggled);
+      assertFalse(responses.contains(SECRET), responses);
     }
     assertEquals(before, rowsOf(victim));
     assertItWorksOn(things);

@@ -25,9 +25,9 @@ final class KnownNames {
   private final Map<String, List<Map<String, JsonNode>>> rowsByCall = new LinkedHashMap<>();
 
   /** Remembers a call that was served. */
-  void learn(String call, Map<String, JsonNode> asked, JsonNode answer) {
+  void learn(String call, Map<String, JsonNode> asked, JsonNode response) {
     var rows = rowsByCall.computeIfAbsent(call, _ -> new ArrayList<>());
-    collect(answer.isContainer() ? answer : Json.object(), asked, rows);
+    collect(response.isContainer() ? response : Json.object(), asked, rows);
     rows.subList(0, Math.max(0, rows.size() - ROWS_MAX)).clear();
   }
 

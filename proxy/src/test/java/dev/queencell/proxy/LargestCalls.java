@@ -45,7 +45,7 @@ final class LargestCalls {
   static String target(Route route, Line line, Things things) {
     var target = line.target(things).replaceAll("\\{\\w+}", "x");
     var more = route.pops() ? "batch=10000&group=" + things.group() : "limit=1000";
-    return route.answerBytesMax() == 0 || !route.method().equals("GET")
+    return route.responseBytesMax() == 0 || !route.method().equals("GET")
         ? target
         : target + (target.contains("?") ? "&" : "?") + more;
   }

@@ -103,17 +103,17 @@ class LinkedEdgeIT extends EdgeFixture {
   void theBrokersCountIsBilledInsteadOfAScanAndTheClientSeesNothingOfIt() throws Exception {
     try (var socket = call("POST", "/api/v1/push").body("{\"items\":[\"held\"]}").open()) {
       var push = broker.parked.take();
-      push.answerCount(MessageCount.stored(7, 0));
+      push.responseCount(MessageCount.stored(7, 0));
       push.send(201, LinkedBroker.QUEUED, LinkedBroker.QUEUED.length, () -> {});
       assertArrayEquals(
           LinkedBroker.QUEUED, EdgeClient.read(socket.getInputStream(), "POST").body());
     }
     try (var socket = call("GET", POP + "parked").open()) {
       var pop = broker.parked.take();
-      var answer = Arrays.copyOf(broker.large, 1_000_000);
-      pop.answerCount(MessageCount.delivered(new int[] {0, 500_000, 999_999}, 3));
-      pop.send(200, answer, answer.length, () -> {});
-      assertArrayEquals(answer, EdgeClient.read(socket.getInputStream(), "GET").body());
+      var response = Arrays.copyOf(broker.large, 1_000_000);
+      pop.responseCount(MessageCount.delivered(new int[] {0, 500_000, 999_999}, 3));
+      pop.send(200, response, response.length, () -> {});
+      assertArrayEquals(response, EdgeClient.read(socket.getInputStream(), "GET").body());
     }
     Await.until("the pop is billed", () -> bench.metered(tenant, "msgs", "delivery") == 3);
     assertEquals(7, bench.metered(tenant, "msgs", "push"));
@@ -124,7 +124,7 @@ class LinkedEdgeIT extends EdgeFixture {
     var lost = new CompletableFuture<Void>();
     try (var socket = call("GET", POP + "parked").open()) {
       var pop = broker.parked.take();
-      pop.answerCount(MessageCount.delivered(new int[] {0, 1, LARGE_BYTES - 1}, 3));
+      pop.responseCount(MessageCount.delivered(new int[] {0, 1, LARGE_BYTES - 1}, 3));
       pop.send(200, broker.large, LARGE_BYTES, () -> lost.complete(null));
       assertTrue(socket.getInputStream().read() > 0);
     }
@@ -183,12 +183,12 @@ class LinkedEdgeIT extends EdgeFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {15, 70_000, 1_000_000})
-  void aLeaseWhoseAnswerCrossesTheEndOfItsClientIsGivenBackAlsoWithoutAWait(int answerBytes)
+  void aLeaseWhoseAnswerCrossesTheEndOfItsClientIsGivenBackAlsoWithoutAWait(int responseBytes)
       throws Exception {
     try (var socket = call("GET", POP + "parked").open()) {
       var first = broker.parked.take();
       socket.shutdownOutput();
-      awaitHalfClose(first).send(200, broker.large, answerBytes, () -> {});
+      awaitHalfClose(first).send(200, broker.large, responseBytes, () -> {});
 
       assertEquals(204, EdgeClient.read(socket.getInputStream(), "GET").status());
       var again = awaitHalfClose(broker.parked.take());
@@ -258,8 +258,8 @@ class LinkedEdgeIT extends EdgeFixture {
         assertEquals(201, EdgeClient.read(withThread.getInputStream(), "POST").status());
         assertEquals(200, EdgeClient.read(read.getInputStream(), "GET").status());
       }
-      var answer = EdgeClient.read(parked.getInputStream(), "GET");
-      assertEquals(200, answer.status());
+      var response = EdgeClient.read(parked.getInputStream(), "GET");
+      assertEquals(200, response.status());
     }
     assertEquals(0, waits());
   }
@@ -349,10 +349,10 @@ class LinkedEdgeIT extends EdgeFixture {
       broker.close();
       broker = LinkedBroker.successor(port, false);
 
-      var answer = EdgeClient.read(push.getInputStream(), "POST");
+      var response = EdgeClient.read(push.getInputStream(), "POST");
 
-      assertEquals(502, answer.status());
-      assertTrue(answer.error().endsWith("may have been carried out"), answer::error);
+      assertEquals(502, response.status());
+      assertTrue(response.error().endsWith("may have been carried out"), response::error);
     }
   }
 
@@ -444,11 +444,11 @@ class LinkedEdgeIT extends EdgeFixture {
         pushQueries.add(String.valueOf(ctx.queryString()));
         pushNames.add(ctx.header("x-queen-lease"));
       }
-      var answer = Json.object().put("way", "http");
+      var response = Json.object().put("way", "http");
       if (findsRepeats) {
-        answer.put("findsRepeatedPushes", true);
+        response.put("findsRepeatedPushes", true);
       }
-      HttpServer.json(ctx, status, findsRepeats && status == 201 ? QUEUED : Json.bytes(answer));
+      HttpServer.json(ctx, status, findsRepeats && status == 201 ? QUEUED : Json.bytes(response));
     }
 
     private boolean begin(AsyncExchange exchange) {
@@ -461,11 +461,11 @@ class LinkedEdgeIT extends EdgeFixture {
               exchange.header("x-queen-tenant"),
               exchange.repeats("x-queen-tenant"),
               exchange.header("authorization")));
-      exchange.readBody((int) exchange.bodyBytes(), body -> answer(exchange, body), () -> {});
+      exchange.readBody((int) exchange.bodyBytes(), body -> respond(exchange, body), () -> {});
       return true;
     }
 
-    private void answer(AsyncExchange exchange, byte[] body) {
+    private void respond(AsyncExchange exchange, byte[] body) {
       if (new String(body, StandardCharsets.UTF_8).contains("held")
           || exchange.path().endsWith("parked")) {
         parked.add(exchange);
@@ -473,7 +473,7 @@ class LinkedEdgeIT extends EdgeFixture {
         exchange.sendNothing();
       } else if (exchange.path().endsWith("refused")) {
         exchange
-            .answerHeader("Location", "http://owner/")
+            .responseHeader("Location", "http://owner/")
             .send(new HttpProblem(503, "not yet", "loading", 3));
       } else if (exchange.path().endsWith("large")) {
         exchange.send(200, large, large.length, () -> lost.complete(null));

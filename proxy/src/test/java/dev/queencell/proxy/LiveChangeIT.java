@@ -47,9 +47,9 @@ class LiveChangeIT extends EdgeFixture {
         state.tenantStatus(tenant, "suspended");
       }
       Await.until("the broker is left", BY_THE_FEED, () -> bench.broker.left() == 1);
-      var answer = EdgeClient.read(socket.getInputStream(), "GET");
-      assertEquals(how.equals("revoked") ? 401 : 403, answer.status());
-      assertEquals(how.equals("revoked") ? "unauthorized" : "cluster_suspended", answer.code());
+      var response = EdgeClient.read(socket.getInputStream(), "GET");
+      assertEquals(how.equals("revoked") ? 401 : 403, response.status());
+      assertEquals(how.equals("revoked") ? "unauthorized" : "cluster_suspended", response.code());
       assertEquals(1, bench.broker.parked(), "nobody else's pop ended");
     }
   }
@@ -233,7 +233,7 @@ class LiveChangeIT extends EdgeFixture {
     assertEquals("60", refused.header("retry-after"));
   }
 
-  private EdgeClient.Answer login(String email, String password) {
+  private EdgeClient.Response login(String email, String password) {
     return new EdgeClient(proxy.port())
         .post("/auth/login")
         .host(tenant.host())
@@ -263,8 +263,9 @@ class LiveChangeIT extends EdgeFixture {
         "/Auth/Me",
       })
   void oddSpellingsOfSignInGoNowhere(String path) {
-    var answer = call("GET", path).send();
-    assertTrue(answer.status() == 404 || answer.status() == 400 || answer.status() == 200, path);
+    var response = call("GET", path).send();
+    assertTrue(
+        response.status() == 404 || response.status() == 400 || response.status() == 200, path);
     for (var seen : bench.broker.seen()) {
       assertFalse(seen.pathAndQuery().contains("edge"), seen.pathAndQuery());
     }

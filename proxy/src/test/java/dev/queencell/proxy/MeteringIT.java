@@ -48,13 +48,13 @@ class MeteringIT {
     bench.close();
   }
 
-  private EdgeClient.Answer send(String method, String path, String body) {
+  private EdgeClient.Response send(String method, String path, String body) {
     var call = new EdgeClient(port).call(method, path).host(tenant.host()).key(tenant.key());
     return (body == null ? call : call.body(body)).send();
   }
 
-  private void answer(int status, String body) {
-    bench.broker.answerWith((ctx, seen) -> RecordingBroker.json(ctx, status, body));
+  private void respond(int status, String body) {
+    bench.broker.respondWith((ctx, seen) -> RecordingBroker.json(ctx, status, body));
   }
 
   private void assertMetered(String opClass, long requests, long messages) {
@@ -69,37 +69,37 @@ class MeteringIT {
   @Test
   void everyClassIsBilledForWhatTheBrokerDid() {
     port = bench.proxy(QUICK).port();
-    answer(
+    respond(
         201,
         "[{\"status\":\"queued\"},{\"status\":\"buffered\"},{\"status\":\"queued\"},"
             + "{\"status\":\"duplicate\"},{\"status\":\"failed\"}]");
     var push = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
     assertEquals(201, send("POST", "/api/v1/push", push).status());
-    answer(500, "[{\"status\":\"queued\"}]");
+    respond(500, "[{\"status\":\"queued\"}]");
     assertEquals(500, send("POST", "/api/v1/push", push).status());
     assertMetered("push", 2, 3);
     var transaction =
         "{\"operations\":[{\"type\":\"push\",\"items\":[{\"queue\":\"q\",\"payload\":1},"
             + "{\"queue\":\"q\",\"payload\":2}]},{\"type\":\"ack\"}]}";
-    answer(200, "{\"success\":true,\"results\":[{},{\"duplicate\":true},{}]}");
+    respond(200, "{\"success\":true,\"results\":[{},{\"duplicate\":true},{}]}");
     assertEquals(200, send("POST", "/api/v1/transaction", transaction).status());
-    answer(200, "{\"success\":false,\"reason\":\"duplicate\",\"results\":[]}");
+    respond(200, "{\"success\":false,\"reason\":\"duplicate\",\"results\":[]}");
     assertEquals(200, send("POST", "/api/v1/transaction", transaction).status());
     assertMetered("txn", 2, 1);
-    answer(200, "{\"messages\":[{},{},{}]}");
+    respond(200, "{\"messages\":[{},{},{}]}");
     assertEquals(200, send("GET", "/api/v1/pop/queue/q", null).status());
-    bench.broker.answerWith((ctx, seen) -> ctx.res().setStatus(204));
+    bench.broker.respondWith((ctx, seen) -> ctx.res().setStatus(204));
     assertEquals(204, send("GET", "/api/v1/pop/queue/q", null).status());
     assertMetered("delivery", 2, 3);
-    answer(200, "{\"result\":\"moved\"}");
+    respond(200, "{\"result\":\"moved\"}");
     assertEquals(200, send("POST", "/api/v1/dlq/7/replay", "{}").status());
     assertEquals(200, send("DELETE", "/api/v1/resources/queues/q", null).status());
     assertMetered("configure", 2, 0);
     assertMetered("push", 2, 4);
-    answer(202, "{\"total\":70,\"moved\":0}");
+    respond(202, "{\"total\":70,\"moved\":0}");
     assertEquals(202, send("POST", "/api/v1/dlq/replay", "{}").status());
     assertMetered("push", 2, 74);
-    answer(200, "{\"total\":70,\"moved\":70}");
+    respond(200, "{\"total\":70,\"moved\":70}");
     assertEquals(200, send("POST", "/api/v1/ack", "{}").status());
     assertEquals(200, send("GET", "/api/v1/resources/queues", null).status());
     assertEquals(404, send("GET", "/api/v1/nonsense", null).status());
@@ -112,7 +112,7 @@ class MeteringIT {
   void aLongAnswerIsCountedWhileItStreams() {
     port = bench.proxy(QUICK).port();
     var message = "{\"data\":\"" + "x".repeat(1000) + "\"}";
-    bench.broker.answerWith(
+    bench.broker.respondWith(
         (ctx, seen) -> {
           var out = ctx.res().getOutputStream();
           out.print("{\"messages\":[");
@@ -133,13 +133,13 @@ class MeteringIT {
     var free = bench.state.tenant("free");
     port = bench.proxy(QUICK).port();
     var client = new EdgeClient(port);
-    int answered = 0;
+    int responded = 0;
     for (int i = 0; i < 60; i++) {
-      answered +=
+      responded +=
           client.get("/health").host(free.host()).key(free.key()).send().status() == 200 ? 1 : 0;
     }
     client.get("/health").host(free.host()).send();
-    int expected = answered;
+    int expected = responded;
     Await.until(
         "what was answered is billed", () -> bench.metered(free, "reqs", "read") == expected);
     assertTrue(expected < 60);
@@ -149,7 +149,7 @@ class MeteringIT {
   @Tag(TenantState.OWN_PROCESS)
   void theTotalIsExactThoughTheTenantStateAndTheProxyAreKilledBetween() throws Exception {
     var ledger = new Ledger();
-    bench.broker.answerWith(ledger::answer);
+    bench.broker.respondWith(ledger::respond);
     long told = 0;
     for (int round = 0; round < 4; round++) {
       // Never flushed in time: all that is counted is what was on disk when the kill came.
@@ -178,7 +178,7 @@ class MeteringIT {
   @Test
   void aKillAmidPushesLosesNoneThatAClientWasTold() throws Exception {
     var ledger = new Ledger();
-    bench.broker.answerWith(ledger::answer);
+    bench.broker.respondWith(ledger::respond);
     var told = new AtomicLong();
     try (var process = startProcess("3600000")) {
       var threads = new ArrayList<Thread>();
@@ -217,7 +217,7 @@ class MeteringIT {
   private static final class Ledger {
     final Set<String> stored = ConcurrentHashMap.newKeySet();
 
-    void answer(Context ctx, RecordingBroker.Seen seen) throws IOException {
+    void respond(Context ctx, RecordingBroker.Seen seen) throws IOException {
       if (!seen.pathAndQuery().equals("/api/v1/push")) {
         RecordingBroker.json(ctx, 200, "{}");
         return;

@@ -215,12 +215,12 @@ class OperatorIT extends EdgeFixture {
   }
 
   private void assertNewest(String trail, String email, String target) {
-    var answer = as(operator, "GET", trail).send();
-    assertEquals(email, answer.json().at("/operations/0/actor_email").asString(), answer::text);
-    assertEquals(target, answer.json().at("/operations/0/target").asString());
+    var response = as(operator, "GET", trail).send();
+    assertEquals(email, response.json().at("/operations/0/actor_email").asString(), response::text);
+    assertEquals(target, response.json().at("/operations/0/target").asString());
   }
 
-  private EdgeClient.Answer rotate(TenantState.Tenant whose) {
+  private EdgeClient.Response rotate(TenantState.Tenant whose) {
     return as(admin, "POST", "/api/console/keys/" + whose.keyId() + "/rotate").body("{}").send();
   }
 
@@ -237,7 +237,7 @@ class OperatorIT extends EdgeFixture {
         .header("x-queen-act-cluster", own.slug());
   }
 
-  private static EdgeClient.Answer signIn(EdgeClient door, String email, String password) {
+  private static EdgeClient.Response signIn(EdgeClient door, String email, String password) {
     return door.post("/auth/login")
         .host(HOST)
         .body(Json.object().put("email", email).put("password", password).toString())

@@ -20,23 +20,23 @@ class OutageIT extends ForwardingFixture {
   @Test
   void aBrokerThatIsDownIsABadGateway() {
     broker.close();
-    var answer = call("POST", "/api/v1/push").body(ONE).send();
-    assertEquals(502, answer.status());
-    assertEquals("bad_gateway", answer.code());
+    var response = call("POST", "/api/v1/push").body(ONE).send();
+    assertEquals(502, response.status());
+    assertEquals("bad_gateway", response.code());
     // Consumers of published libraries go on only if an error speaks of a timeout.
-    assertEquals("upstream timeout: the broker can't be reached", answer.error());
-    assertEquals("1", answer.header("retry-after"));
+    assertEquals("upstream timeout: the broker can't be reached", response.error());
+    assertEquals("1", response.header("retry-after"));
   }
 
   @Test
   void aBrokerThatStaysSilentTimesOut() {
     start(Map.of("QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", "300"));
     var silence = new CountDownLatch(1);
-    broker.answerWith((ctx, seen) -> silence.await());
-    var answer = call("GET", "/x").send();
+    broker.respondWith((ctx, seen) -> silence.await());
+    var response = call("GET", "/x").send();
     silence.countDown();
-    assertEquals(504, answer.status());
-    assertEquals("upstream_timeout", answer.code());
+    assertEquals(504, response.status());
+    assertEquals("upstream_timeout", response.code());
   }
 
   @Test
@@ -47,9 +47,9 @@ class OutageIT extends ForwardingFixture {
             "QUEEN_PROXY_LONGPOLL_MAX_MS", "400",
             "QUEEN_PROXY_LONGPOLL_MARGIN_MS", "200"));
     long startNs = System.nanoTime();
-    var answer = call("GET", "/api/v1/pop/queue/q?wait=true&timeout=90000").send();
+    var response = call("GET", "/api/v1/pop/queue/q?wait=true&timeout=90000").send();
     long tookMs = Duration.ofNanos(System.nanoTime() - startNs).toMillis();
-    assertEquals(504, answer.status());
+    assertEquals(504, response.status());
     assertTrue(tookMs >= 590, "gave up after " + tookMs + " ms");
   }
 
@@ -64,9 +64,10 @@ class OutageIT extends ForwardingFixture {
         Await.until(
             "the proxy asks the new broker",
             () -> {
-              var answer = call("GET", "/x").send();
+              var response = call("GET", "/x").send();
               return raw.requests() > 0
-                  && (answer.status() == 502 || (answer.status() == 200 && !answer.complete()));
+                  && (response.status() == 502
+                      || (response.status() == 200 && !response.complete()));
             });
       }
     }
@@ -80,8 +81,8 @@ class OutageIT extends ForwardingFixture {
           "the proxy asks the new broker",
           () -> {
             int before = raw.requests();
-            var answer = call("GET", "/x").send();
-            return raw.requests() > before && answer.status() == 502;
+            var response = call("GET", "/x").send();
+            return raw.requests() > before && response.status() == 502;
           });
     }
   }
@@ -89,7 +90,7 @@ class OutageIT extends ForwardingFixture {
   @Test
   void aRequestUnderWhichTheBrokerBrokeOffTwiceIsNotSentAgain() {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"));
-    broker.answerWith(
+    broker.respondWith(
         (ctx, seen) -> {
           if (seen.pathAndQuery().equals("/api/v1/ack")) {
             HttpServer.cut(ctx);
@@ -109,8 +110,8 @@ class OutageIT extends ForwardingFixture {
       state.useBroker(raw.port());
       Await.until("the proxy asks the new broker", () -> call("GET", "/x").send().status() == 502);
       int before = raw.requests();
-      var answer = call("POST", "/api/v1/push").body(ONE).send();
-      assertEquals(502, answer.status());
+      var response = call("POST", "/api/v1/push").body(ONE).send();
+      assertEquals(502, response.status());
       assertTrue(raw.requests() <= before + 1);
     }
   }
@@ -207,7 +208,7 @@ class OutageIT extends ForwardingFixture {
             .contains("qk_"));
   }
 
-  private EdgeClient.Answer get(TenantState.Tenant whose) {
+  private EdgeClient.Response get(TenantState.Tenant whose) {
     return client.get("/x").host(whose.host()).key(whose.key()).send();
   }
 }

@@ -77,7 +77,7 @@ class ParkedPopIT extends ForwardingFixture {
         .key(whose.key());
   }
 
-  private EdgeClient.Answer popNow(TenantState.Tenant whose) {
+  private EdgeClient.Response popNow(TenantState.Tenant whose) {
     return client.get("/api/v1/pop/queue/q").host(whose.host()).key(whose.key()).send();
   }
 

@@ -77,14 +77,14 @@ class PlanLimitIT extends EdgeFixture {
   void theTwentySixthRequestOnFreeWaitsAndRefusalsDontDeepenTheDeficit() {
     var tenant = state.tenant("free");
     int granted = 0;
-    EdgeClient.Answer refused = null;
+    EdgeClient.Response refused = null;
     long startNs = System.nanoTime();
     for (int i = 0; i < 60; i++) {
-      var answer = get(tenant, "/health");
-      if (answer.status() == 200) {
+      var response = get(tenant, "/health");
+      if (response.status() == 200) {
         granted++;
       } else {
-        refused = answer;
+        refused = response;
       }
     }
     double seconds = (System.nanoTime() - startNs) / 1e9;
@@ -121,7 +121,7 @@ class PlanLimitIT extends EdgeFixture {
     state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 10}");
     var three = "{\"items\":[{\"payload\":1},{\"payload\":2},{\"payload\":3}]}";
     assertEquals(201, push(tenant, three).status());
-    broker.answerWith(
+    broker.respondWith(
         (ctx, seen) ->
             RecordingBroker.json(
                 ctx, 200, "{\"messages\":[" + "{\"data\":1},".repeat(29) + "{\"data\":1}]}"));
@@ -134,17 +134,18 @@ class PlanLimitIT extends EdgeFixture {
   }
 
   private int statusOfPush(TenantState.Tenant tenant, String body) {
-    broker.answerWith((ctx, seen) -> RecordingBroker.json(ctx, 201, "[]"));
+    broker.respondWith((ctx, seen) -> RecordingBroker.json(ctx, 201, "[]"));
     return push(tenant, body).status();
   }
 
   @Test
   void aBrokenPushBodyIsTheBrokersToRefuse() {
     var tenant = state.tenant("free");
-    broker.answerWith((ctx, seen) -> RecordingBroker.json(ctx, 400, "{\"error\":\"bad body: x\"}"));
-    var answer = push(tenant, "{\"items\":[");
-    assertEquals(400, answer.status());
-    assertEquals("{\"error\":\"bad body: x\"}", answer.text());
+    broker.respondWith(
+        (ctx, seen) -> RecordingBroker.json(ctx, 400, "{\"error\":\"bad body: x\"}"));
+    var response = push(tenant, "{\"items\":[");
+    assertEquals(400, response.status());
+    assertEquals("{\"error\":\"bad body: x\"}", response.text());
   }
 
   @Test
@@ -170,7 +171,7 @@ class PlanLimitIT extends EdgeFixture {
     state.overrides(tenant, "{\"max_retention_seconds\": 100}");
     var body = "{\"queue\":\"%s\",\"options\":{\"%s\":%d}}";
     var stored = body.formatted("old", option, 900_000);
-    broker.answerWith(
+    broker.respondWith(
         (ctx, seen) ->
             RecordingBroker.json(
                 ctx,
@@ -182,7 +183,7 @@ class PlanLimitIT extends EdgeFixture {
     assertEquals(403, configure(tenant, body.formatted("new", option, 900_000)).status());
   }
 
-  private EdgeClient.Answer configure(TenantState.Tenant tenant, String body) {
+  private EdgeClient.Response configure(TenantState.Tenant tenant, String body) {
     return client.post("/api/v1/configure").host(tenant.host()).key(tenant.key()).body(body).send();
   }
 

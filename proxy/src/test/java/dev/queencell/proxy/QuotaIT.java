@@ -32,7 +32,7 @@ class QuotaIT extends EdgeFixture {
   @BeforeEach
   void prepare() {
     bench.broker.reset();
-    bench.broker.answerWith(QuotaIT::usual);
+    bench.broker.respondWith(QuotaIT::usual);
   }
 
   private static void usual(io.javalin.http.Context ctx, RecordingBroker.Seen seen)
@@ -44,7 +44,7 @@ class QuotaIT extends EdgeFixture {
     }
   }
 
-  private EdgeClient.Answer push() {
+  private EdgeClient.Response push() {
     return call("POST", "/api/v1/push").body(ONE_FOR_Q).send();
   }
 
@@ -53,8 +53,8 @@ class QuotaIT extends EdgeFixture {
         "pushes answer " + status,
         Duration.ofSeconds(10),
         () -> {
-          var answer = push();
-          return answer.status() == status && (code == null || answer.code().equals(code));
+          var response = push();
+          return response.status() == status && (code == null || response.code().equals(code));
         });
   }
 
@@ -63,7 +63,7 @@ class QuotaIT extends EdgeFixture {
   void theBrokerIsToldTheStorageQuotaAndItsRefusalIsCounted(boolean enforce) {
     tenant = state.tenant("bench");
     state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
-    bench.broker.answerWith(
+    bench.broker.respondWith(
         (ctx, seen) -> {
           ctx.header(PlanHeaders.LIMITED, "max_retained_bytes");
           var told = seen.header(PlanHeaders.RETAINED_BYTES_MAX);
@@ -110,7 +110,7 @@ class QuotaIT extends EdgeFixture {
     }
   }
 
-  private EdgeClient.Answer get(TenantState.Tenant whose) {
+  private EdgeClient.Response get(TenantState.Tenant whose) {
     return new EdgeClient(proxy.port()).get("/x").host(whose.host()).key(whose.key()).send();
   }
 
@@ -143,7 +143,7 @@ class QuotaIT extends EdgeFixture {
     assertEquals(201, first.status());
     assertEquals("\"requests\";q=3;w=3, \"messages\";q=2;w=2", first.header("ratelimit-policy"));
     assertEquals("\"requests\";r=2;t=0, \"messages\";r=1;t=0", first.header("ratelimit"));
-    EdgeClient.Answer refused = push();
+    EdgeClient.Response refused = push();
     for (int i = 0; i < 20 && refused.status() != 429; i++) {
       refused = push();
     }
@@ -168,11 +168,11 @@ class QuotaIT extends EdgeFixture {
     tenant = state.tenant("bench");
     state.clusterStatus(tenant, "push_blocked");
     proxy = bench.proxy(Map.of());
-    var answer = call("POST", path).body(body).send();
-    assertEquals(status, answer.status(), answer::text);
+    var response = call("POST", path).body(body).send();
+    assertEquals(status, response.status(), response::text);
     if (status == 403) {
-      assertEquals("push_blocked", answer.code());
-      assertEquals(path.endsWith("timers"), answer.header("x-queen-timers-hint") != null);
+      assertEquals("push_blocked", response.code());
+      assertEquals(path.endsWith("timers"), response.header("x-queen-timers-hint") != null);
     }
   }
 }

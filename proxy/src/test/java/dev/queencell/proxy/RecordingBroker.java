@@ -32,7 +32,7 @@ final class RecordingBroker implements AutoCloseable {
 
   /** Answers a request that was noted. */
   @FunctionalInterface
-  interface Answer {
+  interface Responder {
     void write(Context ctx, Seen seen) throws Exception;
   }
 
@@ -45,7 +45,7 @@ final class RecordingBroker implements AutoCloseable {
   private final AtomicInteger parked = new AtomicInteger();
   private volatile AtomicInteger left = new AtomicInteger();
   private volatile CountDownLatch released = new CountDownLatch(1);
-  private volatile Answer answer = RecordingBroker::usual;
+  private volatile Responder response = RecordingBroker::usual;
 
   RecordingBroker(int port) {
     server =
@@ -66,8 +66,8 @@ final class RecordingBroker implements AutoCloseable {
     return all.getLast();
   }
 
-  void answerWith(Answer wanted) {
-    answer = wanted;
+  void respondWith(Responder wanted) {
+    response = wanted;
   }
 
   /** Pops that are parked now. */
@@ -91,7 +91,7 @@ final class RecordingBroker implements AutoCloseable {
     seen.clear();
     left = new AtomicInteger();
     released = new CountDownLatch(1);
-    answer = RecordingBroker::usual;
+    response = RecordingBroker::usual;
   }
 
   @Override
@@ -124,7 +124,7 @@ final class RecordingBroker implements AutoCloseable {
     if (query != null && query.contains("wait=true") && request.pathAndQuery().contains("/pop/")) {
       park(ctx);
     }
-    answer.write(ctx, request);
+    response.write(ctx, request);
   }
 
   private void park(Context ctx) throws InterruptedException {

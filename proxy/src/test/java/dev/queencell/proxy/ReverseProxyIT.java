@@ -124,7 +124,7 @@ class ReverseProxyIT extends EdgeFixture {
         .body("email=" + email + "&password=" + PASSWORD);
   }
 
-  private static String cookie(EdgeClient.Answer signedIn) {
+  private static String cookie(EdgeClient.Response signedIn) {
     return signedIn.header("set-cookie").split(";", -1)[0];
   }
 

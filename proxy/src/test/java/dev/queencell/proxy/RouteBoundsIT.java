@@ -55,7 +55,7 @@ class RouteBoundsIT {
   /** The readers have got what they will get when so many calls of the neighbour change nothing. */
   private static final int CALM_CALLS = 10;
 
-  private static final int ANSWER_TIMEOUT_MS = 120_000;
+  private static final int RESPONSE_TIMEOUT_MS = 120_000;
 
   @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
   @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();
@@ -78,7 +78,7 @@ class RouteBoundsIT {
     Socket open(String method, String target, String moreHeaders) throws IOException {
       var socket = new Socket();
       socket.setReceiveBufferSize(16 * 1024);
-      socket.setSoTimeout(ANSWER_TIMEOUT_MS);
+      socket.setSoTimeout(RESPONSE_TIMEOUT_MS);
       socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       var head = "%s %s HTTP/1.1\r\n%s%s\r\n\r\n".formatted(method, target, headers, moreHeaders);
       socket.getOutputStream().write(head.getBytes(UTF_8));
@@ -98,9 +98,9 @@ class RouteBoundsIT {
 
     JsonNode done(String method, String target, String body) throws IOException {
       try (var socket = send(method, target, body.replace('\'', '"').getBytes(UTF_8))) {
-        var answer = EdgeClient.read(new BufferedInputStream(socket.getInputStream()), method);
-        assertTrue(answer.status() < 300, () -> target + ": " + answer.text());
-        return Json.mapper().readTree(answer.body());
+        var response = EdgeClient.read(new BufferedInputStream(socket.getInputStream()), method);
+        assertTrue(response.status() < 300, () -> target + ": " + response.text());
+        return Json.mapper().readTree(response.body());
       }
     }
   }
@@ -189,7 +189,7 @@ class RouteBoundsIT {
     var lines = LargestCalls.ordinary(route);
     try {
       for (var line : lines) {
-        leaveAnswersUnread(door, route, line);
+        leaveResponsesUnread(door, route, line);
       }
       if (!route.method().equals("GET")) {
         sendLargestBodies(door, route, lines.getLast());
@@ -208,14 +208,16 @@ class RouteBoundsIT {
   @ParameterizedTest
   @EnumSource
   void noServiceEndsUnderTheLargestBodiesOfAnSqsAction(SqsAction action) throws Exception {
-    int room = SqsProtocol.BODY_BYTES_MAX - 100;
+    int available = SqsProtocol.BODY_BYTES_MAX - 100;
     var name = action.wireName();
     var requests =
         List.of(
             SqsRequest.json(
-                name, "{'QueueUrl':'none','Entries':[%s{}]}".formatted("{},".repeat(room / 3))),
+                name,
+                "{'QueueUrl':'none','Entries':[%s{}]}".formatted("{},".repeat(available / 3))),
             SqsRequest.form(
-                "Action=%s&QueueUrl=none&MessageBody=%s".formatted(name, "%3C".repeat(room / 3))));
+                "Action=%s&QueueUrl=none&MessageBody=%s"
+                    .formatted(name, "%3C".repeat(available / 3))));
     var sockets = new ArrayList<Socket>();
     for (var request : requests) {
       sockets.add(sendSigned(request));
@@ -251,7 +253,7 @@ class RouteBoundsIT {
     return door.send("POST", "/", request.body());
   }
 
-  private static void leaveAnswersUnread(Door door, Route route, Line line) throws Exception {
+  private static void leaveResponsesUnread(Door door, Route route, Line line) throws Exception {
     leaveUnread(
         line.toString(),
         () -> {
@@ -269,14 +271,14 @@ class RouteBoundsIT {
       for (int i = 0; i < READERS; i++) {
         readers.add(call.call());
       }
-      Await.until("a reader is answered", () -> answered(readers) > 0);
-      for (int calm = 0; calm < CALM_CALLS && answered(readers) < READERS; ) {
-        long before = answered(readers);
+      Await.until("a reader is answered", () -> responded(readers) > 0);
+      for (int calm = 0; calm < CALM_CALLS && responded(readers) < READERS; ) {
+        long before = responded(readers);
         neighbourIsServed();
-        calm = answered(readers) == before ? calm + 1 : 0;
+        calm = responded(readers) == before ? calm + 1 : 0;
       }
       for (var reader : readers) {
-        if (isAnswered(reader)) {
+        if (isResponded(reader)) {
           assertNotEquals(500, status(reader), what);
         }
       }
@@ -325,11 +327,11 @@ class RouteBoundsIT {
     assertEquals("quiet", popped.at("/messages/0/data").asString());
   }
 
-  private static long answered(List<Socket> readers) {
-    return readers.stream().filter(RouteBoundsIT::isAnswered).count();
+  private static long responded(List<Socket> readers) {
+    return readers.stream().filter(RouteBoundsIT::isResponded).count();
   }
 
-  private static boolean isAnswered(Socket reader) {
+  private static boolean isResponded(Socket reader) {
     try {
       return reader.getInputStream().available() > 0;
     } catch (IOException e) {

@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class ScriptedBroker implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final AtomicInteger requests = new AtomicInteger();
-  private final byte[] answer;
+  private final byte[] response;
 
-  ScriptedBroker(String answer) throws IOException {
-    this.answer = answer.getBytes(StandardCharsets.US_ASCII);
+  ScriptedBroker(String response) throws IOException {
+    this.response = response.getBytes(StandardCharsets.US_ASCII);
     Thread.ofVirtual().start(this::serve);
   }
 
@@ -57,7 +57,7 @@ final class ScriptedBroker implements AutoCloseable {
       in.read();
     }
     requests.incrementAndGet();
-    socket.getOutputStream().write(answer);
+    socket.getOutputStream().write(response);
   }
 
   @Override

@@ -135,9 +135,9 @@ class SecretsIT {
   }
 
   private void refuse(EdgeClient.Call call) {
-    var answer = call.send();
-    assertTrue(answer.status() >= 400, answer::text);
-    refusals.add(answer.headers() + answer.text());
+    var response = call.send();
+    assertTrue(response.status() >= 400, response::text);
+    refusals.add(response.headers() + response.text());
   }
 
   private List<String> names() {

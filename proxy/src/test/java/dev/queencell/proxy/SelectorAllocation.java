@@ -24,14 +24,14 @@ final class SelectorAllocation {
   }
 
   /** Sends a call that must succeed. */
-  EdgeClient.Answer send(String name, EdgeClient.Call call) {
+  EdgeClient.Response send(String name, EdgeClient.Call call) {
     var selectors = selectorIds();
     long before = Arrays.stream(THREADS.getThreadAllocatedBytes(selectors)).sum();
-    var answer = call.sendOver(connection);
+    var response = call.sendOver(connection);
     long after = Arrays.stream(THREADS.getThreadAllocatedBytes(selectors)).sum();
     bytesByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(after - before);
-    assertTrue(answer.status() == 200 || answer.status() == 201, answer::text);
-    return answer;
+    assertTrue(response.status() == 200 || response.status() == 201, response::text);
+    return response;
   }
 
   /** The median for each name, which leaves out first calls and the work of other servers. */

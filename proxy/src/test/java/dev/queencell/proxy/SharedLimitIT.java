@@ -152,7 +152,7 @@ class SharedLimitIT {
   void whatOneProxyDeliversStopsThePushesOfAnother() {
     bench.state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 100}");
     startProxies();
-    bench.broker.answerWith(
+    bench.broker.respondWith(
         (ctx, seen) ->
             RecordingBroker.json(ctx, 200, "{\"messages\":[" + "{},".repeat(499) + "{}]}"));
     var pop =

@@ -88,10 +88,10 @@ class SharesIT extends EdgeFixture {
     }
 
     var third = connect();
-    var answer = pop(third);
+    var response = pop(third);
 
-    assertTrue(answer.status() < 300, answer::text);
-    assertEquals("close", answer.header("connection"));
+    assertTrue(response.status() < 300, response::text);
+    assertEquals("close", response.header("connection"));
     assertEquals(-1, third.getInputStream().read());
   }
 
@@ -112,7 +112,7 @@ class SharesIT extends EdgeFixture {
     // Each of these weighs as much as 62 small refusals.
     var large = "Content-Length: 8000000\r\nExpect: 100-continue\r\n";
     for (int i = 0; i < 8; i++) {
-      assertEquals(4, answer(send(connect(), "POST /api/v1/push", large)).status() / 100);
+      assertEquals(4, response(send(connect(), "POST /api/v1/push", large)).status() / 100);
     }
     assertEquals(0, gauge("refusals_held"));
   }
@@ -164,7 +164,7 @@ class SharesIT extends EdgeFixture {
     state.overrides(tenant, "{\"max_bytes_per_sec\": 1000}");
     var headers = "Content-Length: 60000000\r\nExpect: 100-continue\r\n";
 
-    assertEquals(413, answer(send(connect(), "POST /api/v1/push", headers)).status());
+    assertEquals(413, response(send(connect(), "POST /api/v1/push", headers)).status());
     assertEquals(201, push(tenant, ONE).status());
   }
 
@@ -176,14 +176,14 @@ class SharesIT extends EdgeFixture {
 
     state.revoke(tenant);
 
-    assertRefused(401, "unauthorized", answer(pop));
+    assertRefused(401, "unauthorized", response(pop));
   }
 
   private static String operations(String list) {
     return "{\"operations\":[" + list + "]}";
   }
 
-  private EdgeClient.Answer post(String path, String body) {
+  private EdgeClient.Response post(String path, String body) {
     return call("POST", "/api/v1/" + path).body(body).send();
   }
 
@@ -192,8 +192,8 @@ class SharesIT extends EdgeFixture {
     return sockets.getLast();
   }
 
-  private EdgeClient.Answer pop(Socket socket) throws IOException {
-    return answer(send(socket, "GET /api/v1/pop/queue/q", ""));
+  private EdgeClient.Response pop(Socket socket) throws IOException {
+    return response(send(socket, "GET /api/v1/pop/queue/q", ""));
   }
 
   /** Sends the head of a request; each further header ends with its line end. */
@@ -205,7 +205,7 @@ class SharesIT extends EdgeFixture {
     return socket;
   }
 
-  private static EdgeClient.Answer answer(Socket socket) throws IOException {
+  private static EdgeClient.Response response(Socket socket) throws IOException {
     return EdgeClient.read(socket.getInputStream(), "GET");
   }
 

@@ -133,7 +133,7 @@ class SqsPlanIT extends EdgeFixture {
   }
 
   private void sqsRound(SelectorAllocation calls) {
-    BiFunction<String, String, EdgeClient.Answer> send =
+    BiFunction<String, String, EdgeClient.Response> send =
         (action, members) ->
             calls.send(
                 "SQS " + action,
@@ -401,17 +401,17 @@ class SqsPlanIT extends EdgeFixture {
     assertEquals("waited", messages.at("/0/Body").stringValue());
   }
 
-  private CompletableFuture<EdgeClient.Answer> waitingReceive() {
-    var answer = later(() -> json("ReceiveMessage", "{'QueueUrl':'q','WaitTimeSeconds':20}"));
+  private CompletableFuture<EdgeClient.Response> waitingReceive() {
+    var response = later(() -> json("ReceiveMessage", "{'QueueUrl':'q','WaitTimeSeconds':20}"));
     awaitGauge("parked_pops");
-    return answer;
+    return response;
   }
 
   private void awaitGauge(String name) {
     Await.until(name + " is 1", () -> EdgeBench.metric(proxy, "queencell_proxy_" + name) == 1);
   }
 
-  private static CompletableFuture<EdgeClient.Answer> later(Supplier<EdgeClient.Answer> call) {
+  private static CompletableFuture<EdgeClient.Response> later(Supplier<EdgeClient.Response> call) {
     return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
   }
 
@@ -432,7 +432,7 @@ class SqsPlanIT extends EdgeFixture {
   }
 
   /** Sends to {@code f.fifo}; a second message of a group is a duplicate. */
-  private EdgeClient.Answer sendToGroup(String group) {
+  private EdgeClient.Response sendToGroup(String group) {
     return json(
         "SendMessage",
         "{'QueueUrl':'f.fifo','MessageBody':'x','MessageGroupId':'%s','MessageDeduplicationId':'%<s'}"
@@ -449,12 +449,12 @@ class SqsPlanIT extends EdgeFixture {
   }
 
   private JsonNode served(String action, String body) {
-    var answer = json(action, body);
-    assertServed(answer);
-    return answer.json();
+    var response = json(action, body);
+    assertServed(response);
+    return response.json();
   }
 
-  private EdgeClient.Answer json(String action, String body) {
+  private EdgeClient.Response json(String action, String body) {
     return SqsRequest.json(action, body).send(client, pair);
   }
 }

@@ -29,11 +29,11 @@ final class SqsRequest {
   record Pair(String id, String secret) {
     /** Asks a proxy for it. */
     static Pair of(EdgeClient client, String key) {
-      var answer = client.post("/api/v1/sqs/credentials").host("127.0.0.1").key(key).send();
-      assertEquals(200, answer.status(), answer::text);
+      var response = client.post("/api/v1/sqs/credentials").host("127.0.0.1").key(key).send();
+      assertEquals(200, response.status(), response::text);
       return new Pair(
-          answer.json().get("access_key_id").stringValue(),
-          answer.json().get("secret_access_key").stringValue());
+          response.json().get("access_key_id").stringValue(),
+          response.json().get("secret_access_key").stringValue());
     }
   }
 
@@ -113,7 +113,7 @@ final class SqsRequest {
     return this;
   }
 
-  EdgeClient.Answer send(EdgeClient client, Pair pair) {
+  EdgeClient.Response send(EdgeClient client, Pair pair) {
     return signed(client, pair).send();
   }
 
@@ -157,30 +157,31 @@ final class SqsRequest {
     return changed.build();
   }
 
-  static void assertServed(EdgeClient.Answer answer) {
-    assertEquals(200, answer.status(), answer::text);
+  static void assertServed(EdgeClient.Response response) {
+    assertEquals(200, response.status(), response::text);
   }
 
   /** The answer is this error, in the form of its protocol. */
-  static void assertError(SqsError error, EdgeClient.Answer answer) {
-    assertEquals(error.status(), answer.status(), answer::text);
-    assertNotNull(answer.header("x-amzn-RequestId"), answer::text);
-    if (answer.header("content-type").equals(SqsProtocol.JSON.contentType())) {
-      assertEquals("com.amazonaws.sqs#" + error.type(), answer.json().get("__type").stringValue());
-      assertTrue(answer.header("x-amzn-query-error").startsWith(error.code() + ";"));
+  static void assertError(SqsError error, EdgeClient.Response response) {
+    assertEquals(error.status(), response.status(), response::text);
+    assertNotNull(response.header("x-amzn-RequestId"), response::text);
+    if (response.header("content-type").equals(SqsProtocol.JSON.contentType())) {
+      assertEquals(
+          "com.amazonaws.sqs#" + error.type(), response.json().get("__type").stringValue());
+      assertTrue(response.header("x-amzn-query-error").startsWith(error.code() + ";"));
     } else {
-      assertTrue(answer.text().contains("<Code>" + error.code() + "</Code>"), answer::text);
+      assertTrue(response.text().contains("<Code>" + error.code() + "</Code>"), response::text);
     }
   }
 
   /** The answer is that of a receive on an empty queue. */
-  static void assertNoMessages(EdgeClient.Answer answer) {
-    assertServed(answer);
-    assertNotNull(answer.header("x-amzn-RequestId"));
-    if (answer.header("content-type").equals(SqsProtocol.JSON.contentType())) {
-      assertEquals("{}", answer.text());
+  static void assertNoMessages(EdgeClient.Response response) {
+    assertServed(response);
+    assertNotNull(response.header("x-amzn-RequestId"));
+    if (response.header("content-type").equals(SqsProtocol.JSON.contentType())) {
+      assertEquals("{}", response.text());
     } else {
-      assertTrue(answer.text().contains("<ReceiveMessageResult/>"), answer::text);
+      assertTrue(response.text().contains("<ReceiveMessageResult/>"), response::text);
     }
   }
 }

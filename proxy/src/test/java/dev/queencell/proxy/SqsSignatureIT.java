@@ -63,7 +63,7 @@ class SqsSignatureIT extends EdgeFixture {
   @BeforeEach
   void start() {
     bench.broker.reset();
-    bench.broker.answerWith(SqsSignatureIT::served);
+    bench.broker.respondWith(SqsSignatureIT::served);
     tenant = state.tenant("bench");
     start(Map.of());
     pair = Pair.of(client, tenant.key());
@@ -80,7 +80,7 @@ class SqsSignatureIT extends EdgeFixture {
 
   @Test
   void theBrokerGetsTheBodyAndTheSignaturesFactsAndNoWordOfTheClientAboutThem() {
-    var answer =
+    var response =
         json("SendMessage", "{'MessageBody':'é'}")
             .scope("eu-south-2", "sqs")
             .header("X-Amzn-Trace-Id", "Root=1")
@@ -89,9 +89,9 @@ class SqsSignatureIT extends EdgeFixture {
             .header("x-queen-sqs-action", "PurgeQueue")
             .send(client, pair);
 
-    assertServed(answer);
-    assertEquals(SqsProtocol.JSON.contentType(), answer.header("content-type"));
-    assertNull(answer.header("x-queen-sqs-messages"));
+    assertServed(response);
+    assertEquals(SqsProtocol.JSON.contentType(), response.header("content-type"));
+    assertNull(response.header("x-queen-sqs-messages"));
     var seen = bench.broker.last();
     assertEquals("{\"MessageBody\":\"é\"}", new String(seen.body(), StandardCharsets.UTF_8));
     Map.of(
@@ -392,7 +392,7 @@ class SqsSignatureIT extends EdgeFixture {
 
   @Test
   void aBrokersRefusalInOtherWordsBecomesAnErrorOfSqsButNeverForAReceive() {
-    bench.broker.answerWith((ctx, _) -> RecordingBroker.json(ctx, 429, "{\"error\":\"busy\"}"));
+    bench.broker.respondWith((ctx, _) -> RecordingBroker.json(ctx, 429, "{\"error\":\"busy\"}"));
     var send = json("SendMessage", "{}").send(client, pair);
     assertError(SERVICE_UNAVAILABLE, send);
     assertEquals("busy", send.json().get("message").stringValue());
@@ -421,7 +421,7 @@ class SqsSignatureIT extends EdgeFixture {
   private List<RecordingBroker.Seen> triesAfterABreak(String action, int status) {
     EdgeClient.onEverySelector(() -> assertServed(form(LIST).send(client, pair)));
     var tries = new CopyOnWriteArrayList<RecordingBroker.Seen>();
-    bench.broker.answerWith(
+    bench.broker.respondWith(
         (ctx, seen) -> {
           if (seen.pathAndQuery().endsWith(action) && tries.add(seen) && tries.size() == 1) {
             var request = ServletContextRequest.getServletContextRequest(ctx.req());

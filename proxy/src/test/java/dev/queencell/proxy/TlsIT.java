@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.ConnectionShares;
-import dev.queencell.http.server.HttpExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.tls.Tls;
@@ -334,7 +334,7 @@ class TlsIT extends EdgeFixture {
   }
 
   private static HttpServer serverOfOneTenant(Tls tls, ConnectionShares shares) {
-    AsyncRoutes<HttpExchange> routes =
+    AsyncRoutes<ConnectionExchange> routes =
         request -> {
           request.send(
               shares.claim(request, "tenant", 1) ? 200 : 429, new byte[] {'1'}, 1, () -> {});

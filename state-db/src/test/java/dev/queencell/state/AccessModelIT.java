@@ -267,7 +267,7 @@ class AccessModelIT extends FrontFixture {
     assertEquals("admin", owner.roles().get(seat.cluster()), this::story);
   }
 
-  private Optional<Link> deliver(StateClient.Answer issued, String holder, Seat seat, String role)
+  private Optional<Link> deliver(StateClient.Response issued, String holder, Seat seat, String role)
       throws Exception {
     if (issued.body().get("mailed").asBoolean()) {
       history.add(seat.email() + " is mailed");
@@ -394,13 +394,13 @@ class AccessModelIT extends FrontFixture {
   }
 
   private void close(Session actor, String tenant) throws Exception {
-    var answer =
+    var response =
         actor
             .browser()
             .auth("leave", "close_tenant", tenant, "password", passwordOf(actor.person()));
     for (var cluster : CLUSTERS) {
       if (tenantOf(cluster).equals(tenant)
-          && accepted(actor, cluster, answer, "closes " + cluster)) {
+          && accepted(actor, cluster, response, "closes " + cluster)) {
         closed.add(tenant);
       }
     }
@@ -428,12 +428,12 @@ class AccessModelIT extends FrontFixture {
 
   /** Whether the service accepted a call, which the model allows only to the cluster's admins. */
   private boolean accepted(
-      Session actor, String cluster, StateClient.Answer answer, String action) {
-    if (answer.status() == 200) {
+      Session actor, String cluster, StateClient.Response response, String action) {
+    if (response.status() == 200) {
       history.add(actor.person() + " " + action);
       assertAllowed(actor.person(), cluster, "admin");
     }
-    return answer.status() == 200;
+    return response.status() == 200;
   }
 
   private void assertAllowed(String person, String cluster, String role) {

@@ -207,9 +207,9 @@ class BillingIT {
   }
 
   private JsonNode read(String path) {
-    var answer = client.get("/api/cp/" + path);
-    assertEquals(200, answer.status(), answer::toString);
-    return answer.body();
+    var response = client.get("/api/cp/" + path);
+    assertEquals(200, response.status(), response::toString);
+    return response.body();
   }
 
   private void push(String cluster) {

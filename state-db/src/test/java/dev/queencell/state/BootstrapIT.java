@@ -42,24 +42,25 @@ class BootstrapIT extends ControlPlaneFixture {
   @Test
   @RunsAlone
   void manyBootstrapsOfOneSlugAtOnceGiveTheSameIdsAndOneKey() throws Exception {
-    var calls = new ArrayList<Callable<StateClient.Answer>>();
+    var calls = new ArrayList<Callable<StateClient.Response>>();
     // Each with a password, whose hash is slow.
     var body =
         "{\"tenant_slug\": \"acme\", \"admin_email\": \"ann@acme.test\", \"password\":"
             + " \"longenough\"}";
     IntStream.range(0, 40).forEach(i -> calls.add(() -> client.post("/api/cp/bootstrap", body)));
-    var answers = new ArrayList<StateClient.Answer>();
+    var responses = new ArrayList<StateClient.Response>();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var future : threads.invokeAll(calls)) {
-        answers.add(future.get());
+        responses.add(future.get());
       }
     }
     assertEquals(
-        List.of(200), answers.stream().map(StateClient.Answer::status).distinct().toList());
-    assertEquals(1, answers.stream().map(answer -> answer.text("cluster_id")).distinct().count());
-    assertEquals(1, answers.stream().map(answer -> answer.text("key_id")).distinct().count());
+        List.of(200), responses.stream().map(StateClient.Response::status).distinct().toList());
     assertEquals(
-        1, answers.stream().filter(answer -> !answer.body().get("api_key").isNull()).count());
+        1, responses.stream().map(response -> response.text("cluster_id")).distinct().count());
+    assertEquals(1, responses.stream().map(response -> response.text("key_id")).distinct().count());
+    assertEquals(
+        1, responses.stream().filter(response -> !response.body().get("api_key").isNull()).count());
     assertEquals(1, count("SELECT count(*) FROM queen_proxy.api_keys"));
     assertEquals(
         1,
@@ -98,7 +99,7 @@ class BootstrapIT extends ControlPlaneFixture {
     assertEquals(1, count("SELECT count(*) FROM queen_proxy.tenants"));
   }
 
-  private StateClient.Answer bootstrapBatch(String slugs) {
+  private StateClient.Response bootstrapBatch(String slugs) {
     return client.post(
         "/api/cp/bootstrap/batch", "{\"cell\": \"bench\", \"tenant_slugs\": [" + slugs + "]}");
   }

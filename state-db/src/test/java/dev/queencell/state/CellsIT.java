@@ -24,13 +24,13 @@ class CellsIT {
     state.close();
   }
 
-  private StateClient.Answer post(String path, String body) {
+  private StateClient.Response post(String path, String body) {
     return state
         .client()
         .post("/api/cp" + path, body.replace('\'', '"').replace("@", "http://127.0.0.1:"));
   }
 
-  private StateClient.Answer create(String slug, String plan) {
+  private StateClient.Response create(String slug, String plan) {
     return post("/clusters", "{'tenant_slug':'t','slug':'%s','plan':'%s'}".formatted(slug, plan));
   }
 

@@ -41,7 +41,7 @@ class ClusterLifeIT {
   @BeforeEach
   void start() throws Exception {
     broker = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    broker.createContext("/", this::answer);
+    broker.createContext("/", this::respond);
     broker.start();
     state = RunningState.start(DATABASE, Map.of());
     client = state.client();
@@ -59,7 +59,7 @@ class ClusterLifeIT {
     state.close();
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void respond(HttpExchange exchange) throws IOException {
     var headers = exchange.getRequestHeaders();
     seen.add(
         "%s %s %s %s %s"
@@ -135,10 +135,10 @@ class ClusterLifeIT {
     state.execute(
         "INSERT INTO queen_proxy.storage_states (cluster_id, retained_bytes) VALUES ('%s', 42)"
             .formatted(cluster));
-    var answer =
+    var response =
         client.post("/api/cp/activity", "{\"clusters\": [\"nobody\", \"acme\", \"idle\"]}");
-    var rows = answer.body().get("clusters");
-    assertEquals(3, rows.size(), answer::toString);
+    var rows = response.body().get("clusters");
+    assertEquals(3, rows.size(), response::toString);
     assertEquals(
         Json.object().put("slug", "nobody").put("found", false).toString(),
         rows.get(0).toString().replaceAll(",\"\\w+\":null", ""));

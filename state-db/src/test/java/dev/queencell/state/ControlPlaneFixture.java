@@ -54,7 +54,7 @@ abstract class ControlPlaneFixture {
                 "PXDB_DB", DATABASE.database())));
   }
 
-  StateClient.Answer bootstrap(String slug) {
+  StateClient.Response bootstrap(String slug) {
     return client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"%s\"}".formatted(slug));
   }
 

@@ -48,7 +48,7 @@ class DeletionIT {
   @BeforeEach
   void start() throws Exception {
     broker = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    broker.createContext("/api/v1/system/state", this::answer);
+    broker.createContext("/api/v1/system/state", this::respond);
     broker.start();
     state = RunningState.start(DATABASE, Map.of());
     client = state.client();
@@ -209,7 +209,7 @@ class DeletionIT {
     return "{\"cluster_id\": \"%s\", \"name\": \"k\", \"scopes\": [\"read\"]}".formatted(cluster);
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
+  private void respond(HttpExchange exchange) throws IOException {
     try (exchange) {
       boolean trusted =
           "Bearer s3cret".equals(exchange.getRequestHeaders().getFirst("Authorization"));

@@ -216,7 +216,7 @@ class EdgeSharingIT {
     return inventory(cluster, bytes, true).body().at("/blocks/storage").booleanValue();
   }
 
-  private StateClient.Answer inventory(
+  private StateClient.Response inventory(
       String cluster, Long bytes, boolean complete, String... queues) {
     var body = Json.object().put("retained_bytes", bytes).put("complete", complete);
     var list = body.putArray("queues");
@@ -242,9 +242,9 @@ class EdgeSharingIT {
   }
 
   private JsonNode reserve(ObjectNode... asks) {
-    var answer = state.edge("POST", "/api/edge/reservations", asks(asks));
-    assertEquals(200, answer.status(), answer::toString);
-    return answer.body().get("grants");
+    var response = state.edge("POST", "/api/edge/reservations", asks(asks));
+    assertEquals(200, response.status(), response::toString);
+    return response.body().get("grants");
   }
 
   private static ObjectNode asks(ObjectNode... asks) {

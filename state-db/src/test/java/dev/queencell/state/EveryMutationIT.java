@@ -158,7 +158,7 @@ class EveryMutationIT {
   }
 
   /** Does it twice: the first time it writes so many rows, the second time none. */
-  private void check(long rows, long changes, String action, Supplier<StateClient.Answer> call)
+  private void check(long rows, long changes, String action, Supplier<StateClient.Response> call)
       throws SQLException {
     long rowsBefore = rows();
     long ofAction = rows(action);
@@ -174,11 +174,11 @@ class EveryMutationIT {
     assertEquals(changesBefore + changes, changes(), action + " again on the feed");
   }
 
-  private StateClient.Answer post(String path, String body) {
+  private StateClient.Response post(String path, String body) {
     return client.post(CP + path, body);
   }
 
-  private StateClient.Answer put(String path, String body) {
+  private StateClient.Response put(String path, String body) {
     return client.put(CP + path, body);
   }
 

@@ -148,7 +148,7 @@ class FailingMailIT {
     state.execute("UPDATE queen_proxy.outbox SET mail_at = now()");
   }
 
-  private StateClient.Answer afterAttempts(int count) {
+  private StateClient.Response afterAttempts(int count) {
     Await.until(
         "the attempt is counted",
         () -> state.count("SELECT sent + failed_attempts FROM queen_proxy.mail_health") == count);

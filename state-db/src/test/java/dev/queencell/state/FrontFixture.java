@@ -65,7 +65,7 @@ abstract class FrontFixture {
   }
 
   /** A call under {@code /api/cp} with the admin token. */
-  StateClient.Answer plane(String method, String path, String... fields) {
+  StateClient.Response plane(String method, String path, String... fields) {
     return state
         .client()
         .call(
@@ -97,9 +97,9 @@ abstract class FrontFixture {
 
   String session(String email) {
     try {
-      var answer = login(email, "password of " + email.substring(0, 3));
-      assertEquals(200, answer.statusCode(), answer.body());
-      var cookie = answer.headers().firstValue("Set-Cookie").orElseThrow();
+      var response = login(email, "password of " + email.substring(0, 3));
+      assertEquals(200, response.statusCode(), response.body());
+      var cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
       return cookie.substring("queen_session=".length(), cookie.indexOf(';'));
     } catch (Exception e) {
       throw new AssertionError(e);
@@ -123,7 +123,7 @@ abstract class FrontFixture {
         acme);
   }
 
-  StateClient.Answer verify(String token, String cluster, String act) {
+  StateClient.Response verify(String token, String cluster, String act) {
     return state.edge(
         "POST",
         "/api/edge/sessions/verify",
@@ -147,7 +147,7 @@ abstract class FrontFixture {
     return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  static JsonNode json(HttpResponse<String> answer) {
-    return Json.mapper().readTree(answer.body());
+  static JsonNode json(HttpResponse<String> response) {
+    return Json.mapper().readTree(response.body());
   }
 }

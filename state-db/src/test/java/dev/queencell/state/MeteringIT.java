@@ -112,7 +112,7 @@ class MeteringIT {
     long seed = TestSeed.get();
     var random = new Random(seed);
     var clusters = List.of(state.tenant("a"), state.tenant("b"), state.tenant("c"));
-    var calls = new ArrayList<Callable<StateClient.Answer>>();
+    var calls = new ArrayList<Callable<StateClient.Response>>();
     long expected = 0;
     var latest = Instant.parse(minute());
     for (int i = 0; i < 40; i++) {
@@ -133,8 +133,8 @@ class MeteringIT {
     }
     java.util.Collections.shuffle(calls, random);
     try (var threads = Executors.newFixedThreadPool(8)) {
-      for (var answer : threads.invokeAll(calls)) {
-        assertEquals(200, answer.get().status(), () -> "seed " + seed + ": " + answer);
+      for (var response : threads.invokeAll(calls)) {
+        assertEquals(200, response.get().status(), () -> "seed " + seed + ": " + response);
       }
     }
     assertEquals(expected, state.count(MSGS + "usage_minutes"), "seed " + seed);
@@ -272,10 +272,10 @@ class MeteringIT {
     assertEquals(List.of("cluster_monthly_quota_blocked"), kinds());
   }
 
-  private StateClient.Answer refused(ObjectNode... rows) {
-    var answer = state.usage(UUID.randomUUID(), List.of(rows));
-    assertEquals(400, answer.status(), answer::toString);
-    return answer;
+  private StateClient.Response refused(ObjectNode... rows) {
+    var response = state.usage(UUID.randomUUID(), List.of(rows));
+    assertEquals(400, response.status(), response::toString);
+    return response;
   }
 
   @Test
@@ -334,9 +334,9 @@ class MeteringIT {
   }
 
   private void push(String cluster, long msgs) {
-    var answer =
+    var response =
         state.usage(UUID.randomUUID(), List.of(RunningState.row(cluster, minute(), "push", msgs)));
-    assertEquals(200, answer.status(), answer::toString);
+    assertEquals(200, response.status(), response::toString);
   }
 
   private List<String> kinds() throws Exception {

@@ -102,13 +102,13 @@ final class RunningState implements AutoCloseable {
   }
 
   void override(String clusterId, String overrides) {
-    var answer = client.put("/api/cp/clusters/" + clusterId + "/overrides", overrides);
-    if (answer.status() != 200) {
-      throw new AssertionError(answer.toString());
+    var response = client.put("/api/cp/clusters/" + clusterId + "/overrides", overrides);
+    if (response.status() != 200) {
+      throw new AssertionError(response.toString());
     }
   }
 
-  StateClient.Answer edge(String method, String path, ObjectNode body) {
+  StateClient.Response edge(String method, String path, ObjectNode body) {
     return client.call(
         method,
         path,
@@ -118,7 +118,7 @@ final class RunningState implements AutoCloseable {
   }
 
   /** Sends a batch of one row per entry. */
-  StateClient.Answer usage(UUID batchId, List<ObjectNode> rows) {
+  StateClient.Response usage(UUID batchId, List<ObjectNode> rows) {
     var body = Json.object().put("batch_id", batchId.toString());
     body.putArray("rows").addAll(rows);
     return edge("POST", "/api/edge/usage", body);

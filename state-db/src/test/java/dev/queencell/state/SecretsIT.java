@@ -105,12 +105,12 @@ class SecretsIT {
     assertFalse(refusals.toString().contains(CELL_SECRET));
   }
 
-  private void refuse(StateClient.Answer answer) {
-    assertTrue(answer.status() >= 400, answer::toString);
-    refusals.add(answer.toString());
+  private void refuse(StateClient.Response response) {
+    assertTrue(response.status() >= 400, response::toString);
+    refusals.add(response.toString());
   }
 
-  private StateClient.Answer front(String method, String path, ObjectNode body) {
+  private StateClient.Response front(String method, String path, ObjectNode body) {
     return state.edge(method, "/api/edge/front" + path, body);
   }
 

@@ -20,13 +20,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SessionsIT extends FrontFixture {
   @Test
   void aPasswordOpensASessionWithAGuardedCookie() throws Exception {
-    var answer = login("ann@acme.test", "password of ann", "X-Forwarded-Proto", "https");
-    assertEquals(200, answer.statusCode(), answer.body());
-    var cookie = answer.headers().firstValue("Set-Cookie").orElseThrow();
+    var response = login("ann@acme.test", "password of ann", "X-Forwarded-Proto", "https");
+    assertEquals(200, response.statusCode(), response.body());
+    var cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
     for (var part : List.of("Path=/", "HttpOnly", "SameSite=Lax", "Max-Age=86400", "Secure")) {
       assertTrue(cookie.contains(part), cookie);
     }
-    assertFalse(answer.body().contains("eyJ"), "the token is in the cookie only");
+    assertFalse(response.body().contains("eyJ"), "the token is in the cookie only");
     var plain = login("ann@acme.test", "password of ann");
     assertFalse(plain.headers().firstValue("Set-Cookie").orElseThrow().contains("Secure"));
 
@@ -58,9 +58,9 @@ class SessionsIT extends FrontFixture {
   @ValueSource(
       strings = {"{", "[]", "{\"email\": 5, \"password\": \"p\"}", "{\"email\": \"a@b.c\"}"})
   void aLoginThatCantBeReadIsRefusedInTheWordsOfTheEdge(String body) throws Exception {
-    var answer = front("POST", "/auth/login", body, "Content-Type", "application/json");
-    assertEquals(400, answer.statusCode());
-    assertEquals("invalid_request", json(answer).get("code").stringValue());
+    var response = front("POST", "/auth/login", body, "Content-Type", "application/json");
+    assertEquals(400, response.statusCode());
+    assertEquals("invalid_request", json(response).get("code").stringValue());
   }
 
   @Test
@@ -218,10 +218,10 @@ class SessionsIT extends FrontFixture {
   @Test
   void aPageThatIsNotThereDoesNotTellHowItWasAskedFor() throws Exception {
     for (var path : List.of("/auth/google", "/auth/nonsense", "/api/console/nonsense")) {
-      var answer = front("GET", path, null);
-      assertEquals(404, answer.statusCode(), path);
-      assertEquals("not_found", json(answer).path("code").stringValue(), path);
-      assertFalse(answer.body().contains("edge"), answer::body);
+      var response = front("GET", path, null);
+      assertEquals(404, response.statusCode(), path);
+      assertEquals("not_found", json(response).path("code").stringValue(), path);
+      assertFalse(response.body().contains("edge"), response::body);
     }
   }
 
@@ -276,9 +276,9 @@ class SessionsIT extends FrontFixture {
   @Test
   void aLoginFormThatCanNotBeReadIsRefusedAsTheCallersMistake() throws Exception {
     for (var body : List.of("email=a%4&password=x", "email=a%00&password=x")) {
-      var answer =
+      var response =
           front("POST", "/auth/login", body, "Content-Type", "application/x-www-form-urlencoded");
-      assertEquals(400, answer.statusCode(), answer.body());
+      assertEquals(400, response.statusCode(), response.body());
     }
   }
 
@@ -286,7 +286,7 @@ class SessionsIT extends FrontFixture {
     var body =
         "email=ann%40acme.test&password=password+of+ann&next="
             + URLEncoder.encode(next, StandardCharsets.UTF_8);
-    var answer =
+    var response =
         front(
             "POST",
             "/auth/login",
@@ -295,8 +295,8 @@ class SessionsIT extends FrontFixture {
             "application/x-www-form-urlencoded",
             "x-queen-edge-client",
             next.replaceAll("[^a-z]", ""));
-    assertEquals(303, answer.statusCode(), answer.body());
-    return answer.headers().firstValue("Location").orElseThrow();
+    assertEquals(303, response.statusCode(), response.body());
+    return response.headers().firstValue("Location").orElseThrow();
   }
 
   private int byCookie(String method, String cookie, String header, String value) throws Exception {

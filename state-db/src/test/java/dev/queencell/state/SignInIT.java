@@ -161,7 +161,7 @@ class SignInIT extends FrontFixture {
     assertEquals(200, signIn(null).status());
   }
 
-  private StateClient.Answer signIn(String code) throws Exception {
+  private StateClient.Response signIn(String code) throws Exception {
     return new Visitor(this).auth("login", "email", VIC, "password", PASSWORD, "code", code);
   }
 

@@ -115,7 +115,7 @@ class SqsPairsIT {
     return state.client().post("/api/cp/bootstrap", body).body();
   }
 
-  private static StateClient.Answer byId(String id) {
+  private static StateClient.Response byId(String id) {
     return state.client().edge("/api/edge/keys/by-id/" + id);
   }
 }

@@ -15,7 +15,7 @@ final class StateClient implements AutoCloseable {
   static final String EDGE_TOKEN = "edge-token-of-the-test";
 
   /** A status and a body. */
-  record Answer(int status, ObjectNode body) {
+  record Response(int status, ObjectNode body) {
     String text(String name) {
       return body.path(name).asString();
     }
@@ -36,28 +36,28 @@ final class StateClient implements AutoCloseable {
     base = "http://127.0.0.1:" + port;
   }
 
-  Answer post(String path, String body) {
+  Response post(String path, String body) {
     return call("POST", path, body, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
-  Answer put(String path, String body) {
+  Response put(String path, String body) {
     return call("PUT", path, body, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
-  Answer get(String path) {
+  Response get(String path) {
     return call("GET", path, null, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
-  Answer delete(String path) {
+  Response delete(String path) {
     return call("DELETE", path, null, "x-queen-cp-token", ADMIN_TOKEN);
   }
 
-  Answer edge(String path) {
+  Response edge(String path) {
     return call("GET", path, null, "x-queen-edge-token", EDGE_TOKEN);
   }
 
   /** Takes the headers' names and values in turn; a null value leaves its header out. */
-  Answer call(String method, String path, String body, String... headers) {
+  Response call(String method, String path, String body, String... headers) {
     var request = HttpRequest.newBuilder(URI.create(base + path));
     for (int i = 0; i < headers.length; i += 2) {
       if (headers[i + 1] != null) {
@@ -71,7 +71,7 @@ final class StateClient implements AutoCloseable {
             : HttpRequest.BodyPublishers.ofString(body));
     try {
       var response = http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
-      return new Answer(response.statusCode(), Json.readObject(response.body()));
+      return new Response(response.statusCode(), Json.readObject(response.body()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {

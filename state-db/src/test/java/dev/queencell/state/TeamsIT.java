@@ -120,7 +120,7 @@ class TeamsIT extends FrontFixture {
         actions);
   }
 
-  private static StateClient.Answer remove(Visitor actor, String email) throws Exception {
+  private static StateClient.Response remove(Visitor actor, String email) throws Exception {
     return actor.call("DELETE", MEMBERS, "acme", "email", email);
   }
 }

@@ -130,14 +130,14 @@ class TenantLifeIT {
   @Test
   void manyRotationsOfOneKeyAtOnceMakeOneSuccessor() throws Exception {
     var made = client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"acme\"}");
-    var calls = new ArrayList<Callable<StateClient.Answer>>();
+    var calls = new ArrayList<Callable<StateClient.Response>>();
     for (int i = 0; i < 12; i++) {
       calls.add(() -> client.post("/api/cp/keys/" + made.text("key_id") + "/rotate", "{}"));
     }
     long shown = 0;
     try (var threads = Executors.newFixedThreadPool(12)) {
-      for (var answer : threads.invokeAll(calls)) {
-        shown += answer.get().body().has("api_key") ? 1 : 0;
+      for (var response : threads.invokeAll(calls)) {
+        shown += response.get().body().has("api_key") ? 1 : 0;
       }
     }
     assertEquals(1, shown);
@@ -207,7 +207,7 @@ class TenantLifeIT {
       client.post("/api/cp/users", "{\"tenant_slug\": \"acme\", \"email\": \"bob@acme.test\"}");
       grant("ann@acme.test", "admin");
       grant("bob@acme.test", "admin");
-      List<Callable<StateClient.Answer>> calls =
+      List<Callable<StateClient.Response>> calls =
           List.of(() -> remove("ann@acme.test"), () -> remove("bob@acme.test"));
       try (var threads = Executors.newFixedThreadPool(2)) {
         threads.invokeAll(calls);
@@ -276,13 +276,13 @@ class TenantLifeIT {
         1, client.get("/api/cp/tenants/acme/audit?rows=1").body().get("operations").size());
   }
 
-  private StateClient.Answer grant(String email, String role) {
+  private StateClient.Response grant(String email, String role) {
     return client.put(
         "/api/cp/clusters/acme/members",
         "{\"email\": \"%s\", \"role\": \"%s\"}".formatted(email, role));
   }
 
-  private StateClient.Answer remove(String email) {
+  private StateClient.Response remove(String email) {
     return client.call(
         "DELETE",
         "/api/cp/clusters/acme/members",

@@ -160,7 +160,7 @@ class VerifiedAddressesIT extends FrontFixture {
     return signedIn(email);
   }
 
-  private StateClient.Answer planeAsEve(String method, String path, String... fields) {
+  private StateClient.Response planeAsEve(String method, String path, String... fields) {
     return state
         .client()
         .call(
@@ -184,7 +184,7 @@ class VerifiedAddressesIT extends FrontFixture {
     return state.client().put("/api/cp/operators", body.toString()).body();
   }
 
-  private Visitor take(StateClient.Answer issued) throws Exception {
+  private Visitor take(StateClient.Response issued) throws Exception {
     var browser = new Visitor(this);
     assertEquals(200, browser.use(issued.text("link"), ADMINS_CHOICE).status(), issued::toString);
     return browser;

@@ -22,7 +22,7 @@ final class Visitor {
   }
 
   /** Each call comes from another address, so that the limits of an address stay out of the way. */
-  StateClient.Answer call(String method, String path, String cluster, String... fields)
+  StateClient.Response call(String method, String path, String cluster, String... fields)
       throws Exception {
     var headers = new ArrayList<>(List.of("Cookie", "queen_session=" + session));
     headers.addAll(List.of("x-queen-edge-client", "client-" + CALLS.incrementAndGet()));
@@ -40,22 +40,23 @@ final class Visitor {
         .headers()
         .firstValue("Set-Cookie")
         .ifPresent(cookie -> session = cookie.split("[=;]", -1)[1]);
-    return new StateClient.Answer(response.statusCode(), (ObjectNode) FrontFixture.json(response));
+    return new StateClient.Response(
+        response.statusCode(), (ObjectNode) FrontFixture.json(response));
   }
 
-  StateClient.Answer auth(String path, String... fields) throws Exception {
+  StateClient.Response auth(String path, String... fields) throws Exception {
     return call("POST", "/auth/" + path, null, fields);
   }
 
-  StateClient.Answer use(String link, String password) throws Exception {
+  StateClient.Response use(String link, String password) throws Exception {
     return auth("link", "token", tokenOf(link), "password", password);
   }
 
-  StateClient.Answer invite(String cluster, String email, String role) throws Exception {
+  StateClient.Response invite(String cluster, String email, String role) throws Exception {
     return call("POST", "/api/console/members/invitations", cluster, "email", email, "role", role);
   }
 
-  StateClient.Answer reset(String cluster, String email) throws Exception {
+  StateClient.Response reset(String cluster, String email) throws Exception {
     return call("POST", "/api/console/members/reset", cluster, "email", email);
   }
 

@@ -8,7 +8,7 @@ package dev.queencell.api.route;
  * @param routeClass which keys and sessions the proxy lets in
  * @param feature what the cluster's plan must include; null for nothing
  * @param bodyBytesMax a larger body is refused before it is parsed; settings may lower the bound
- * @param answerBytesMax an answer of stored items ends behind the item that reaches this size; 0
+ * @param responseBytesMax an answer of stored items ends behind the item that reaches this size; 0
  *     for an answer that is no page of payloads
  * @param takes all that a destructive call may say; null for a call that ignores unknown inputs
  */
@@ -22,7 +22,7 @@ public record Route(
     Repeat repeat,
     Waiting waiting,
     int bodyBytesMax,
-    int answerBytesMax,
+    int responseBytesMax,
     Operation operation,
     KnownInputs takes) {
 

@@ -34,7 +34,7 @@ public final class SqsException extends RuntimeException {
   /** Answers a request, whose body need not have been read. */
   public void send(AsyncExchange exchange, SqsProtocol protocol) {
     var requestId = SqsProtocol.requestId();
-    headers(protocol, requestId, exchange::answerHeader);
+    headers(protocol, requestId, exchange::responseHeader);
     exchange.refuse(error.status(), body(protocol, requestId));
   }
 

@@ -3,8 +3,8 @@ package dev.queencell.api.warmup;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.http.Headers;
 import dev.queencell.http.Status;
-import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.AsyncClient;
+import dev.queencell.http.link.ResponseReceiver;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -232,14 +232,14 @@ public final class SampleTraffic {
       request.append("Content-Length: " + body.length() + "\r\n");
     }
     var bytes = request.append("\r\n").append(body).toString().getBytes(StandardCharsets.UTF_8);
-    var answer = new Answer();
-    var call = client.call(HOST, port, head -> head.lines(bytes), false, TIMEOUT_MS, answer);
+    var response = new Response();
+    var call = client.call(HOST, port, head -> head.lines(bytes), false, TIMEOUT_MS, response);
     (overHttp ? call.overHttp() : call).send();
-    return answer.whole;
+    return response.whole;
   }
 
   /** Gathers the text of an answer. */
-  private static final class Answer implements AnswerReceiver {
+  private static final class Response implements ResponseReceiver {
     private final CompletableFuture<String> whole = new CompletableFuture<>();
     private final ByteArrayOutputStream text = new ByteArrayOutputStream();
     private int status;

@@ -126,11 +126,11 @@ final class Jwks implements AutoCloseable {
   }
 
   private List<Key> read() throws IOException {
-    var answer = client.fetch(HttpRequest.newBuilder(url).timeout(timeout), DOCUMENT_BYTES_MAX);
-    if (answer.statusCode() != 200) {
-      throw new IOException("status " + answer.statusCode());
+    var response = client.fetch(HttpRequest.newBuilder(url).timeout(timeout), DOCUMENT_BYTES_MAX);
+    if (response.statusCode() != 200) {
+      throw new IOException("status " + response.statusCode());
     }
-    var array = Json.mapper().readTree(answer.body()).get("keys");
+    var array = Json.mapper().readTree(response.body()).get("keys");
     if (array == null || !array.isArray()) {
       throw new IOException("the document has no array named keys");
     }

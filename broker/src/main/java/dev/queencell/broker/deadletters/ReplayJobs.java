@@ -107,7 +107,7 @@ record ReplayJobs(WriterCalls calls) {
     writer.awaitTurns();
     var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));
     // A single replay that the term before has handed over holds no turn: the jobs come behind it.
-    jobs.forEach(job -> writer.awaitQueuedWork(job.tenant()));
+    jobs.forEach(job -> writer.awaitQueuedCommand(job.tenant()));
     return jobs;
   }
 

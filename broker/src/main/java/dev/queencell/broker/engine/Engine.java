@@ -42,7 +42,7 @@ public interface Engine extends AutoCloseable {
   String ownerUrl();
 
   /** Whether the database answers a round trip now. */
-  boolean databaseAnswers();
+  boolean databaseResponds();
 
   /** The primary as this broker saw it last. */
   PrimaryStatus primary();
@@ -64,12 +64,12 @@ public interface Engine extends AutoCloseable {
    * FAILED}; so is, after a deadline, one whose commit is in doubt.
    */
   default List<PushOutcome> push(UUID tenant, List<PushItem> items) {
-    return Answers.await(startPush(tenant, items));
+    return EngineResults.await(startPush(tenant, items));
   }
 
   /** The same under the caps of a request, which refuse all items together. */
   default List<PushOutcome> push(UUID tenant, List<PushItem> items, QueueCaps caps) {
-    return Answers.await(startPush(tenant, items, caps));
+    return EngineResults.await(startPush(tenant, items, caps));
   }
 
   /**

@@ -79,7 +79,7 @@ public final class EngineUnavailableException extends RuntimeException {
   }
 
   /** The work's tenant is not in memory, and no other tenant can leave it now. */
-  public static EngineUnavailableException noRoomToLoad() {
+  public static EngineUnavailableException noCapacityToLoad() {
     return new EngineUnavailableException(
         "the broker has no memory for the cluster's queues now", null, Work.NO_ROOM_TO_LOAD);
   }
@@ -103,7 +103,7 @@ public final class EngineUnavailableException extends RuntimeException {
   }
 
   /** Whether the cell works, and only has no room on its disk or in its memory for the work. */
-  public boolean isForRoom() {
+  public boolean isForCapacity() {
     return isForDisk() || isForMemory();
   }
 

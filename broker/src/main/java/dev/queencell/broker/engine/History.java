@@ -36,7 +36,7 @@ public interface History {
   record Activity(QueueView queue, long leases, long parked) {}
 
   /** The sums of the tenants whose queues are not in memory. */
-  record Absent(
+  record Unloaded(
       long queues,
       long partitions,
       long messages,
@@ -45,7 +45,7 @@ public interface History {
       long queuesWithPending,
       long leases,
       long processing) {
-    public static final Absent NONE = new Absent(0, 0, 0, 0, 0, 0, 0, 0);
+    public static final Unloaded NONE = new Unloaded(0, 0, 0, 0, 0, 0, 0, 0);
   }
 
   /**

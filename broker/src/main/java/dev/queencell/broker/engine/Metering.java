@@ -48,7 +48,7 @@ public interface Metering {
    * @param requests that these commits carried
    * @param messages of these requests
    */
-  record Works(
+  record Commands(
       long waiting, long admitted, long waitNanos, long commits, long requests, long messages) {}
 
   /**
@@ -58,7 +58,7 @@ public interface Metering {
    */
   record QueueDepth(UUID tenant, String queue, long deadLetters) {}
 
-  Works works(WorkKind kind);
+  Commands commands(CommandKind kind);
 
   /** The queues that have dead letters, by the counts that are kept with every change. */
   List<QueueDepth> deadLetters();

@@ -88,7 +88,7 @@ public final class EntryStore {
   public TenantShares.Share share(UUID tenant, boolean forPages) {
     return forPages
         ? calls.shares().reserve(tenant, PAGE_BYTES_MIN, EntryPage.BYTES_MAX)
-        : calls.shares().answers.open(tenant);
+        : calls.shares().responses.open(tenant);
   }
 
   /**

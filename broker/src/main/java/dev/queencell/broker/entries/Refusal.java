@@ -2,9 +2,9 @@ package dev.queencell.broker.entries;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.http.Answer;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.Fields;
+import dev.queencell.broker.http.Responses;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import io.javalin.http.Handler;
@@ -58,14 +58,14 @@ public final class Refusal extends RuntimeException {
           throw e;
         }
         coded.problem.headers(ctx.res()::setHeader);
-        Answer.send(ctx, coded.problem.status(), coded.body());
+        Responses.send(ctx, coded.problem.status(), coded.body());
       }
     };
   }
 
-  /** The same for the failure of a route on an {@link Exchange}. */
+  /** The same for the failure of a route on an {@link BrokerExchange}. */
   public static void sendCoded(
-      String family, Engine engine, Exchange exchange, RuntimeException failure) {
+      String family, Engine engine, BrokerExchange exchange, RuntimeException failure) {
     var coded = Coded.ofFailure(family, engine, failure);
     if (coded == null) {
       exchange.fail(failure);
@@ -87,7 +87,7 @@ public final class Refusal extends RuntimeException {
               default -> null;
             };
         case EngineUnavailableException e -> {
-          boolean isNoOutage = e.isForMove() || e.isForRoom() || e.isForLoad();
+          boolean isNoOutage = e.isForMove() || e.isForCapacity() || e.isForLoad();
           var done = e.inDoubt() ? HttpProblem.Done.UNKNOWN : HttpProblem.Done.NO;
           yield engine.role() == Engine.Role.STANDBY || isNoOutage
               ? null

@@ -103,7 +103,7 @@ final class Declarations {
               queues.use(
                   tenant,
                   name,
-                  (queue, now, room) -> queue.declared && queue.options.equals(options));
+                  (queue, now, capacity) -> queue.declared && queue.options.equals(options));
           if (!same) {
             calls.store(
                 tenant, SQL, "declare", tenant, name, Json.mapper().writeValueAsString(options));
@@ -117,7 +117,7 @@ final class Declarations {
     return alone(
         () -> {
           boolean declared =
-              queues.find(tenant, name, (queue, now, room) -> queue.declared).orElse(false);
+              queues.find(tenant, name, (queue, now, capacity) -> queue.declared).orElse(false);
           if (declared) {
             calls.store(tenant, SQL, "undeclare", tenant, name);
           }

@@ -78,8 +78,8 @@ final class EphemeralPop implements AutoCloseable {
     woken.complete(null);
   }
 
-  private boolean attempt(EphemeralQueue queue, long now, LongConsumer room) {
-    var group = queue.subscribe(groupName, now, room);
+  private boolean attempt(EphemeralQueue queue, long now, LongConsumer capacity) {
+    var group = queue.subscribe(groupName, now, capacity);
     var due = group.due(partition, batch);
     var window = queue.options.windowBuffer();
     windowEndNanos =

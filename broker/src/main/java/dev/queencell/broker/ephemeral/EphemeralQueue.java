@@ -105,9 +105,9 @@ final class EphemeralQueue {
   /**
    * Appends all payloads or none.
    *
-   * @param room throws when the queue may not grow by so many bytes of heap
+   * @param capacity throws when the queue may not grow by so many bytes of heap
    */
-  void push(String partition, List<byte[]> payloads, long now, LongConsumer room) {
+  void push(String partition, List<byte[]> payloads, long now, LongConsumer capacity) {
     var sizes = payloads.stream().mapToLong(payload -> payload.length).summaryStatistics();
     long length = messages.size() + sizes.getCount();
     long bytes = payloadBytes + sizes.getSum();
@@ -124,7 +124,7 @@ final class EphemeralQueue {
     long keptBytes =
         Math.min(bytes, options.maxBytes()) + nameBytes + sizes.getCount() * nameBytes(partition);
     long owed = Math.min(deliveries + sizes.getCount() * groups.size(), kept * groups.size());
-    room.accept(heapBytes(groups.size(), kept, keptBytes, owed) - heapBytes());
+    capacity.accept(heapBytes(groups.size(), kept, keptBytes, owed) - heapBytes());
     usedNanos = now;
     for (var payload : survivors(payloads, sizes.getSum())) {
       var message = new Message(nextNumber++, partition, payload, now);
@@ -174,14 +174,14 @@ final class EphemeralQueue {
   }
 
   /** A group; a new one starts at the oldest message that is kept. */
-  Subscription subscribe(String name, long now, LongConsumer room) {
+  Subscription subscribe(String name, long now, LongConsumer capacity) {
     var group = groups.get(name);
     if (group == null) {
       if (groups.size() == GROUPS_MAX) {
         throw new HttpProblem(
             403, "a queue has at most " + GROUPS_MAX + " groups", "ephemeral_quota_exceeded");
       }
-      room.accept(groups.isEmpty() ? 0 : GROUP_BYTES + (long) messages.size() * DELIVERY_BYTES);
+      capacity.accept(groups.isEmpty() ? 0 : GROUP_BYTES + (long) messages.size() * DELIVERY_BYTES);
       group = new Subscription();
       groups.put(name, group);
       for (var message : messages.values()) {

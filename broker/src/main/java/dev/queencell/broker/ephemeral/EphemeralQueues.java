@@ -39,9 +39,9 @@ final class EphemeralQueues {
     /**
      * Does the work.
      *
-     * @param room throws when the queue may not grow by so many bytes of heap
+     * @param capacity throws when the queue may not grow by so many bytes of heap
      */
-    T on(EphemeralQueue queue, long now, LongConsumer room);
+    T on(EphemeralQueue queue, long now, LongConsumer capacity);
   }
 
   /**
@@ -68,7 +68,7 @@ final class EphemeralQueues {
 
   /** Works on a queue, which is made when it is new. */
   synchronized <T> T use(UUID id, String name, Use<T> use) {
-    return use(id, make(id, name, bytes -> requireRoom(id, bytes)), use);
+    return use(id, make(id, name, bytes -> requireCapacity(id, bytes)), use);
   }
 
   private <T> T use(UUID id, EphemeralQueue queue, Use<T> use) {
@@ -76,7 +76,7 @@ final class EphemeralQueues {
     long before = queue.heapBytes();
     try {
       queue.expire(now);
-      return use.on(queue, now, bytes -> requireRoom(id, queue.heapBytes() - before + bytes));
+      return use.on(queue, now, bytes -> requireCapacity(id, queue.heapBytes() - before + bytes));
     } finally {
       charge(id, queue.heapBytes() - before);
     }
@@ -96,18 +96,18 @@ final class EphemeralQueues {
     return tenant == null ? Map.of() : tenant.queues;
   }
 
-  private EphemeralQueue make(UUID id, String name, LongConsumer room) {
+  private EphemeralQueue make(UUID id, String name, LongConsumer capacity) {
     var queue = queuesOf(id).get(name);
     if (queue == null) {
       queue = new EphemeralQueue(now(), why -> drops.merge(why, 1L, Long::sum));
-      room.accept(queue.heapBytes());
+      capacity.accept(queue.heapBytes());
       tenants.computeIfAbsent(id, key -> new Tenant()).queues.put(name, queue);
       charge(id, queue.heapBytes());
     }
     return queue;
   }
 
-  private void requireRoom(UUID id, long bytes) {
+  private void requireCapacity(UUID id, long bytes) {
     if (bytes > 0 && bytesOf(id) + bytes > tenantBytesMax) {
       throw new HttpProblem(
           403,
@@ -160,7 +160,7 @@ final class EphemeralQueues {
   synchronized void sweep() {
     for (var id : List.copyOf(tenants.keySet())) {
       for (var name : names(id)) {
-        if (use(id, name, (queue, now, room) -> queue.sweep(now))) {
+        if (use(id, name, (queue, now, capacity) -> queue.sweep(now))) {
           delete(id, name);
         }
       }

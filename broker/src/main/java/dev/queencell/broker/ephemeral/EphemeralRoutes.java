@@ -111,8 +111,8 @@ public final class EphemeralRoutes implements AutoCloseable {
     return queues.use(
         tenant,
         body.queue,
-        (queue, now, room) -> {
-          queue.push(body.partition, payloads, now, room);
+        (queue, now, capacity) -> {
+          queue.push(body.partition, payloads, now, capacity);
           pushed.add(payloads.size());
           return Document.of("pushed", payloads.size()).withStatus(201);
         });
@@ -166,7 +166,8 @@ public final class EphemeralRoutes implements AutoCloseable {
     long number = Long.parseLong(id.group(2));
     int attempt = id.group(3) == null ? 1 : Integer.parseInt(id.group(3));
     EphemeralQueues.Use<Boolean> endLease =
-        (queue, now, room) -> queue.acknowledge(body.group, number, attempt, ack.completed(), now);
+        (queue, now, capacity) ->
+            queue.acknowledge(body.group, number, attempt, ack.completed(), now);
     if (!queues.find(tenant, body.queue, endLease).orElse(false)) {
       return "unknown";
     }
@@ -175,13 +176,14 @@ public final class EphemeralRoutes implements AutoCloseable {
 
   private Document configure(UUID tenant, EphemeralBody body) {
     declarations.declare(tenant, body.queue, body.options());
-    var answer =
+    var response =
         Document.of("queue", body.queue).put("options", new RawValue(body.optionsAsSent()));
-    return IgnoredFields.addOptions(answer, body.namesBesideOptions()).withStatus(201);
+    return IgnoredFields.addOptions(response, body.namesBesideOptions()).withStatus(201);
   }
 
   private Document reset(UUID tenant, EphemeralBody body) {
-    int dropped = queues.find(tenant, body.queue, (queue, now, room) -> queue.reset()).orElse(0);
+    int dropped =
+        queues.find(tenant, body.queue, (queue, now, capacity) -> queue.reset()).orElse(0);
     return Document.of("queue", body.queue).put("dropped", dropped);
   }
 
@@ -189,7 +191,7 @@ public final class EphemeralRoutes implements AutoCloseable {
     var rows = new ArrayList<Document>();
     for (var name : queues.names(tenant)) {
       queues
-          .find(tenant, name, (queue, now, room) -> EphemeralDocuments.listed(name, queue))
+          .find(tenant, name, (queue, now, capacity) -> EphemeralDocuments.listed(name, queue))
           .ifPresent(rows::add);
     }
     // The sum over the cell would tell a tenant of its neighbours.
@@ -205,7 +207,7 @@ public final class EphemeralRoutes implements AutoCloseable {
         .find(
             request.tenant(),
             name,
-            (queue, now, room) -> EphemeralDocuments.depth(name, queue, group))
+            (queue, now, capacity) -> EphemeralDocuments.depth(name, queue, group))
         .orElseThrow(
             () ->
                 new HttpProblem(

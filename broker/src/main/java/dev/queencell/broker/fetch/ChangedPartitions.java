@@ -78,21 +78,21 @@ record ChangedPartitions(LogCalls logs) {
    *
    * @param rowsMax of all entries together; beyond it, a page has one row
    */
-  ObjectNode answer(UUID tenant, Fields body, int rowsMax) {
+  ObjectNode response(UUID tenant, Fields body, int rowsMax) {
     MissingFeatures.refuse(body);
     var entries =
         body.require("entries").objects("entries", ENTRIES_MAX).stream().map(Entry::read).toList();
     long safeMicros = logs.safeTimeMicros(tenant);
-    var answer =
+    var response =
         Json.object().put("safeTime", Times.text(safeMicros)).put("safeTimeDegraded", false);
-    var pages = answer.putArray("entries");
+    var pages = response.putArray("entries");
     int rowsLeft = rowsMax;
     for (var entry : entries) {
       var page = page(tenant, entry, Math.clamp(rowsLeft, 1, entry.limit()));
       rowsLeft -= page.get("partitions").size();
       pages.add(page);
     }
-    return answer;
+    return response;
   }
 
   private ObjectNode page(UUID tenant, Entry entry, int limit) {

@@ -26,7 +26,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class FetchRoutes {
 
-  private static final int ANSWER_BYTES_MIN = 16 * 1024;
+  private static final int RESPONSE_BYTES_MIN = 16 * 1024;
   private static final int LIST_BYTES_MAX = 16 * 1024 * 1024;
   private static final int LIST_ROW_BYTES = 512;
 
@@ -77,14 +77,14 @@ public final class FetchRoutes {
    * size counts against the tenant's room before its next fetch reserves any.
    */
   private JsonOut write(ApiRequest request, FetchRequest fetch, List<LogView> views) {
-    int bytesMin = Math.min(ANSWER_BYTES_MIN, fetch.bytesMax());
+    int bytesMin = Math.min(RESPONSE_BYTES_MIN, fetch.bytesMax());
     var share = request.reserve(bytesMin, fetch.bytesMax());
-    var answer = new FetchAnswer(calls, cipher, request.tenant(), share.bytes());
-    var json = answer.write(views);
+    var response = new FetchResponse(calls, cipher, request.tenant(), share.bytes());
+    var json = response.write(views);
     share.resize(json.buffer().length);
 
     requests.increment();
-    records.add(answer.records());
+    records.add(response.records());
     return json;
   }
 
@@ -133,7 +133,7 @@ public final class FetchRoutes {
     refuseWhilePaused();
     var tenant = request.tenant();
     var _ = request.body();
-    var share = request.reserve(ANSWER_BYTES_MIN, LIST_BYTES_MAX);
-    return changed.answer(tenant, request.fields(), (int) (share.bytes() / LIST_ROW_BYTES));
+    var share = request.reserve(RESPONSE_BYTES_MIN, LIST_BYTES_MAX);
+    return changed.response(tenant, request.fields(), (int) (share.bytes() / LIST_ROW_BYTES));
   }
 }

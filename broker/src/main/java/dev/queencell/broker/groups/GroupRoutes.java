@@ -99,13 +99,13 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
           ? Document.failure(404).put("error", "Partition not found")
           : Document.success().putAll(names).putAll(target).put("updated", true);
     }
-    var answer =
+    var response =
         moved == 0
             ? Document.failure(404)
                 .put("error", "Queue not found or has no partitions")
                 .putAll(names)
             : Document.success().putAll(names).putAll(target);
-    return answer.put("partitionsUpdated", moved);
+    return response.put("partitionsUpdated", moved);
   }
 
   /**
@@ -137,11 +137,11 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
     var group = request.path("group");
     boolean metadata = deletesMetadata(request.query().narrowing("deleteMetadata"));
     int cursors = commands.delete(tenant, group, queue, metadata);
-    var answer = Document.success().put("consumerGroup", group);
+    var response = Document.success().put("consumerGroup", group);
     if (queue != null) {
-      answer.put("queueName", queue);
+      response.put("queueName", queue);
     }
-    return answer.put("deletedPartitions", cursors).put("metadataDeleted", metadata);
+    return response.put("deletedPartitions", cursors).put("metadataDeleted", metadata);
   }
 
   private static boolean deletesMetadata(String value) {

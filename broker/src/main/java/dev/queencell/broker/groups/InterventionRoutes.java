@@ -29,7 +29,7 @@ public record InterventionRoutes(GroupCalls groups) {
               + " completed");
     }
     var outcome = groups.deadLetter(cursor, offset.longValue(), CAUSE);
-    return answer(cursor, outcome).put("offset", offset.longValue());
+    return response(cursor, outcome).put("offset", offset.longValue());
   }
 
   private Document endLease(ApiRequest request) {
@@ -40,7 +40,7 @@ public record InterventionRoutes(GroupCalls groups) {
       throw HttpProblem.badRequest(
           "bad body: leaseId must be a UUID, the workerId of the partition");
     }
-    return answer(cursor, groups.endLease(cursor, leaseId));
+    return response(cursor, groups.endLease(cursor, leaseId));
   }
 
   private static CursorKey cursor(ApiRequest request) {
@@ -48,7 +48,7 @@ public record InterventionRoutes(GroupCalls groups) {
         request.tenant(), request.path("group"), request.queueName(), request.path("partition"));
   }
 
-  private static Document answer(CursorKey cursor, Outcome outcome) {
+  private static Document response(CursorKey cursor, Outcome outcome) {
     return switch (outcome) {
       case DONE ->
           Document.success()

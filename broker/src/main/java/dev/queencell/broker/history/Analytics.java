@@ -136,7 +136,7 @@ public final class Analytics implements AutoCloseable {
   QueueSums now(Scope scope) {
     var sums = now(scope, GroupBy.ALL).getOrDefault("", new QueueSums());
     if (scope.equals(Scope.of(null))) {
-      sums.absent = history.absent();
+      sums.unloaded = history.unloaded();
     }
     return sums;
   }

@@ -20,7 +20,7 @@ final class QueueSums {
   long parked;
 
   /** Of the whole cell: what the tenants have whose queues are not among these. */
-  History.Absent absent = History.Absent.NONE;
+  History.Unloaded unloaded = History.Unloaded.NONE;
 
   void add(History.Activity activity) {
     queues.add(activity.queue());
@@ -29,28 +29,28 @@ final class QueueSums {
   }
 
   long count() {
-    return queues.size() + absent.queues();
+    return queues.size() + unloaded.queues();
   }
 
   long withPending() {
     return queues.stream().filter(queue -> queue.pending() > 0).count()
-        + absent.queuesWithPending();
+        + unloaded.queuesWithPending();
   }
 
   long leases() {
-    return leases + absent.leases();
+    return leases + unloaded.leases();
   }
 
   long partitions() {
-    return sum(QueueView::partitionCount) + absent.partitions();
+    return sum(QueueView::partitionCount) + unloaded.partitions();
   }
 
   MessageCounts messages() {
     return new MessageCounts(
-        sum(QueueView::retained) + absent.messages(),
-        sum(QueueView::pending) + absent.pending(),
-        sum(QueueView::processing) + absent.processing(),
-        sum(QueueView::deadLetters) + absent.deadLetters());
+        sum(QueueView::retained) + unloaded.messages(),
+        sum(QueueView::pending) + unloaded.pending(),
+        sum(QueueView::processing) + unloaded.processing(),
+        sum(QueueView::deadLetters) + unloaded.deadLetters());
   }
 
   /** Counts the names that are there; the empty name is none. */

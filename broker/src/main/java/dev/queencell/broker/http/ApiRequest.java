@@ -122,14 +122,16 @@ public final class ApiRequest {
 
   void reservePage() {
     long bytesMax =
-        Routing.of(ctx).answerBytesMax() > 0 ? Routing.of(ctx).answerBytesMax() : LIST_BYTES_MAX;
-    var answers = api.engine().shares().answers;
+        Routing.of(ctx).responseBytesMax() > 0
+            ? Routing.of(ctx).responseBytesMax()
+            : LIST_BYTES_MAX;
+    var responses = api.engine().shares().responses;
     // A small list must not fail because other tenants have used the budget up.
-    pieceBytes = Math.min(bytesMax, answers.allowance(payer));
+    pieceBytes = Math.min(bytesMax, responses.allowance(payer));
     if (pieceBytes == 0) {
       pieceBytes = reserve(TenantShares.SMALL_BYTES, bytesMax).bytes();
     } else {
-      hold(answers.open(payer)).resize(pieceBytes);
+      hold(responses.open(payer)).resize(pieceBytes);
     }
   }
 
@@ -140,13 +142,13 @@ public final class ApiRequest {
 
   /** The bytes of payloads behind which a page ends, as the table of routes has them. */
   public long pageBytes() {
-    return Routing.of(ctx).answerBytesMax();
+    return Routing.of(ctx).responseBytesMax();
   }
 
   /** Gives back what was reserved for an answer that has been written. */
   void releaseReserved() {
     for (var each : held) {
-      if (each instanceof Share share && share.isOf(api.engine().shares().answers)) {
+      if (each instanceof Share share && share.isOf(api.engine().shares().responses)) {
         share.close();
       }
     }

@@ -41,7 +41,7 @@ public record ApiRoutes(
   public static final long LISTING_WAIT_MS_MAX = 20_000;
 
   /** The CPU that a byte of an answer takes in broker, kernel and proxy, roughly. */
-  private static final long ANSWER_BYTE_NANOS = 5;
+  private static final long RESPONSE_BYTE_NANOS = 5;
 
   /** Room for the names of ignored fields, so that adding them does not double a large buffer. */
   private static final int IGNORED_BYTES = 8 * 1024;
@@ -84,7 +84,7 @@ public record ApiRoutes(
 
   private void serve(Context ctx, Function<ApiRequest, ?> handler) throws Exception {
     var request = new ApiRequest(ctx, this);
-    try (var share = engine.shares().answers.open(request.payer)) {
+    try (var share = engine.shares().responses.open(request.payer)) {
       request.refuseUnknownInputs();
       var rest = sendFirst(request, handler, share);
       if (rest != null) {
@@ -99,7 +99,7 @@ public record ApiRoutes(
   private record Written(
       int status, String contentType, byte[] body, int length, StoredPage rest, boolean isPage) {
     Written(int status, byte[] json, int length, StoredPage rest, boolean isPage) {
-      this(status, Answer.JSON, json, length, rest, isPage);
+      this(status, Responses.JSON, json, length, rest, isPage);
     }
   }
 
@@ -129,9 +129,10 @@ public record ApiRoutes(
     written = withIgnored(request, written);
     request.exchange.nameExceededCap();
     if (written.rest == null) {
-      Answer.send(request.ctx, written.status, written.contentType, written.body, written.length);
+      Responses.send(
+          request.ctx, written.status, written.contentType, written.body, written.length);
     } else {
-      Answer.inPieces(request.ctx).write(written.body, 0, written.length);
+      Responses.inPieces(request.ctx).write(written.body, 0, written.length);
     }
     return written.rest;
   }
@@ -145,7 +146,7 @@ public record ApiRoutes(
     if (written.status >= 300
         || !request.exchange.nameIgnored()
         || written.isPage
-        || !written.contentType.equals(Answer.JSON)
+        || !written.contentType.equals(Responses.JSON)
         || written.body[0] != '{') {
       return written;
     }
@@ -182,7 +183,7 @@ public record ApiRoutes(
     long costNanos = 0;
     try {
       var written = Payer.as(request.payer, work);
-      costNanos = written.length * ANSWER_BYTE_NANOS;
+      costNanos = written.length * RESPONSE_BYTE_NANOS;
       return written;
     } finally {
       turn.end(costNanos);
@@ -190,9 +191,9 @@ public record ApiRoutes(
   }
 
   /** Writes an answer; its bytes then take the place of what was reserved for them. */
-  private static Written write(ApiRequest request, Object answer, Share share) {
+  private static Written write(ApiRequest request, Object response, Share share) {
     var written =
-        switch (answer) {
+        switch (response) {
           case JsonOut json -> new Written(200, json.buffer(), json.size(), null, false);
           case Text text -> {
             var bytes = text.text.getBytes(StandardCharsets.UTF_8);
@@ -204,8 +205,8 @@ public record ApiRoutes(
                 200, piece.buffer(), piece.size(), page.hasMore() ? page : null, true);
           }
           default -> {
-            var json = Document.bytes(answer);
-            int status = answer instanceof Document document ? document.status() : 200;
+            var json = Document.bytes(response);
+            int status = response instanceof Document document ? document.status() : 200;
             yield new Written(status, json, json.length, null, false);
           }
         };

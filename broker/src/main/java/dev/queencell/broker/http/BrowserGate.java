@@ -36,7 +36,7 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
 
   public void register(RoutesConfig routes) {
     // A preflight is always answered; it lets the page in only with the headers of allow().
-    routes.options("/*", Answer::nothing);
+    routes.options("/*", Responses::nothing);
     routes.before(this::admit);
   }
 
@@ -59,7 +59,7 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
     }
     return routes.onlyIf(
         exchange -> {
-          exchange.answerHeader(ALLOW_ORIGIN, corsOrigin);
+          exchange.responseHeader(ALLOW_ORIGIN, corsOrigin);
           return true;
         });
   }

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.LongAdder;
 /** Counts of the HTTP layer since the start. Thread-safe. */
 public final class HttpCounters {
   /** Bytes of pop answers. */
-  public final LongAdder popAnswerBytes = new LongAdder();
+  public final LongAdder popResponseBytes = new LongAdder();
 
   /** Pops whose client went away before its answer was written. */
   public final LongAdder popsAbandoned = new LongAdder();

@@ -17,34 +17,35 @@ public class LongPoll<T> {
   private enum State {
     WAITING,
     /** The result came first, and goes to the client. */
-    ANSWERING,
+    RESPONDING,
     /** The client left first. */
     DISCONNECTED,
     /** The result does not reach the client: the request, or the write of its answer, failed. */
     ABANDONED;
 
     boolean allows(State next) {
-      return this == WAITING || (this == ANSWERING && next == ABANDONED);
+      return this == WAITING || (this == RESPONDING && next == ABANDONED);
     }
   }
 
-  private final Exchange exchange;
+  private final BrokerExchange exchange;
   private final CompletableFuture<T> result;
   private volatile State state = State.WAITING;
 
   // Set by then(), before the watch can call back.
-  private Consumer<T> answer;
+  private Consumer<T> response;
   private Consumer<RuntimeException> failed;
 
   private ClientWatch watch;
 
-  protected LongPoll(Exchange exchange, CompletableFuture<T> result) {
+  protected LongPoll(BrokerExchange exchange, CompletableFuture<T> result) {
     this.exchange = exchange;
     this.result = result;
   }
 
   /** A wait whose result is null after a time. It leaves the future itself alone. */
-  public static <T> LongPoll<T> of(Exchange exchange, CompletableFuture<T> result, long waitNanos) {
+  public static <T> LongPoll<T> of(
+      BrokerExchange exchange, CompletableFuture<T> result, long waitNanos) {
     return new LongPoll<>(
         exchange, result.copy().completeOnTimeout(null, waitNanos, TimeUnit.NANOSECONDS));
   }
@@ -54,17 +55,17 @@ public class LongPoll<T> {
     LongPoll<?> poll = of(exchange, woken, waitNanos);
     poll.then(_ -> {}, _ -> {});
     exchange.runUntil(() -> !poll.isWaiting());
-    return poll.state == State.ANSWERING;
+    return poll.state == State.RESPONDING;
   }
 
   /**
    * Starts to watch the client, and names the steps that end the request. Call it once.
    *
-   * @param answer gets the result, or null when the client has left
-   * @param failed gets the result's failure, or what {@code answer} throws
+   * @param response gets the result, or null when the client has left
+   * @param failed gets the result's failure, or what {@code response} throws
    */
-  public final void then(Consumer<T> answer, Consumer<RuntimeException> failed) {
-    this.answer = answer;
+  public final void then(Consumer<T> response, Consumer<RuntimeException> failed) {
+    this.response = response;
     this.failed = failed;
     watch = exchange.watch(this::onDisconnect);
     if (result.isDone()) {
@@ -75,7 +76,7 @@ public class LongPoll<T> {
   }
 
   private void onResult() {
-    if (moveTo(State.ANSWERING)) {
+    if (moveTo(State.RESPONDING)) {
       watch.close();
       exchange.then(result, this::deliver, failed);
     }
@@ -84,11 +85,11 @@ public class LongPoll<T> {
   private void deliver(T value) {
     if (isLeased(value) && exchange.hasClientEnded()) {
       abandon();
-      answer.accept(null);
+      response.accept(null);
       return;
     }
     try {
-      answer.accept(value);
+      response.accept(value);
     } catch (RuntimeException | Error e) {
       abandon();
       throw e;
@@ -98,7 +99,7 @@ public class LongPoll<T> {
   /** Runs under the connection's lock, so it leaves the answer to the exchange's thread. */
   protected void onDisconnect() {
     if (moveTo(State.DISCONNECTED)) {
-      exchange.execute(() -> answer.accept(null));
+      exchange.execute(() -> response.accept(null));
     }
   }
 
@@ -124,7 +125,7 @@ public class LongPoll<T> {
     if (before == State.WAITING) {
       onWaitOver();
     }
-    if (next != State.ANSWERING) {
+    if (next != State.RESPONDING) {
       giveBack();
     }
     return true;

@@ -115,27 +115,27 @@ public record OwnerForward(
    *
    * @throws HttpProblem when there was none in time, or nobody can tell what it did
    */
-  void answer(Context ctx) throws IOException {
+  void respond(Context ctx) throws IOException {
     counters.redirects.increment();
     try (var body = bodies.readAgain(ctx)) {
       var request = new ForwardedRequest(ctx, body);
       while (true) {
         if (request.route.pops() && ClientWatch.hasEnded(ctx)) {
-          request.answerNoMessages();
+          request.respondWithoutMessages();
           return;
         }
         if (request.isLate()) {
           request.giveUp();
           return;
         }
-        var answer = request.ask(engine.ownerUrl());
-        if (answer != null) {
-          relay(ctx, answer);
+        var response = request.ask(engine.ownerUrl());
+        if (response != null) {
+          relay(ctx, response);
           return;
         }
         if (request.isGone) {
           if (request.route.pops()) {
-            request.answerNoMessages();
+            request.respondWithoutMessages();
           }
           return;
         }
@@ -213,10 +213,10 @@ public record OwnerForward(
         var done = inDoubt ? Done.UNKNOWN : Done.NO;
         throw HttpProblem.unavailable("no broker owns the database", "standby", done);
       }
-      answerNoMessages();
+      respondWithoutMessages();
     }
 
-    void answerNoMessages() throws IOException {
+    void respondWithoutMessages() throws IOException {
       if (route.acksAndPops()) {
         // An empty answer would pass for a confirmation of the acknowledgements.
         var done = isAsked ? Done.UNKNOWN : Done.NO;
@@ -225,9 +225,9 @@ public record OwnerForward(
       if (route.is(Operation.EPHEMERAL_POP)) {
         var empty = Json.object().put("queue", Query.of(ctx).text("queue"));
         empty.putArray("messages");
-        Answer.send(ctx, 200, empty);
+        Responses.send(ctx, 200, empty);
       } else {
-        Answer.nothing(ctx);
+        Responses.nothing(ctx);
       }
     }
 
@@ -245,14 +245,14 @@ public record OwnerForward(
                 isGone = true;
                 asked.cancel(true);
               })) {
-        var answer = asked.get();
+        var response = asked.get();
         boolean again =
-            answer.statusCode() == 503
-                && answer.headers().firstValue(HttpProblem.DONE_HEADER).orElse("").equals("no");
+            response.statusCode() == 503
+                && response.headers().firstValue(HttpProblem.DONE_HEADER).orElse("").equals("no");
         if (again) {
-          answer.body().close();
+          response.body().close();
         }
-        return again ? null : answer;
+        return again ? null : response;
       } catch (CancellationException e) {
         return null;
       } catch (ExecutionException e) {
@@ -275,7 +275,7 @@ public record OwnerForward(
 
     private HttpRequest request(String ownerUrl) {
       long leftMs = Math.max(1, leftMs());
-      long answerMs = route.waiting() == Route.Waiting.BODY ? FETCH_WAIT_MS_MAX : leftMs;
+      long responseMs = route.waiting() == Route.Waiting.BODY ? FETCH_WAIT_MS_MAX : leftMs;
       var target = escaped(ctx.req().getRequestURI());
       if (inDoubt && route.is(Operation.PUSH)) {
         target += "?again=true";
@@ -287,7 +287,7 @@ public record OwnerForward(
       }
       var request =
           HttpRequest.newBuilder(URI.create(ownerUrl + target))
-              .timeout(Duration.ofMillis(answerMs + MARGIN_MS))
+              .timeout(Duration.ofMillis(responseMs + MARGIN_MS))
               .method(
                   ctx.req().getMethod(),
                   body.bytes().length == 0

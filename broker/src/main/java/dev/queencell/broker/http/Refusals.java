@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public record Refusals(Engine engine, OwnerForward forward, HttpCounters counters) {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
-  private static final int ROOM_RETRY_SECONDS = 5;
+  private static final int CAPACITY_RETRY_SECONDS = 5;
   private static final int LOAD_RETRY_SECONDS = 10;
 
   /** The 404 for a queue, a message or the like. */
@@ -39,7 +39,7 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
       return;
     }
     try {
-      forward.answer(ctx);
+      forward.respond(ctx);
     } catch (HttpProblem problem) {
       HttpServer.write(problem, ctx);
     } catch (IOException failure) {
@@ -64,11 +64,11 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
   private HttpProblem problem(EngineUnavailableException e) {
     if (e.isForDisk()) {
       engine.disk().refusals.increment();
-      return new HttpProblem(507, e.getMessage(), "disk_full", ROOM_RETRY_SECONDS);
+      return new HttpProblem(507, e.getMessage(), "disk_full", CAPACITY_RETRY_SECONDS);
     }
     if (e.isForMemory()) {
       return new HttpProblem(
-          507, e.getMessage(), PushOutcome.MEMORY_FULL.code(), ROOM_RETRY_SECONDS);
+          507, e.getMessage(), PushOutcome.MEMORY_FULL.code(), CAPACITY_RETRY_SECONDS);
     }
     counters.unavailable.increment();
     if (e.isForLoad()) {

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** An {@link Exchange} on the selector's thread, over HTTP or over a proxy's link. */
-public final class SelectorExchange extends Exchange {
+/** An {@link BrokerExchange} on the selector's thread, over HTTP or over a proxy's link. */
+public final class SelectorExchange extends BrokerExchange {
   /** The most bytes that a request parses or writes here; more would stall other connections. */
   public static final long BODY_BYTES_MAX = 256 * 1024;
 
@@ -42,7 +42,7 @@ public final class SelectorExchange extends Exchange {
   }
 
   /** Serves a request with a body; false, and nothing taken, when the body needs a thread. */
-  public boolean tryServe(Route row, Consumer<Exchange> route) {
+  public boolean tryServe(Route row, Consumer<BrokerExchange> route) {
     boolean begins = bodyFits(row.bodyBytesMax()) && tryReserveBody();
     if (begins) {
       serve(route);
@@ -56,7 +56,7 @@ public final class SelectorExchange extends Exchange {
   }
 
   @Override
-  public void serve(Consumer<Exchange> route) {
+  public void serve(Consumer<BrokerExchange> route) {
     try {
       route.accept(this);
     } catch (RuntimeException e) {
@@ -137,19 +137,19 @@ public final class SelectorExchange extends Exchange {
   }
 
   @Override
-  public void answerHeader(String name, String value) {
-    request.answerHeader(name, value);
+  public void responseHeader(String name, String value) {
+    request.responseHeader(name, value);
   }
 
   @Override
-  public void answerCount(MessageCount count) {
-    request.answerCount(count);
+  public void responseCount(MessageCount count) {
+    request.responseCount(count);
   }
 
   @Override
   void write(int status, byte[] body, int length, Runnable onFailed) {
     if (length > TenantShares.SMALL_BYTES) {
-      request.watchAnswer(Shares.STALL_MS_MAX, this::end);
+      request.watchResponse(Shares.STALL_MS_MAX, this::end);
     } else {
       end();
     }

@@ -42,11 +42,11 @@ public final class Tenancy {
    *
    * @throws HttpProblem 400 when the header is there and names none
    */
-  public UUID of(Exchange exchange) {
+  public UUID of(BrokerExchange exchange) {
     return enabled ? of(exchange::header, exchange.repeats(HEADER)) : DEFAULT_TENANT;
   }
 
-  /** The same for a route that is not written on an {@link Exchange}. */
+  /** The same for a route that is not written on an {@link BrokerExchange}. */
   public UUID of(Context ctx) {
     return enabled
         ? of(ctx::header, Collections.list(ctx.req().getHeaders(HEADER)).size() > 1)

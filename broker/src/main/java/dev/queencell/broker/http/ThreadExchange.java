@@ -13,18 +13,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * An {@link Exchange} on the request's own thread, which runs the steps until one has answered. The
- * answer is written after that step has returned, so a slow client keeps nothing else in memory. A
- * failure is thrown to the server, where a standby forwards the request to the owner.
+ * An {@link BrokerExchange} on the request's own thread, which runs the steps until one has
+ * answered. The answer is written after that step has returned, so a slow client keeps nothing else
+ * in memory. A failure is thrown to the server, where a standby forwards the request to the owner.
  */
-public final class ThreadExchange extends Exchange {
+public final class ThreadExchange extends BrokerExchange {
   private final Context ctx;
   private final BodyBudget bodies;
   private final BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
-  private String contentType = Answer.JSON;
+  private String contentType = Responses.JSON;
 
   /** Writes the answer, or throws the failure; null until a step has answered. */
-  private Runnable answer;
+  private Runnable response;
 
   public ThreadExchange(Context ctx, BodyBudget bodies) {
     this.ctx = ctx;
@@ -37,11 +37,11 @@ public final class ThreadExchange extends Exchange {
   }
 
   @Override
-  public void serve(Consumer<Exchange> route) {
+  public void serve(Consumer<BrokerExchange> route) {
     try {
       route.accept(this);
-      runUntil(() -> answer != null);
-      answer.run();
+      runUntil(() -> response != null);
+      response.run();
     } finally {
       end();
     }
@@ -122,7 +122,7 @@ public final class ThreadExchange extends Exchange {
   }
 
   @Override
-  public void answerHeader(String name, String value) {
+  public void responseHeader(String name, String value) {
     if (name.equals("Content-Type")) {
       contentType = value;
     } else {
@@ -133,10 +133,10 @@ public final class ThreadExchange extends Exchange {
   @Override
   void write(int status, byte[] body, int length, Runnable onFailed) {
     BodyBudget.forget(ctx);
-    answer =
+    response =
         () -> {
           try {
-            Answer.send(ctx, status, contentType, body, length);
+            Responses.send(ctx, status, contentType, body, length);
           } catch (IOException clientLeft) {
             onFailed.run();
           }
@@ -145,12 +145,12 @@ public final class ThreadExchange extends Exchange {
 
   @Override
   public void sendNothing() {
-    answer = () -> Answer.nothing(ctx);
+    response = () -> Responses.nothing(ctx);
   }
 
   @Override
   public void fail(RuntimeException failure) {
-    answer =
+    response =
         () -> {
           throw failure;
         };

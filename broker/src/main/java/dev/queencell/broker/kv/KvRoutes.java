@@ -7,8 +7,8 @@ import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.MissingFeatures;
@@ -43,7 +43,7 @@ import tools.jackson.databind.node.ObjectNode;
  * {@code /api/v1/kv}: batches, single keys, locks, and the lists for a console. A lost race and a
  * missing key are answered with 200.
  *
- * <p>All but the lists are written on an {@link Exchange}: {@link #begin} serves them on the
+ * <p>All but the lists are written on an {@link BrokerExchange}: {@link #begin} serves them on the
  * selector's thread, and {@link #register} on a thread of their own.
  */
 public final class KvRoutes {
@@ -121,7 +121,7 @@ public final class KvRoutes {
         && begin(request, row, exchange -> single(exchange, row, names.group(1), names.group(2)));
   }
 
-  private boolean begin(AsyncExchange request, Route row, Consumer<Exchange> route) {
+  private boolean begin(AsyncExchange request, Route row, Consumer<BrokerExchange> route) {
     return new SelectorExchange(request, bodies, refusals).tryServe(row, route);
   }
 
@@ -140,7 +140,7 @@ public final class KvRoutes {
     }
   }
 
-  private void batch(Exchange exchange) {
+  private void batch(BrokerExchange exchange) {
     var call = new Call(exchange, BATCH);
     call.read(
         body ->
@@ -150,12 +150,12 @@ public final class KvRoutes {
                     Json.object().set("results", Json.mapper().createArrayNode().addAll(results))));
   }
 
-  private void locks(Exchange exchange) {
+  private void locks(BrokerExchange exchange) {
     var call = new Call(exchange, LOCKS);
     call.read(body -> call.runLocks(call.operationsOf(body)));
   }
 
-  private void single(Exchange exchange, Route row, String namespace, String key) {
+  private void single(BrokerExchange exchange, Route row, String namespace, String key) {
     var call = new Call(exchange, row);
     call.read(body -> call.run(List.of(call.operationOf(body, namespace, key)), List::getFirst));
   }
@@ -165,14 +165,14 @@ public final class KvRoutes {
 
   /** One request, from its body to its response. */
   private final class Call {
-    private final Exchange exchange;
+    private final BrokerExchange exchange;
     private final Route row;
     private Fields fields;
 
     /** The heap of the results, and then of the response until the client has taken it. */
     private Share share;
 
-    Call(Exchange exchange, Route row) {
+    Call(BrokerExchange exchange, Route row) {
       this.exchange = exchange;
       this.row = row;
     }
@@ -271,7 +271,7 @@ public final class KvRoutes {
 
     private void send(Written written) {
       if (written.version != null) {
-        exchange.answerHeader("ETag", "\"" + written.version + "\"");
+        exchange.responseHeader("ETag", "\"" + written.version + "\"");
       }
       // A destructive call has refused the inputs that it does not know.
       if (row.takes() == null) {

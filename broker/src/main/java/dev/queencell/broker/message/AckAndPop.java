@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushOutcome;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.json.JsonOut;
@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 final class AckAndPop {
   private static final int SUMMARY_BYTES = 64;
 
-  private final Exchange exchange;
+  private final BrokerExchange exchange;
   private final PopRoute pops;
   private final PopQuery query;
 
@@ -44,7 +44,7 @@ final class AckAndPop {
   /** The JSON of the acknowledgements' outcome, once they are durable. */
   private JsonOut acknowledged;
 
-  AckAndPop(Exchange exchange, PopRoute pops, PopQuery popQuery, Query parameters) {
+  AckAndPop(BrokerExchange exchange, PopRoute pops, PopQuery popQuery, Query parameters) {
     this.exchange = exchange;
     this.pops = pops;
     this.query = popQuery;
@@ -95,7 +95,7 @@ final class AckAndPop {
     exchange.releaseBody();
     acknowledged = summary(outcomes);
     if (pop == null) {
-      answerWithoutMessages(refusedByProxy);
+      respondWithoutMessages(refusedByProxy);
       return;
     }
     if (!outcomes.stream().allMatch(AckOutcome::success)) {
@@ -115,7 +115,7 @@ final class AckAndPop {
         deadLettered += outcome.deadLettered() ? 1 : 0;
       } else {
         out.comma().raw('{').field("index").number(i);
-        AckAnswer.writeError(outcome, out);
+        AckResponse.writeError(outcome, out);
         out.raw('}');
       }
     }
@@ -126,7 +126,7 @@ final class AckAndPop {
 
   private void onPopped(PopResult result) {
     if (result == null || result.claims().isEmpty()) {
-      answerWithoutMessages(null);
+      respondWithoutMessages(null);
     } else {
       PopRoute.send(exchange, pop, finished(pops.write(query, result).reopen()));
     }
@@ -135,9 +135,9 @@ final class AckAndPop {
   private void onPopFailed(RuntimeException failure) {
     switch (failure) {
       case HttpProblem refusal ->
-          answerWithoutMessages(Objects.requireNonNullElse(refusal.code(), "bad_request"));
+          respondWithoutMessages(Objects.requireNonNullElse(refusal.code(), "bad_request"));
       case EngineUnavailableException e ->
-          answerWithoutMessages(e.isForMemory() ? PushOutcome.MEMORY_FULL.code() : "unavailable");
+          respondWithoutMessages(e.isForMemory() ? PushOutcome.MEMORY_FULL.code() : "unavailable");
       default -> exchange.fail(failure);
     }
   }
@@ -145,7 +145,7 @@ final class AckAndPop {
   /**
    * @param refusal the code of the pop's refusal; null for none
    */
-  private void answerWithoutMessages(String refusal) {
+  private void respondWithoutMessages(String refusal) {
     var out = new JsonOut(2 * SUMMARY_BYTES).raw('{').field("messages").raw('[').raw(']');
     if (refusal != null) {
       out.field(Route.POP_REFUSED).string(refusal);

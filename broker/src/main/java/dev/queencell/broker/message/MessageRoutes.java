@@ -5,16 +5,16 @@ import dev.queencell.api.route.RouteTable;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ExtendOutcome;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.BodyBudget;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.Document;
-import dev.queencell.broker.http.Exchange;
 import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.QueueInPath;
 import dev.queencell.broker.http.Refusals;
+import dev.queencell.broker.http.Responses;
 import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.broker.http.ThreadExchange;
@@ -38,9 +38,9 @@ import java.util.function.Consumer;
 
 /**
  * The routes of pushes, pops, acknowledgements and lease renewals. Each is written once, on an
- * {@link Exchange}. {@link #begin} serves a request on the selector's thread. It leaves one that
- * may block before it starts (for a share of the body budget, for the meaning of a name) to the
- * routes of {@link #register}, which have a thread.
+ * {@link BrokerExchange}. {@link #begin} serves a request on the selector's thread. It leaves one
+ * that may block before it starts (for a share of the body budget, for the meaning of a name) to
+ * the routes of {@link #register}, which have a thread.
  */
 public record MessageRoutes(
     Engine engine,
@@ -79,11 +79,11 @@ public record MessageRoutes(
     routes.head(DISCOVERY, MessageRoutes::refuseHead);
   }
 
-  private Handler onThread(BiConsumer<Context, Exchange> route) {
+  private Handler onThread(BiConsumer<Context, BrokerExchange> route) {
     return ctx -> new ThreadExchange(ctx, bodies).serve(exchange -> route.accept(ctx, exchange));
   }
 
-  private void pushOnThread(Context ctx, Exchange exchange) {
+  private void pushOnThread(Context ctx, BrokerExchange exchange) {
     var unread = engine.shares().pushHolds.unread;
     push(exchange, unread.enter(tenancy.of(exchange), ctx.req().getContentLengthLong()));
   }
@@ -125,7 +125,7 @@ public record MessageRoutes(
     return path.startsWith(LEASE) && beginRenewal(request, path);
   }
 
-  private boolean begin(AsyncExchange request, Route row, Consumer<Exchange> route) {
+  private boolean begin(AsyncExchange request, Route row, Consumer<BrokerExchange> route) {
     return new SelectorExchange(request, bodies, refusals).tryServe(row, route);
   }
 
@@ -208,7 +208,7 @@ public record MessageRoutes(
    *
    * @param ticket null for a push that need not wait
    */
-  private void push(Exchange exchange, Ticket ticket) {
+  private void push(BrokerExchange exchange, Ticket ticket) {
     Consumer<byte[]> store = body -> pushes.serve(exchange, tenancy.of(exchange), body);
     if (ticket == null) {
       exchange.readBody(store);
@@ -218,19 +218,19 @@ public record MessageRoutes(
     }
   }
 
-  private void pop(Exchange exchange, String queue, String partition) {
+  private void pop(BrokerExchange exchange, String queue, String partition) {
     // A pop's answer must not be served again from an HTTP cache.
-    exchange.answerHeader("Cache-Control", "no-store");
+    exchange.responseHeader("Cache-Control", "no-store");
     pops.serve(exchange, tenancy.of(exchange), queue, partition);
   }
 
-  private void ackAndPop(Exchange exchange, String queue, String partition) {
+  private void ackAndPop(BrokerExchange exchange, String queue, String partition) {
     var query = Query.parse(exchange.query());
     var pop = PopQuery.of(exchange, tenancy.of(exchange), queue, partition, query, pops.config());
     exchange.readBody(body -> new AckAndPop(exchange, pops, pop, query).start(engine, body));
   }
 
-  private void ack(Exchange exchange, boolean batch) {
+  private void ack(BrokerExchange exchange, boolean batch) {
     var tenant = tenancy.of(exchange);
     exchange.readBody(
         body -> {
@@ -241,11 +241,11 @@ public record MessageRoutes(
                   : AckBody.parseSingle(body, exchange.ignored);
           exchange.then(
               engine.startAck(tenant, ack.group(), ack.items()),
-              outcomes -> exchange.send(200, AckAnswer.write(ack.items(), outcomes)));
+              outcomes -> exchange.send(200, AckResponse.write(ack.items(), outcomes)));
         });
   }
 
-  private void renew(Exchange exchange, String leaseId) {
+  private void renew(BrokerExchange exchange, String leaseId) {
     MissingFeatures.refuse(RENEWAL, exchange.query());
     exchange.ignored.addQuery(exchange.query());
     var tenant = tenancy.of(exchange);
@@ -253,7 +253,7 @@ public record MessageRoutes(
         body ->
             exchange.then(
                 engine.startExtend(tenant, leaseId, extendSeconds(body, exchange.ignored)),
-                outcome -> answerRenewal(exchange, leaseId, outcome)));
+                outcome -> respondToRenewal(exchange, leaseId, outcome)));
   }
 
   /** The seconds of a lease renewal; 0 for the default, which an unreadable body gets too. */
@@ -266,7 +266,8 @@ public record MessageRoutes(
         : 0;
   }
 
-  private static void answerRenewal(Exchange exchange, String leaseId, ExtendOutcome outcome) {
+  private static void respondToRenewal(
+      BrokerExchange exchange, String leaseId, ExtendOutcome outcome) {
     var json =
         Document.bytes(
             Document.of("leaseId", leaseId)
@@ -283,7 +284,7 @@ public record MessageRoutes(
     var tenant = tenancy.of(ctx);
     try (var body = bodies.read(ctx)) {
       var items = OwnerClient.read(body.bytes(), tenant);
-      Answer.send(ctx, 201, PushAnswer.writeForBroker(items, engine.push(tenant, items)));
+      Responses.send(ctx, 201, PushResponse.writeForBroker(items, engine.push(tenant, items)));
     } catch (IllegalArgumentException e) {
       throw BodyScan.bad(e.getMessage());
     }

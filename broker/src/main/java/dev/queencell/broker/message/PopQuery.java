@@ -7,7 +7,7 @@ import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
@@ -22,7 +22,7 @@ import java.util.function.UnaryOperator;
  *
  * @param timeoutMs from 0 up to the limit; counts only for a long poll
  */
-record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.Chosen chosen) {
+record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopResponse.Chosen chosen) {
   private static final int BATCH_DEFAULT = 200;
 
   /** The engine is asked to end a wait this much before the client's deadline. */
@@ -45,7 +45,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
    * @throws HttpProblem 400 when one can't be read, or when they contradict each other
    */
   static PopQuery of(
-      Exchange exchange,
+      BrokerExchange exchange,
       UUID tenant,
       String queue,
       String partition,
@@ -78,7 +78,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopAnswer.
     // Autopilot chooses the parameters that a pop of a whole queue has not sent.
     var mode = piloted && queue != null && partition == null ? config.autopilot().mode() : Mode.OFF;
     var chosen =
-        new PopAnswer.Chosen(
+        new PopResponse.Chosen(
             mode == Mode.ON && query.text("batch") == null ? config.autopilot().batch() : 0,
             mode == Mode.ON && longPoll && query.text("timeout") == null ? timeoutMs : 0);
     UnaryOperator<String> header = exchange::header;

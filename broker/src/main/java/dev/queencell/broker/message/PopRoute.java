@@ -5,7 +5,7 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.http.ApiConfig;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.json.JsonOut;
@@ -22,7 +22,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
    * @param queue null for a discovery pop
    * @param partition null for any
    */
-  void serve(Exchange exchange, UUID tenant, String queue, String partition) {
+  void serve(BrokerExchange exchange, UUID tenant, String queue, String partition) {
     var parameters = Query.parse(exchange.query());
     var query = PopQuery.of(exchange, tenant, queue, partition, parameters, config);
     parameters.reportUnread(exchange.ignored);
@@ -30,7 +30,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     if (queue == null && request.namespace() == null && request.task() == null) {
       refuseDiscovery(exchange);
     } else if (pops.arePaused()) {
-      answerEmpty(exchange, query, PopResult.Policy.PLAIN);
+      respondEmpty(exchange, query, PopResult.Policy.PLAIN);
     } else if (request.autoAck() && exchange.hasClientEnded()) {
       exchange.sendNothing();
     } else {
@@ -39,7 +39,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
       if (!query.longPoll() && !exchange.hasThread() && request.leaseId() == null) {
         pop.allowHold();
       }
-      pop.then(result -> answer(exchange, query, pop, result), exchange::fail);
+      pop.then(result -> respond(exchange, query, pop, result), exchange::fail);
     }
   }
 
@@ -48,7 +48,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
   }
 
   /** Checks the names from the path, and starts the pop. */
-  Pop start(Exchange exchange, PopQuery query) {
+  Pop start(BrokerExchange exchange, PopQuery query) {
     query.checkNames();
     var pop = pops.start(exchange, query.request());
     if (query.longPoll()) {
@@ -57,12 +57,12 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     return pop;
   }
 
-  private void answer(Exchange exchange, PopQuery query, Pop pop, PopResult result) {
+  private void respond(BrokerExchange exchange, PopQuery query, Pop pop, PopResult result) {
     if (result == null) {
       exchange.nameIgnored();
       exchange.sendNothing();
     } else if (result.claims().isEmpty()) {
-      answerEmpty(exchange, query, result.policy());
+      respondEmpty(exchange, query, result.policy());
     } else {
       send(exchange, pop, write(query, result));
     }
@@ -71,33 +71,33 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
   /** Writes the answer for a result that has messages. */
   JsonOut write(PopQuery query, PopResult result) {
     var json =
-        PopAnswer.write(
+        PopResponse.write(
             result,
             query.queueShown(),
             query.request().group(),
             query.chosen(),
             cipher,
             pops.timeline());
-    counters.popAnswerBytes.add(json.size());
+    counters.popResponseBytes.add(json.size());
     return json;
   }
 
-  static void send(Exchange exchange, Pop pop, JsonOut json) {
-    exchange.answerCount(json.marked());
+  static void send(BrokerExchange exchange, Pop pop, JsonOut json) {
+    exchange.responseCount(json.marked());
     var named = exchange.nameIgnored(json);
     pop.send(named.buffer(), named.size());
   }
 
   /** Answers 204. Only conflating consumers get a body, which tells of a pause or their policy. */
-  private void answerEmpty(Exchange exchange, PopQuery query, PopResult.Policy policy) {
+  private void respondEmpty(BrokerExchange exchange, PopQuery query, PopResult.Policy policy) {
     exchange.nameIgnored();
     byte[] json = null;
     if (pops.arePaused()) {
-      json = query.request().conflation() ? PopAnswer.paused() : null;
+      json = query.request().conflation() ? PopResponse.paused() : null;
     } else if (policy.limited()) {
-      exchange.answerHeader(PlanHeaders.LIMITED, PlanLimit.MAX_OPEN_MESSAGES.column());
+      exchange.responseHeader(PlanHeaders.LIMITED, PlanLimit.MAX_OPEN_MESSAGES.column());
     } else if (policy.conflation() || policy.conflict()) {
-      json = PopAnswer.empty(policy, query.queueShown(), query.request().group());
+      json = PopResponse.empty(policy, query.queueShown(), query.request().group());
     }
     if (json == null) {
       exchange.sendNothing();
@@ -106,7 +106,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     }
   }
 
-  private static void refuseDiscovery(Exchange exchange) {
+  private static void refuseDiscovery(BrokerExchange exchange) {
     var refusal = Json.object().put("success", false).put("error", "namespace or task is required");
     refusal.putArray("messages");
     var json = Json.bytes(refusal);

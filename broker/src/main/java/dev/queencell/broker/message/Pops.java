@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.LongPoll;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -43,7 +43,7 @@ public final class Pops implements AutoCloseable {
   }
 
   /** Hands a pop to the engine. Its client is watched from {@link Pop#then} on. */
-  public Pop start(Exchange exchange, PopRequest request) {
+  public Pop start(BrokerExchange exchange, PopRequest request) {
     var pop = new Pop(exchange, request, engine.pop(request));
     maintenance.onPopPause(pop.endWait);
     return pop;
@@ -51,7 +51,7 @@ public final class Pops implements AutoCloseable {
 
   /** A pop under way. */
   public final class Pop extends LongPoll<PopResult> {
-    private final Exchange exchange;
+    private final BrokerExchange exchange;
     private final PopTicket ticket;
     private final boolean autoAck;
 
@@ -61,13 +61,13 @@ public final class Pops implements AutoCloseable {
     /** The heap of the answer, from the engine's result until the client has taken it. */
     private final Share share;
 
-    private Pop(Exchange exchange, PopRequest request, PopTicket ticket) {
+    private Pop(BrokerExchange exchange, PopRequest request, PopTicket ticket) {
       super(exchange, ticket.result());
       this.exchange = exchange;
       this.ticket = ticket;
       this.autoAck = request.autoAck();
       this.endWait = ticket::endWait;
-      this.share = engine.shares().answers.open(request.tenant());
+      this.share = engine.shares().responses.open(request.tenant());
       var _ = ticket.result().thenAccept(this::takeOverShare);
     }
 

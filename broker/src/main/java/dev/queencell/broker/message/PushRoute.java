@@ -9,7 +9,7 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.spool.Pushes;
@@ -30,7 +30,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
   private static final int AGAIN_WINDOW_SECONDS_MIN = 60;
 
   /** Stores a push. Blocks only for one that may have been stored before ({@code again=true}). */
-  void serve(Exchange exchange, UUID tenant, byte[] body) {
+  void serve(BrokerExchange exchange, UUID tenant, byte[] body) {
     boolean again = exchange.query() != null && Query.parse(exchange.query()).flag("again");
     exchange.ignored.addQuery(exchange.query());
     var items =
@@ -45,29 +45,29 @@ public record PushRoute(Engine engine, Pushes pushes) {
     if (uncovered.isEmpty()) {
       exchange.then(
           pushes.start(tenant, items, exchange.caps()),
-          result -> answerInTurn(exchange, tenant, items, result));
+          result -> respondInTurn(exchange, tenant, items, result));
     } else {
-      answer(exchange, items, repeat(tenant, items, uncovered, exchange.caps()));
+      respond(exchange, items, repeat(tenant, items, uncovered, exchange.caps()));
     }
   }
 
   /** Answers at once, or holds the answer if the push added to a slowed queue. */
-  private void answerInTurn(
-      Exchange exchange, UUID tenant, List<PushItem> items, Pushes.Result result) {
+  private void respondInTurn(
+      BrokerExchange exchange, UUID tenant, List<PushItem> items, Pushes.Result result) {
     var held = HeldPush.of(engine.shares().pushHolds, tenant, items, result);
     if (held == null) {
-      answer(exchange, items, result);
+      respond(exchange, items, result);
     } else {
       // Acknowledgements need the tenant's budget of bodies meanwhile.
       exchange.releaseBody();
-      exchange.then(held.turn(), _ -> answer(exchange, held.items(), held.result()));
+      exchange.then(held.turn(), _ -> respond(exchange, held.items(), held.result()));
     }
   }
 
-  private static void answer(Exchange exchange, List<PushItem> items, Pushes.Result result) {
+  private static void respond(BrokerExchange exchange, List<PushItem> items, Pushes.Result result) {
     int status = status(result);
-    var json = PushAnswer.write(items, result.outcomes());
-    exchange.answerCount(stored(result));
+    var json = PushResponse.write(items, result.outcomes());
+    exchange.responseCount(stored(result));
     exchange.nameExceededCap();
     exchange.send(status, json);
   }

@@ -15,7 +15,7 @@ import dev.queencell.broker.engine.Transactions.Result;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.BodyBudget;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.SelectorExchange;
@@ -38,9 +38,9 @@ import tools.jackson.databind.node.ObjectNode;
  * What was processed is 200, also when it was rolled back; what can't be read is 400, in the same
  * envelope.
  *
- * <p>The route is written on an {@link Exchange}. On a selector, only these steps take a thread:
- * timers, whose cron expressions may be costly, the wait for the heap of a {@code getMany}, and
- * large results.
+ * <p>The route is written on an {@link BrokerExchange}. On a selector, only these steps take a
+ * thread: timers, whose cron expressions may be costly, the wait for the heap of a {@code getMany},
+ * and large results.
  */
 public record TransactionRoutes(
     TransactionCalls transactions,
@@ -71,20 +71,20 @@ public record TransactionRoutes(
         && new SelectorExchange(request, bodies, refusals).tryServe(ROUTE, this::serve);
   }
 
-  private void serve(Exchange exchange) {
+  private void serve(BrokerExchange exchange) {
     var call = new Call(exchange, tenancy.of(exchange));
     exchange.readBody(call::read, call::refuse);
   }
 
   /** One transaction, from its body to its response. */
   private final class Call {
-    private final Exchange exchange;
+    private final BrokerExchange exchange;
     private final UUID tenant;
     private TransactionBody parsed;
     private Transactions.Request request;
     private TransactionParticipants participants;
 
-    Call(Exchange exchange, UUID tenant) {
+    Call(BrokerExchange exchange, UUID tenant) {
       this.exchange = exchange;
       this.tenant = tenant;
     }
@@ -181,25 +181,27 @@ public record TransactionRoutes(
   }
 
   private static ObjectNode undone(Outcome outcome, TransactionParticipants participants) {
-    var answer = failure(word(outcome.reason()), outcome.error());
+    var response = failure(word(outcome.reason()), outcome.error());
     if (outcome.reason() == Reason.RIDER) {
-      return answer.put("error", "kv_precondition_failed").setAll(participants.lost());
+      return response.put("error", "kv_precondition_failed").setAll(participants.lost());
     }
     if (outcome.code() != null) {
-      answer.put("code", outcome.code());
+      response.put("code", outcome.code());
     }
-    return outcome.failedIndex() < 0 ? answer : answer.put("failedIndex", outcome.failedIndex());
+    return outcome.failedIndex() < 0
+        ? response
+        : response.put("failedIndex", outcome.failedIndex());
   }
 
   private static ObjectNode failure(String reason, String error) {
-    var answer =
+    var response =
         Json.object()
             .put("transactionId", UUID.randomUUID().toString())
             .put("success", false)
             .put("reason", reason)
             .put("error", error);
-    answer.putArray("results");
-    return answer;
+    response.putArray("results");
+    return response;
   }
 
   private static void result(JsonOut out, int index, Operation operation, Result result) {

@@ -98,12 +98,13 @@ public final class MoveRoutes {
   private void take(Context ctx, String step, UUID tenant, long id)
       throws SQLException, IOException, InterruptedException {
     var term = calls.term();
-    var answer = Json.object();
+    var response = Json.object();
     try (var move = new Move(term, calls.shares().pace, onMoved, tenant, id)) {
       switch (step) {
-        case "inspect" -> answer.put("lastMove", move.lastId()).put("holdsData", move.holdsData());
+        case "inspect" ->
+            response.put("lastMove", move.lastId()).put("holdsData", move.holdsData());
         case "describe" ->
-            answer
+            response
                 .put("layout", move.layout())
                 .put("copiesAhead", true)
                 .put("clockMicros", new MoveCalls(term).clockMicros())
@@ -120,12 +121,12 @@ public final class MoveRoutes {
         }
         case "import" -> {
           var stored = move.store(ctx.req().getInputStream());
-          stored.rows().forEach(answer::put);
+          stored.rows().forEach(response::put);
           if (stored.next() != null) {
-            answer.put("after", stored.next().text());
+            response.put("after", stored.next().text());
           }
         }
-        case "admit" -> answer.put("lost", !move.admit());
+        case "admit" -> response.put("lost", !move.admit());
         case "reopen" -> move.reopen();
         case "release" -> move.release();
         case "discard" -> move.discard();
@@ -133,7 +134,7 @@ public final class MoveRoutes {
       }
     }
     // The server sends this answer behind the handler, when the tenant is free for the next step.
-    ctx.contentType("application/json").result(Json.bytes(answer));
+    ctx.contentType("application/json").result(Json.bytes(response));
   }
 
   private static long sinceMicros(Context ctx) {

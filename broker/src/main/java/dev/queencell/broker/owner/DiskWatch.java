@@ -101,11 +101,15 @@ public final class DiskWatch implements AutoCloseable {
     }
     long free = folder == null ? Math.max(0, size - disk.databaseBytes()) : folder.getUsableSpace();
     // A released reserve is no room for growth.
-    long room = free + disk.reserve.heldBytes() - Reserve.BYTES;
+    long available = free + disk.reserve.heldBytes() - Reserve.BYTES;
     var marks = WaterMarks.of(size);
-    int passed = marks.passed(room, disk.level().marksPassed());
+    int passed = marks.passed(available, disk.level().marksPassed());
     disk.measured(
-        new Level(Math.max(0, room), size, passed, passed == 1 ? refused(marks, room) : Set.of()));
+        new Level(
+            Math.max(0, available),
+            size,
+            passed,
+            passed == 1 ? refused(marks, available) : Set.of()));
     if (passed == 2) {
       disk.reserve.release();
     } else if (--looksUntilFit < 0 && uses().isPresent()) {
@@ -114,8 +118,8 @@ public final class DiskWatch implements AutoCloseable {
     }
   }
 
-  private Set<UUID> refused(WaterMarks marks, long room) {
-    return uses().map(uses -> marks.refused(room, uses)).orElse(disk.level().refused());
+  private Set<UUID> refused(WaterMarks marks, long available) {
+    return uses().map(uses -> marks.refused(available, uses)).orElse(disk.level().refused());
   }
 
   /** Measures what the tenants store; empty while this broker can't tell. */

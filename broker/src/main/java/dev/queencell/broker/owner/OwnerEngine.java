@@ -67,7 +67,7 @@ public final class OwnerEngine extends EngineCalls {
   }
 
   @Override
-  public boolean databaseAnswers() {
+  public boolean databaseResponds() {
     if (role() == Role.LOADING && primary().unreachable() != null) {
       // The owner's loop is searching; a probe need not wait for a silent host too.
       return false;

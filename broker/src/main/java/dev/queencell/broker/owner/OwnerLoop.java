@@ -109,8 +109,8 @@ final class OwnerLoop implements Runnable {
         .completeOnTimeout(false, 2 * RENEW_INTERVAL_MS, TimeUnit.MILLISECONDS);
   }
 
-  private void roundTripEnded(boolean answered) {
-    roundTrip.getAndSet(new CompletableFuture<>()).complete(answered);
+  private void roundTripEnded(boolean responded) {
+    roundTrip.getAndSet(new CompletableFuture<>()).complete(responded);
   }
 
   /** Ends the term in order and gives the ownership up; the thread ends soon after. */

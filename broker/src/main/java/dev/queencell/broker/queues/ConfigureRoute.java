@@ -78,13 +78,13 @@ public record ConfigureRoute(Engine engine) {
     return new HttpProblem(403, text, "forbidden").because("missing_scope");
   }
 
-  private static Document withWarning(Document answer, ExpiringMessages expiring) {
+  private static Document withWarning(Document response, ExpiringMessages expiring) {
     if (expiring.equals(ExpiringMessages.NONE)) {
-      return answer;
+      return response;
     }
     var messages =
         expiring.count() + (expiring.count() == 1 ? " waiting message" : " waiting messages");
-    return answer
+    return response
         .put("expiringMessages", expiring.count())
         .put(
             "warning",

@@ -46,8 +46,8 @@ public record QueueRemovals(
     }
     // A name that can't exist is missing like any other.
     boolean existed = Names.textProblemOf(queue) == null && engine.deleteQueue(tenant, queue);
-    var answer = Document.of("deleted", existed).put("queue", queue).put("existed", existed);
-    return existed ? answer : answer.put("message", "Queue not found, nothing was deleted");
+    var response = Document.of("deleted", existed).put("queue", queue).put("existed", existed);
+    return existed ? response : response.put("message", "Queue not found, nothing was deleted");
   }
 
   private Document purgeByBody(ApiRequest request) {

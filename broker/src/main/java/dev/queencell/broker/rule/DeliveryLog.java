@@ -47,16 +47,16 @@ public final class DeliveryLog {
   }
 
   /** How many more deliveries the limit allows now. */
-  public int room(long nowMicros, int limit, long windowMicros) {
-    long room = limit;
+  public int available(long nowMicros, int limit, long windowMicros) {
+    long available = limit;
     for (int at = firstIn(nowMicros, windowMicros); at < entries.length; at += 2) {
-      room -= entries[at + 1];
+      available -= entries[at + 1];
     }
-    return (int) Math.max(0, room);
+    return (int) Math.max(0, available);
   }
 
   /** From when on the limit allows a delivery. */
-  public long nextRoomMicros(int limit, long windowMicros) {
+  public long nextCapacityMicros(int limit, long windowMicros) {
     long counted = 0;
     for (int at = entries.length - 2; at >= 0; at -= 2) {
       counted += entries[at + 1];

@@ -55,7 +55,7 @@ public final class PushHolds {
     }
 
     /** Charges the messages of an answer, unless the queue is ahead of its rate. */
-    boolean tryAnswer(int messages) {
+    boolean tryRespond(int messages) {
       boolean isWithinRate = pace.available(nowNanos) > 0;
       if (isWithinRate) {
         pace.take(messages, nowNanos);
@@ -113,7 +113,7 @@ public final class PushHolds {
       if (slowed == null) {
         return null;
       }
-      if (slowed.held.isEmpty() && slowed.tryAnswer(messages)) {
+      if (slowed.held.isEmpty() && slowed.tryRespond(messages)) {
         return null;
       }
       long cost = heapBytes + REQUEST_BYTES;
@@ -173,7 +173,7 @@ public final class PushHolds {
     for (var slowed : queues.values()) {
       slowed.nowNanos += Math.max(0, nanoTime - slowed.nowNanos);
       while (!slowed.held.isEmpty()
-          && (slowed.tryAnswer(slowed.held.element().messages)
+          && (slowed.tryRespond(slowed.held.element().messages)
               || nanoTime - slowed.held.element().untilNanos >= 0)) {
         turns.add(takeOldest(slowed).turn);
       }

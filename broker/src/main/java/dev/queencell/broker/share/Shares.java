@@ -9,12 +9,12 @@ import java.util.function.LongSupplier;
 /** What the tenants of one broker share. Outlives terms, as answers under way do. Thread-safe. */
 public final class Shares {
   /** The default budget of answers. */
-  public static final long ANSWER_BYTES = HeapPlan.ofThisProcess().wholeBytes(Part.ANSWERS);
+  public static final long RESPONSE_BYTES = HeapPlan.ofThisProcess().wholeBytes(Part.ANSWERS);
 
   /** A large answer of which its client takes nothing for so long is cut. */
   public static final long STALL_MS_MAX = 30_000;
 
-  private static final long ROOM_WAIT_MS_MAX = 5_000;
+  private static final long CAPACITY_WAIT_MS_MAX = 5_000;
   private static final int READ_SESSIONS = 4;
   private static final int LISTINGS = 32;
   private static final int LISTINGS_OF_ONE = 2;
@@ -22,7 +22,7 @@ public final class Shares {
   public final HeapPlan heap;
 
   /** Answers from their first read until their client has taken them. */
-  public final TenantShares answers;
+  public final TenantShares responses;
 
   public final WorkPace pace;
 
@@ -41,20 +41,20 @@ public final class Shares {
 
   private volatile long ledgerBytes;
 
-  public Shares(long answerBytes) {
-    this(HeapPlan.ofThisProcess(), answerBytes, System::nanoTime);
+  public Shares(long responseBytes) {
+    this(HeapPlan.ofThisProcess(), responseBytes, System::nanoTime);
   }
 
   /** Shares of another heap, which measure long work by another clock. */
-  public Shares(HeapPlan heap, long answerBytes, LongSupplier nanoTime) {
+  public Shares(HeapPlan heap, long responseBytes, LongSupplier nanoTime) {
     this.heap = heap;
     pushHolds = new PushHolds(budget(Part.HELD_PUSHES));
     pace = new WorkPace(Runtime.getRuntime().availableProcessors(), nanoTime);
     sessions = new Permits(READ_SESSIONS, READ_SESSIONS - 1, pace);
     listings = new Permits(LISTINGS, LISTINGS_OF_ONE, pace);
-    answers =
+    responses =
         new TenantShares(
-            budget(Part.ANSWERS, answerBytes), "too many large responses are in flight");
+            budget(Part.ANSWERS, responseBytes), "too many large responses are in flight");
   }
 
   /** Tells the present size of a part of the heap. */
@@ -79,6 +79,8 @@ public final class Shares {
    * @throws HttpProblem 429 when no room for {@code bytesMin} comes in time
    */
   public TenantShares.Share reserve(UUID tenant, long bytesMin, long bytesMax) {
-    return answers.await(tenant, bytesMin, bytesMax, ROOM_WAIT_MS_MAX).orElseThrow(answers::noRoom);
+    return responses
+        .await(tenant, bytesMin, bytesMax, CAPACITY_WAIT_MS_MAX)
+        .orElseThrow(responses::noCapacity);
   }
 }

@@ -30,11 +30,12 @@ public final class TenantShares {
   private static final int PARTS = 4;
 
   private final Budget<UUID> budget;
-  private final FairQueue<UUID, RoomRequest> waiting = new FairQueue<>(RoomRequest::tenant);
+  private final FairQueue<UUID, CapacityRequest> waiting = new FairQueue<>(CapacityRequest::tenant);
   private final String refusal;
   private long refusals;
 
-  private record RoomRequest(Share share, long bytesMin, long bytesMax, CountDownLatch granted) {
+  private record CapacityRequest(
+      Share share, long bytesMin, long bytesMax, CountDownLatch granted) {
     UUID tenant() {
       return share.tenant;
     }
@@ -79,8 +80,8 @@ public final class TenantShares {
     /** Takes more, if the tenant has room for it; else returns the 429 to answer with. */
     public synchronized Optional<HttpProblem> growTo(long wantedBytes) {
       synchronized (TenantShares.this) {
-        if (wantedBytes - bytes > Math.max(SMALL_BYTES, budget.room(tenant))) {
-          return Optional.of(noRoom());
+        if (wantedBytes - bytes > Math.max(SMALL_BYTES, budget.available(tenant))) {
+          return Optional.of(noCapacity());
         }
         resize(Math.max(bytes, wantedBytes));
         return Optional.empty();
@@ -105,12 +106,12 @@ public final class TenantShares {
    * @throws HttpProblem 429 when the tenant has no room for {@code bytesMin}
    */
   public Share take(UUID tenant, long bytesMin, long bytesMax) {
-    return await(tenant, bytesMin, bytesMax, 0).orElseThrow(this::noRoom);
+    return await(tenant, bytesMin, bytesMax, 0).orElseThrow(this::noCapacity);
   }
 
   /** The same with a wait for room, behind the tenant's earlier requests; empty after the wait. */
   public Optional<Share> await(UUID tenant, long bytesMin, long bytesMax, long waitMsMax) {
-    var waiter = new RoomRequest(new Share(tenant), bytesMin, bytesMax, new CountDownLatch(1));
+    var waiter = new CapacityRequest(new Share(tenant), bytesMin, bytesMax, new CountDownLatch(1));
     synchronized (this) {
       waiting.add(waiter);
       grant();
@@ -122,7 +123,7 @@ public final class TenantShares {
     return leave(waiter);
   }
 
-  private synchronized Optional<Share> leave(RoomRequest waiter) {
+  private synchronized Optional<Share> leave(CapacityRequest waiter) {
     if (waiter.granted.getCount() == 0) {
       return Optional.of(waiter.share);
     }
@@ -135,14 +136,14 @@ public final class TenantShares {
   private void grant() {
     for (var next = pollWaiter(); next != null; next = pollWaiter()) {
       next.share.bytes =
-          Math.clamp(budget.room(next.tenant()) / PARTS, next.bytesMin, next.bytesMax);
+          Math.clamp(budget.available(next.tenant()) / PARTS, next.bytesMin, next.bytesMax);
       budget.take(next.tenant(), next.share.bytes);
       next.granted.countDown();
     }
   }
 
   /** Tenants that hold nothing come first; while one of them waits, no other tenant gets more. */
-  private RoomRequest pollWaiter() {
+  private CapacityRequest pollWaiter() {
     if (waiting.isEmpty()) {
       return null;
     }
@@ -154,7 +155,7 @@ public final class TenantShares {
                 && budget.allows(waiter.tenant(), Math.min(waiter.bytesMin, budget.capacity())));
   }
 
-  private boolean isNewcomer(RoomRequest waiter) {
+  private boolean isNewcomer(CapacityRequest waiter) {
     return budget.held(waiter.tenant()) == 0;
   }
 
@@ -164,9 +165,9 @@ public final class TenantShares {
    * others have used up, until it is overdrawn by half.
    */
   public synchronized long allowance(UUID tenant) {
-    long room = budget.room(tenant);
-    if (room > 0) {
-      return Math.max(room / PARTS, Math.min(room, PART_BYTES_MIN));
+    long available = budget.available(tenant);
+    if (available > 0) {
+      return Math.max(available / PARTS, Math.min(available, PART_BYTES_MIN));
     }
     return budget.held(tenant) == 0 && budget.free() > -budget.capacity() / 2 ? SMALL_BYTES : 0;
   }
@@ -181,7 +182,7 @@ public final class TenantShares {
   }
 
   /** The 429 for a tenant without room; counts it. */
-  public synchronized HttpProblem noRoom() {
+  public synchronized HttpProblem noCapacity() {
     refusals++;
     return new HttpProblem(429, refusal, "rate_limited", 1);
   }

@@ -1,7 +1,7 @@
 package dev.queencell.broker.spool;
 
-import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import java.util.List;
@@ -37,7 +37,7 @@ record EngineOrOwner(Engine engine, OwnerClient owner, BooleanSupplier paused)
     }
     try {
       var outcomes = engine.startPush(tenant, items);
-      return () -> Answers.await(outcomes);
+      return () -> EngineResults.await(outcomes);
     } catch (RuntimeException e) {
       return () -> {
         throw e;

@@ -121,16 +121,16 @@ public final class OwnerClient implements AutoCloseable {
     return client.start(request);
   }
 
-  private static List<PushOutcome> outcomes(List<PushItem> items, JsonNode answer) {
+  private static List<PushOutcome> outcomes(List<PushItem> items, JsonNode response) {
     var outcomes = new ArrayList<PushOutcome>();
     for (int i = 0; i < items.size(); i++) {
       var id = items.get(i).transactionId();
-      var row = answer.get(i);
+      var row = response.get(i);
       var status = row == null ? "" : row.path("status").asString("");
       outcomes.add(
           switch (status) {
             case "queued", "duplicate" -> new PushOutcome(Status.QUEUED, items.get(i).id(), id);
-            default -> PushOutcome.failed(id, failure(answer.path(i)));
+            default -> PushOutcome.failed(id, failure(response.path(i)));
           });
     }
     return outcomes;

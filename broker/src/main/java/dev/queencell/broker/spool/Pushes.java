@@ -1,8 +1,8 @@
 package dev.queencell.broker.spool;
 
-import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PushItem;
@@ -160,7 +160,7 @@ public final class Pushes implements AutoCloseable {
             : destinations.with(tenant, Destination.of(items));
     try {
       if (!all.isEmpty()) {
-        Answers.await(
+        EngineResults.await(
             engine.startCapCheck(tenant, all, caps),
             CAP_CHECK_NANOS_MAX,
             () -> new EngineUnavailableException("the database does not respond", null));

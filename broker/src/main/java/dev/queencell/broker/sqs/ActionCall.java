@@ -9,7 +9,7 @@ import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One call of an action: whose it is, what the proxy has said about it, how queues are named to its
  * client, and its answer or refusal in its protocol. Holds neither body nor parameters, so a
- * receive that waits keeps none of them. Used by the thread of its {@link Exchange}.
+ * receive that waits keeps none of them. Used by the thread of its {@link BrokerExchange}.
  */
 final class ActionCall {
   /** The account in every URL and ARN. A tenant is told by its key, never by the account. */
@@ -36,7 +36,7 @@ final class ActionCall {
       Pattern.compile("Credential=[^/]*/\\d{8}/([\\w-]{1,64})/");
   private static final int RESULT_BYTES = 512;
 
-  final Exchange exchange;
+  final BrokerExchange exchange;
   final SqsProtocol protocol;
 
   /** Known once the request has been admitted. */
@@ -49,7 +49,7 @@ final class ActionCall {
   private final String path;
   private final String requestId = SqsProtocol.requestId();
 
-  ActionCall(Exchange exchange, String path, Engine engine) {
+  ActionCall(BrokerExchange exchange, String path, Engine engine) {
     this.exchange = exchange;
     this.protocol = SqsProtocol.of(exchange::header);
     this.path = path;
@@ -124,7 +124,7 @@ final class ActionCall {
   /** Tells the proxy how many messages to meter. */
   void count(long messages) {
     if (messages > 0) {
-      exchange.answerHeader(SqsHeaders.MESSAGES, Long.toString(messages));
+      exchange.responseHeader(SqsHeaders.MESSAGES, Long.toString(messages));
     }
   }
 
@@ -143,21 +143,21 @@ final class ActionCall {
         : new XmlResult(action, requestId, capacityBytes);
   }
 
-  void answer(Result result) {
+  void respond(Result result) {
     var body = finish(result);
-    exchange.send(body.array(), body.length(), newAnswerShare(), () -> {});
+    exchange.send(body.array(), body.length(), newResponseShare(), () -> {});
   }
 
   /** A share of the tenant's memory for answers, without bytes yet. */
-  Share newAnswerShare() {
-    return engine.shares().answers.open(tenant);
+  Share newResponseShare() {
+    return engine.shares().responses.open(tenant);
   }
 
   /** Sets the header fields of a successful answer, and returns its body. */
   Slice finish(Result result) {
     var body = result.end();
-    exchange.answerHeader("Content-Type", protocol.contentType());
-    exchange.answerHeader(SqsHeaders.REQUEST_ID, requestId);
+    exchange.responseHeader("Content-Type", protocol.contentType());
+    exchange.responseHeader(SqsHeaders.REQUEST_ID, requestId);
     return body;
   }
 
@@ -168,7 +168,7 @@ final class ActionCall {
   }
 
   static boolean isTemporary(RuntimeException failure) {
-    return (failure instanceof EngineUnavailableException e && !e.isForRoom())
+    return (failure instanceof EngineUnavailableException e && !e.isForCapacity())
         || (failure instanceof HttpProblem problem
             && (problem.status() == 429 || problem.status() == 503));
   }
@@ -187,7 +187,7 @@ final class ActionCall {
         switch (failure) {
           case SqsException own -> own;
           case HttpProblem problem when "storage_quota_exceeded".equals(problem.code()) -> {
-            exchange.answerHeader(SqsHeaders.LIMIT, "storage");
+            exchange.responseHeader(SqsHeaders.LIMIT, "storage");
             yield SqsError.OVER_LIMIT.because(problem.getMessage());
           }
           case HttpProblem problem -> errorOf(problem.status()).because(problem.getMessage());
@@ -198,7 +198,7 @@ final class ActionCall {
                 "Internal error; the broker's log has the cause.");
           }
         };
-    refusal.headers(protocol, requestId, exchange::answerHeader);
+    refusal.headers(protocol, requestId, exchange::responseHeader);
     var body = refusal.body(protocol, requestId);
     exchange.send(refusal.error().status(), body, body.length);
   }

@@ -60,20 +60,20 @@ public final class Actions implements AutoCloseable {
           onQueue(call, parameters, queue -> receipts.delete(call, queue, parameters));
       case CHANGE_MESSAGE_VISIBILITY, CHANGE_MESSAGE_VISIBILITY_BATCH ->
           onQueue(call, parameters, queue -> receipts.changeVisibility(call, queue, parameters));
-      case CREATE_QUEUE -> call.answer(queues.create(call, parameters));
-      case GET_QUEUE_URL -> call.answer(queues.url(call, parameters));
-      case LIST_QUEUES -> call.answer(queues.list(call, parameters));
-      case LIST_DEAD_LETTER_SOURCE_QUEUES -> call.answer(queues.listSources(call, parameters));
-      case GET_QUEUE_ATTRIBUTES -> call.answer(queues.attributes(call, parameters));
-      case SET_QUEUE_ATTRIBUTES -> call.answer(queues.setAttributes(call, parameters));
-      case LIST_QUEUE_TAGS -> call.answer(queues.tags(call, parameters));
-      case TAG_QUEUE -> call.answer(queues.tag(call, parameters));
-      case UNTAG_QUEUE -> call.answer(queues.untag(call, parameters));
-      case PURGE_QUEUE -> call.answer(queues.purge(call, parameters));
-      case DELETE_QUEUE -> call.answer(queues.delete(call, parameters));
-      case START_MESSAGE_MOVE_TASK -> call.answer(moves.start(call, parameters));
-      case LIST_MESSAGE_MOVE_TASKS -> call.answer(moves.list(call, parameters));
-      case CANCEL_MESSAGE_MOVE_TASK -> call.answer(moves.cancel(call, parameters));
+      case CREATE_QUEUE -> call.respond(queues.create(call, parameters));
+      case GET_QUEUE_URL -> call.respond(queues.url(call, parameters));
+      case LIST_QUEUES -> call.respond(queues.list(call, parameters));
+      case LIST_DEAD_LETTER_SOURCE_QUEUES -> call.respond(queues.listSources(call, parameters));
+      case GET_QUEUE_ATTRIBUTES -> call.respond(queues.attributes(call, parameters));
+      case SET_QUEUE_ATTRIBUTES -> call.respond(queues.setAttributes(call, parameters));
+      case LIST_QUEUE_TAGS -> call.respond(queues.tags(call, parameters));
+      case TAG_QUEUE -> call.respond(queues.tag(call, parameters));
+      case UNTAG_QUEUE -> call.respond(queues.untag(call, parameters));
+      case PURGE_QUEUE -> call.respond(queues.purge(call, parameters));
+      case DELETE_QUEUE -> call.respond(queues.delete(call, parameters));
+      case START_MESSAGE_MOVE_TASK -> call.respond(moves.start(call, parameters));
+      case LIST_MESSAGE_MOVE_TASKS -> call.respond(moves.list(call, parameters));
+      case CANCEL_MESSAGE_MOVE_TASK -> call.respond(moves.cancel(call, parameters));
       case ADD_PERMISSION, REMOVE_PERMISSION ->
           throw UNSUPPORTED_OPERATION.because(
               call.action.wireName() + " is not supported: the scopes of an API key grant access.");

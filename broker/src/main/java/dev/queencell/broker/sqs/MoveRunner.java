@@ -1,8 +1,8 @@
 package dev.queencell.broker.sqs;
 
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
@@ -130,8 +130,8 @@ final class MoveRunner implements AutoCloseable {
             PopRequest.ofMessages(
                 source.tenant(), source.name(), batch, 0, null, Caller.UNKNOWN, terms));
     boolean movedAll = false;
-    try (var share = engine.shares().answers.open(source.tenant())) {
-      var popped = Answers.await(ticket.result());
+    try (var share = engine.shares().responses.open(source.tenant())) {
+      var popped = EngineResults.await(ticket.result());
       share.resize(popped.sharedBytes());
       if (popped.claims().isEmpty()) {
         return isDrained(source, run) && complete(source, task);

@@ -7,7 +7,7 @@ import static dev.queencell.api.sqs.SqsError.INVALID_PARAMETER_VALUE;
 import dev.queencell.api.sqs.SqsException;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
@@ -186,7 +186,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   }
 
   private void checkTarget(ActionCall call, String source, Redrive redrive) {
-    var target = Answers.await(calls.find(call.tenant, redrive.target())).orElse(null);
+    var target = EngineResults.await(calls.find(call.tenant, redrive.target())).orElse(null);
     String problem = null;
     if (target == null) {
       problem = "does not exist";

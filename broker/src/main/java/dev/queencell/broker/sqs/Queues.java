@@ -8,7 +8,7 @@ import static dev.queencell.api.sqs.SqsError.QUEUE_NAME_EXISTS;
 import static dev.queencell.api.sqs.SqsError.REQUEST_THROTTLED;
 
 import dev.queencell.api.sqs.SqsHeaders;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Change;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
@@ -63,7 +63,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
           throw QUEUE_DELETED_RECENTLY.because(
               "The queue '" + name + "' was deleted within the last 60 seconds.");
       case TOO_MANY_QUEUES -> {
-        call.exchange.answerHeader(SqsHeaders.LIMIT, "queues");
+        call.exchange.responseHeader(SqsHeaders.LIMIT, "queues");
         throw OVER_LIMIT.because("The plan allows %d queues (max_queues).".formatted(queuesMax));
       }
     }
@@ -240,7 +240,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     var queue = existing(call, call.queueName(parameters));
     schedules.cancelAll(queue.tenant(), queue.name());
     calls.delete(queue);
-    call.exchange.answerHeader(SqsHeaders.DELETED, queue.name());
+    call.exchange.responseHeader(SqsHeaders.DELETED, queue.name());
     return call.result();
   }
 
@@ -260,7 +260,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   }
 
   Optional<SqsQueue> find(ActionCall call, String name) {
-    return Answers.await(calls.find(call.tenant, name));
+    return EngineResults.await(calls.find(call.tenant, name));
   }
 
   private SqsQueue existing(ActionCall call, String name) {

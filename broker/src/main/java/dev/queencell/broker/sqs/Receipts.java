@@ -69,7 +69,7 @@ record Receipts(SqsCalls calls) {
     var batch = Batch.read(call.action, entries, entry -> handle(queue, entry));
     call.then(
         calls.complete(queue, batch.map(handle -> handle)),
-        outcomes -> answer(call, queue, batch, outcomes));
+        outcomes -> respond(call, queue, batch, outcomes));
   }
 
   void changeVisibility(ActionCall call, SqsQueue queue, Parameters parameters) {
@@ -77,7 +77,7 @@ record Receipts(SqsCalls calls) {
     var batch = Batch.read(call.action, entries, entry -> hiding(queue, entry));
     call.then(
         calls.hide(queue, batch.map(hiding -> hiding), Attribute.VISIBILITY_TIMEOUT.max),
-        outcomes -> answer(call, queue, batch, outcomes));
+        outcomes -> respond(call, queue, batch, outcomes));
   }
 
   private static Handle handle(SqsQueue queue, Parameters entry) {
@@ -93,12 +93,12 @@ record Receipts(SqsCalls calls) {
     return new VisibilityChange(handle(queue, entry), seconds);
   }
 
-  private static void answer(
+  private static void respond(
       ActionCall call, SqsQueue queue, Batch<?> batch, List<HandleOutcome> outcomes) {
     if (outcomes.contains(HandleOutcome.NO_QUEUE)) {
       throw ActionCall.noSuchQueue(queue.name());
     }
-    call.answer(
+    call.respond(
         batch.write(call.result(), outcomes, one -> refusal(call, queue, one), (_, _) -> {}));
   }
 

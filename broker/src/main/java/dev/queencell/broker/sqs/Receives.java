@@ -122,7 +122,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
           .then(
               value -> {
                 if (value == null) {
-                  answerNothing();
+                  respondWithoutMessages();
                 } else {
                   step.accept(value);
                 }
@@ -153,7 +153,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
       // The lease id derives from the attempt id, so an attempt needs no state of its own.
       var attempt = queueName + " " + attemptId;
       var attemptLease = UUID.nameUUIDFromBytes(attempt.getBytes(StandardCharsets.UTF_8));
-      var share = call.newAnswerShare();
+      var share = call.newResponseShare();
       call.exchange.then(
           calls.repeat(queue, attemptLease, leaseSeconds(queue), ATTEMPT_SECONDS, share),
           repeated -> {
@@ -214,7 +214,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
      */
     private void deliver(SqsQueue queue, PopResult popped, Consumer<Slice> send, Runnable giveUp) {
       if (popped == null) {
-        answerNothing();
+        respondWithoutMessages();
         return;
       }
       var region = call.region();
@@ -248,14 +248,14 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
       return new Written(result, messages.size());
     }
 
-    private void answerNothing() {
+    private void respondWithoutMessages() {
       forbidCaching();
-      call.answer(call.result());
+      call.respond(call.result());
     }
 
     /** An HTTP cache must not deliver a receive's messages again. */
     private void forbidCaching() {
-      call.exchange.answerHeader("Cache-Control", "no-store");
+      call.exchange.responseHeader("Cache-Control", "no-store");
     }
 
     private void fail(RuntimeException failure) {

@@ -56,7 +56,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     int groupsMax = call.limit(SqsHeaders.MESSAGE_GROUPS_MAX);
     call.then(
         calls.send(queue, batch.map(Checked::send), groupsMax, call.exchange.caps()),
-        outcomes -> answer(call, queue, batch, outcomes));
+        outcomes -> respond(call, queue, batch, outcomes));
   }
 
   private static void requireSize(List<Parameters> entries) {
@@ -218,7 +218,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     return id;
   }
 
-  private static void answer(
+  private static void respond(
       ActionCall call, SqsQueue queue, Batch<Checked> batch, List<Sent> outcomes) {
     int stored = 0;
     for (var sent : outcomes) {
@@ -245,7 +245,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
           }
         });
     call.count(stored);
-    call.answer(result);
+    call.respond(result);
   }
 
   private static SqsException refusal(ActionCall call, SqsQueue queue, Obstacle obstacle) {
@@ -258,7 +258,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
               "The queue is encrypted, and the broker has no encryption key.");
       case TOO_MANY_GROUPS -> {
         if (!Batch.isBatch(call.action)) {
-          call.exchange.answerHeader(SqsHeaders.LIMIT, "message_groups");
+          call.exchange.responseHeader(SqsHeaders.LIMIT, "message_groups");
         }
         yield OVER_LIMIT.because(
             "The plan allows %d message groups in all FIFO queues (max_message_groups)."

@@ -19,7 +19,7 @@ import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.AccessGate;
 import dev.queencell.broker.http.BodyBudget;
-import dev.queencell.broker.http.Exchange;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.Routing;
@@ -130,7 +130,7 @@ public record SqsFront(
         });
   }
 
-  private void beginOnThread(Context ctx, Exchange exchange) {
+  private void beginOnThread(Context ctx, BrokerExchange exchange) {
     var call = new ActionCall(exchange, ctx.req().getRequestURI(), engine);
     try {
       call.action = actionInHeaders(call);

@@ -61,10 +61,10 @@ public record WaterMarks(long firstBytes, long secondBytes) {
    * tenants that store at least half as much as the largest holder.
    */
   Set<UUID> largestHolders(long freeBytes, Map<UUID, Long> storedBytes) {
-    long room = Math.min(freeBytes, firstBytes) - secondBytes;
+    long available = Math.min(freeBytes, firstBytes) - secondBytes;
     long largest = storedBytes.values().stream().max(Long::compare).orElse(0L);
-    double wayLeft = (double) room / (firstBytes - secondBytes);
-    double bound = Math.max(wayLeft * largest, (double) room / SMALL_HOLDER_DIVISOR);
+    double wayLeft = (double) available / (firstBytes - secondBytes);
+    double bound = Math.max(wayLeft * largest, (double) available / SMALL_HOLDER_DIVISOR);
     return storedBytes.keySet().stream()
         .filter(tenant -> storedBytes.get(tenant) >= bound)
         .collect(Collectors.toUnmodifiableSet());

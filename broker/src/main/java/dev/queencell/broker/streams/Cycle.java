@@ -112,7 +112,7 @@ final class Cycle implements TransactionParticipant {
     if (error != null || misuse != null) {
       return false;
     }
-    context.requireRoom(List.of(), body.pushes());
+    context.requireCapacity(List.of(), body.pushes());
     return true;
   }
 

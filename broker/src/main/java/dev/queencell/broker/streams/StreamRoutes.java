@@ -4,13 +4,13 @@ import dev.queencell.api.route.KnownInputs;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Range;
-import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.http.Meters;
 import dev.queencell.broker.http.MissingFeatures;
+import dev.queencell.broker.http.Responses;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
 import dev.queencell.broker.share.Shares;
@@ -33,7 +33,8 @@ public final class StreamRoutes {
   /** A read of state has no pages: a larger answer is refused, never cut. */
   private static final int STATE_ROWS_MAX = 50_000;
 
-  private static final long STATE_BYTES_MAX = Math.min(16L * 1024 * 1024, Shares.ANSWER_BYTES / 4);
+  private static final long STATE_BYTES_MAX =
+      Math.min(16L * 1024 * 1024, Shares.RESPONSE_BYTES / 4);
 
   private final WriterCalls calls;
   private final EntryStore store;
@@ -76,8 +77,9 @@ public final class StreamRoutes {
           throw e;
         }
         e.headers(ctx.res()::setHeader);
-        var answer = Json.readObject(e.body()).put("success", false);
-        Answer.send(ctx, e.status(), e.status() == 403 ? answer.put("denied", true) : answer);
+        var response = Json.readObject(e.body()).put("success", false);
+        Responses.send(
+            ctx, e.status(), e.status() == 403 ? response.put("denied", true) : response);
       }
     };
   }
@@ -100,9 +102,9 @@ public final class StreamRoutes {
     var share = request.hold(store.share(address.tenant(), true));
     var page = store.page(range, STATE_ROWS_MAX, true, share.bytes());
     if (page.truncated()) {
-      var noRoom = share.growTo(STATE_BYTES_MAX);
-      if (noRoom.isPresent()) {
-        throw noRoom.get();
+      var noCapacity = share.growTo(STATE_BYTES_MAX);
+      if (noCapacity.isPresent()) {
+        throw noCapacity.get();
       }
       page = store.page(range, STATE_ROWS_MAX, true, STATE_BYTES_MAX);
     }

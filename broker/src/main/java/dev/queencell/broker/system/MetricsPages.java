@@ -1,9 +1,9 @@
 package dev.queencell.broker.system;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.Metering.TenantCounts;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.ProcessUse;
 import dev.queencell.broker.http.BodyBudget;
 import dev.queencell.broker.http.HttpCounters;
@@ -84,13 +84,13 @@ public final class MetricsPages {
     clusterMeters();
     engineMeters();
     gateMeters(pushes, maintenance);
-    workMeters();
+    commandMeters();
     diskMeters();
     meters.counter(
         "queencell.jvm.allocated.bytes", "Heap bytes allocated", JvmAllocation::totalBytes);
     meters.counter("queencell.http.request.body.bytes", "Request bytes read", bodies::bytesRead);
     meters.counter(
-        "queencell.http.pop.answer.bytes", "Bytes of pop responses", http.popAnswerBytes::sum);
+        "queencell.http.pop.answer.bytes", "Bytes of pop responses", http.popResponseBytes::sum);
     meters.counter(
         "queencell.http.pops.abandoned", "Pops whose client disconnected", http.popsAbandoned::sum);
     meters.counter(
@@ -280,42 +280,42 @@ public final class MetricsPages {
   }
 
   /** The meters of the writer's inbox, of the requests in each commit, and of autopilot. */
-  private void workMeters() {
+  private void commandMeters() {
     var metering = engine.metering();
-    for (var kind : WorkKind.values()) {
+    for (var kind : CommandKind.values()) {
       var name = kind.name().toLowerCase(Locale.ROOT);
-      DoubleSupplier waiting = () -> metering.works(kind).waiting();
+      DoubleSupplier waiting = () -> metering.commands(kind).waiting();
       meters.gauge(
           "queen.admission.waiting", "Commands waiting for the writer", waiting, "lane", name);
       meters.counter(
           "queen.admission.admitted",
           "Commands admitted to the writer",
-          () -> engine.metering().works(kind).admitted(),
+          () -> engine.metering().commands(kind).admitted(),
           "lane",
           name);
       meters.counter(
           "queen.admission.wait.seconds",
           "Time that commands waited for the writer",
-          () -> engine.metering().works(kind).waitNanos() / NANOS_PER_SECOND,
+          () -> engine.metering().commands(kind).waitNanos() / NANOS_PER_SECOND,
           "lane",
           name);
-      if (kind != WorkKind.MAINT) {
+      if (kind != CommandKind.MAINT) {
         meters.counter(
             "queen.batch.commits",
             "Commits that included this operation",
-            () -> engine.metering().works(kind).commits(),
+            () -> engine.metering().commands(kind).commits(),
             "op",
             name);
         meters.counter(
             "queen.batch.requests",
             "Requests in commits, by operation",
-            () -> engine.metering().works(kind).requests(),
+            () -> engine.metering().commands(kind).requests(),
             "op",
             name);
         meters.counter(
             "queen.batch.messages",
             "Messages in commits, by operation",
-            () -> engine.metering().works(kind).messages(),
+            () -> engine.metering().commands(kind).messages(),
             "op",
             name);
       }

@@ -5,10 +5,10 @@ import dev.queencell.api.json.JsonGrammar;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Limits;
-import dev.queencell.broker.http.Answer;
 import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.Responses;
 import dev.queencell.broker.http.Uuids;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
@@ -26,7 +26,8 @@ public record StatusRoutes(
   public void register(RoutesConfig routes) {
     routes.get("/health", this::health);
     routes.get(
-        "/live", ctx -> Answer.send(ctx, 200, warmUp.addTo(Json.object().put("status", "live"))));
+        "/live",
+        ctx -> Responses.send(ctx, 200, warmUp.addTo(Json.object().put("status", "live"))));
     routes.get("/ready", this::ready);
     routes.get("/status", this::status);
     routes.get("/metrics", this::json);
@@ -36,10 +37,10 @@ public record StatusRoutes(
   /** A broker is healthy when it can serve or stand by, and not while it loads. */
   private void health(Context ctx) throws IOException {
     var tenant = ctx.header(InternalHeader.TENANT.field);
-    boolean connected = databaseAnswers(tenant == null ? null : Uuids.parse(tenant));
+    boolean connected = databaseResponds(tenant == null ? null : Uuids.parse(tenant));
     var role = engine.role();
     boolean ready = connected && role != Engine.Role.LOADING;
-    var answer =
+    var response =
         Json.object()
             .put("status", ready ? "healthy" : "unhealthy")
             .put("database", connected ? "connected" : "disconnected")
@@ -48,25 +49,25 @@ public record StatusRoutes(
             .put("role", role.word());
     // The proxy passes this route on to tenants, who must not learn internal addresses.
     if (tenant == null) {
-      answer.put("findsRepeatedPushes", true);
-      engine.primary().addTo(answer);
-      answer.set("clock", new ClockStatus(engine).json());
+      response.put("findsRepeatedPushes", true);
+      engine.primary().addTo(response);
+      response.set("clock", new ClockStatus(engine).json());
       int marks = engine.disk().marksPassed();
       if (marks > 0) {
-        answer.put("disk", marks == 1 ? "nearly full" : "full");
+        response.put("disk", marks == 1 ? "nearly full" : "full");
       }
     }
-    Answer.send(ctx, ready ? 200 : 503, answer);
+    Responses.send(ctx, ready ? 200 : 503, response);
   }
 
   /** The probe opens a database session, so a tenant's probe takes a turn, as its lists do. */
-  private boolean databaseAnswers(UUID tenant) {
+  private boolean databaseResponds(UUID tenant) {
     if (tenant == null) {
-      return engine.databaseAnswers();
+      return engine.databaseResponds();
     }
     var turn = engine.shares().listings.take(tenant, ApiRoutes.LISTING_WAIT_MS_MAX);
     try {
-      return engine.databaseAnswers();
+      return engine.databaseResponds();
     } finally {
       turn.end();
     }
@@ -76,24 +77,25 @@ public record StatusRoutes(
   private void ready(Context ctx) throws IOException {
     var role = engine.role();
     boolean ready = role == Engine.Role.OWNER;
-    var answer = Json.object().put("status", ready ? "ready" : "unready").put("role", role.word());
-    Answer.send(ctx, ready ? 200 : 503, answer);
+    var response =
+        Json.object().put("status", ready ? "ready" : "unready").put("role", role.word());
+    Responses.send(ctx, ready ? 200 : 503, response);
   }
 
   private void status(Context ctx) throws IOException {
-    var answer =
+    var response =
         Json.object()
             .put("status", "ok")
             .put("engine", ENGINE)
             .put("version", build.version())
             .put("role", engine.role().word())
             .put("ownerUrl", engine.ownerUrl());
-    answer.set("limits", limits());
-    Answer.send(ctx, 200, answer);
+    response.set("limits", limits());
+    Responses.send(ctx, 200, response);
   }
 
   private void json(Context ctx) throws IOException {
-    Answer.send(ctx, 200, metrics.json(!"false".equals(Query.of(ctx).text("build"))));
+    Responses.send(ctx, 200, metrics.json(!"false".equals(Query.of(ctx).text("build"))));
   }
 
   private void prometheus(Context ctx) throws IOException {

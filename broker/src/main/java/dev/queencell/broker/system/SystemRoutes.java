@@ -79,7 +79,7 @@ public record SystemRoutes(
     var stats =
         Document.of("pendingCount", spool.pendingRecords())
             .put("failedCount", spool.failedFiles())
-            .put("dbHealthy", engine.databaseAnswers())
+            .put("dbHealthy", engine.databaseResponds())
             .put("failedFiles", failedFiles);
     return Document.of("maintenanceMode", maintenance.pushSwitch())
         .put("popMaintenanceMode", maintenance.popPaused())
@@ -140,7 +140,7 @@ public record SystemRoutes(
     return Document.of("pending", spool.pendingRecords())
         .put("deferred", deferred)
         .put("failed", spool.failedFiles())
-        .put("dbHealthy", engine.databaseAnswers())
+        .put("dbHealthy", engine.databaseResponds())
         .put("worker", 0)
         .put("bytes", spool.bytes())
         .put("failedBytes", spool.failedBytes())

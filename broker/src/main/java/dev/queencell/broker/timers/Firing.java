@@ -35,7 +35,7 @@ public final class Firing implements TransactionParticipant {
   private static final long RETRY_MICROS = 500_000;
 
   /** How long a timer waits when the ledger has no room for its queue or partition. */
-  private static final long ROOM_WAIT_MICROS = 10_000_000;
+  private static final long CAPACITY_WAIT_MICROS = 10_000_000;
 
   /** Unpacked payloads of one tenant in one commit; the other timers stay due. */
   private static final long BATCH_BYTES = 2L * 1024 * 1024;
@@ -169,9 +169,9 @@ public final class Firing implements TransactionParticipant {
 
   private void fire(ParticipantContext context, DueTimer due) {
     var key = due.entry().key();
-    if (!context.hasRoomFor(due.message())) {
+    if (!context.hasCapacityFor(due.message())) {
       // A microsecond apart, so that the timers keep their order.
-      long retryAt = context.nowMicros() + ROOM_WAIT_MICROS + postponed++;
+      long retryAt = context.nowMicros() + CAPACITY_WAIT_MICROS + postponed++;
       context.put(key, retryAt, due.entry().attributes(), due.entry().value());
       return;
     }
@@ -234,7 +234,7 @@ public final class Firing implements TransactionParticipant {
       return new Skipped(Skip.BLOCKED, "the cluster's status, quota or plan allows no pushes");
     } else if (context.isDiskFull()) {
       return new Skipped(Skip.BLOCKED, "the cell's disk is full");
-    } else if (!context.hasRoomFor(due.message())) {
+    } else if (!context.hasCapacityFor(due.message())) {
       return new Skipped(Skip.BLOCKED, "the broker has no memory for a new partition");
     } else if (due.problem(context) != null) {
       return new Skipped(Skip.FAILED, due.problem(context));

@@ -138,7 +138,7 @@ public final class TimerBatch implements TransactionParticipant {
           operations.stream()
               .filter(one -> one instanceof Put put && put.rule() != null)
               .map(one -> one.key().space());
-      context.requireRoom(queues.distinct().toList(), List.of());
+      context.requireCapacity(queues.distinct().toList(), List.of());
     }
     return refusal == null;
   }

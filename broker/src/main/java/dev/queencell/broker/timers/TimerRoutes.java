@@ -75,8 +75,8 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
         store
             .page(Range.of(key, "").only(List.of(key.key())), 1, true, EntryPage.BYTES_MAX)
             .entries();
-    var answer = Json.object().put("found", !found.isEmpty());
-    return found.isEmpty() ? answer : answer.setAll(document(found.getFirst()));
+    var response = Json.object().put("found", !found.isEmpty());
+    return found.isEmpty() ? response : response.setAll(document(found.getFirst()));
   }
 
   private ObjectNode document(Entry timer) {
@@ -117,9 +117,9 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   private ObjectNode partitions(ApiRequest request) {
     var queue = inPath(request).name("queue");
     var found = store.timerPartitions(request.tenant(), queue, PARTITIONS_MAX + 1);
-    var answer = Json.object();
-    found.stream().limit(PARTITIONS_MAX).forEach(answer.putArray("partitions")::add);
-    return answer.put("truncated", found.size() > PARTITIONS_MAX);
+    var response = Json.object();
+    found.stream().limit(PARTITIONS_MAX).forEach(response.putArray("partitions")::add);
+    return response.put("truncated", found.size() > PARTITIONS_MAX);
   }
 
   private ObjectNode nextDue(ApiRequest request, int limit) {

@@ -92,8 +92,8 @@ public final class Committer {
     parts.commit.closeContents();
     parts.directory.closePaging();
     parts.stage.await();
-    var carried = List.copyOf(parts.commit.answers);
-    parts.commit.answers.clear();
+    var carried = List.copyOf(parts.commit.responses);
+    parts.commit.responses.clear();
     var rows = parts.commit.rows();
     if (!rows.isEmpty()) {
       parts.clock.addRow(rows);
@@ -110,7 +110,7 @@ public final class Committer {
     } finally {
       if (!carried.isEmpty()) {
         parts.stage.whenDurable(
-            () -> parts.answering.accept(() -> carried.forEach(Command::answer)));
+            () -> parts.responding.accept(() -> carried.forEach(Command::respond)));
       }
     }
   }
@@ -137,9 +137,9 @@ public final class Committer {
     long start = written.startNanos();
     long end = written.endNanos();
     parts.pace.committed(
-        start, end, written.cpuNanos(), closed.answers().size(), closed.messages());
+        start, end, written.cpuNanos(), closed.responses().size(), closed.messages());
     parts.counters.committed(end - start, closed.messages());
-    parts.counters.works.committed(closed.answers());
+    parts.counters.commands.committed(closed.responses());
   }
 
   private void addCheckpoint(long nanoTime) {

@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * @param cipher seals payloads of queues that ask for it
  * @param retention how messages leave
  * @param watch sees every commit
- * @param answering runs what gives all answers of a commit, so that they can be sent together
+ * @param responding runs what gives all answers of a commit, so that they can be sent together
  * @param pace how much of the CPU commits may take
  * @param shares what tenants share of heap and turns
  * @param host supplies time, threads and chance
@@ -31,7 +31,7 @@ public record EngineConfig(
     PayloadCipher cipher,
     RetentionConfig retention,
     CommitWatch watch,
-    Consumer<Runnable> answering,
+    Consumer<Runnable> responding,
     PaceConfig pace,
     Shares shares,
     Host host) {

@@ -38,10 +38,10 @@ final class JournalStage implements AutoCloseable {
   /**
    * A closed commit.
    *
-   * @param answers the works that it carries
+   * @param responses the works that it carries
    * @param messages the number of messages that it appends
    */
-  record Closed(Commit rows, List<Command> answers, int messages) {}
+  record Closed(Commit rows, List<Command> responses, int messages) {}
 
   /**
    * A durable commit.

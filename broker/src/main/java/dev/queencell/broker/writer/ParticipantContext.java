@@ -44,14 +44,14 @@ public final class ParticipantContext {
   private final Appends appends;
   private final AckByCount streamAcks;
   private final Tenants tenants;
-  private final WriterCommand<?> work;
+  private final WriterCommand<?> command;
   private final UUID tenant;
 
   /** What the transaction's riders and pushes have asked of the ledger so far. */
   private long requiredBytes;
 
   ParticipantContext(
-      WriterCommand<?> work,
+      WriterCommand<?> command,
       OpenCommit commit,
       Encryption encryption,
       QueueDirectory directory,
@@ -60,8 +60,8 @@ public final class ParticipantContext {
       Appends appends,
       AckByCount streamAcks,
       Tenants tenants) {
-    this.work = work;
-    this.tenant = work.tenant;
+    this.command = command;
+    this.tenant = command.tenant;
     this.commit = commit;
     this.encryption = encryption;
     this.directory = directory;
@@ -163,7 +163,7 @@ public final class ParticipantContext {
 
   /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
   public boolean isReady(StreamAck ack) {
-    return streamAcks.isReady(ack, work);
+    return streamAcks.isReady(ack, command);
   }
 
   /** Why an acknowledgement can't be done, for people; null when it can. */
@@ -179,7 +179,7 @@ public final class ParticipantContext {
   /** Whether deduplication knows all keys; if not, the transaction waits for a read. */
   public boolean areKnown(List<PushItem> items) {
     var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
-    return appends.originals(work, items, keys) != null;
+    return appends.originals(command, items, keys) != null;
   }
 
   /** The offset of the message that has the item's transaction id; negative when there is none. */
@@ -222,16 +222,16 @@ public final class ParticipantContext {
    * Ends the transaction unless the ledger has room for some queues and for the partitions of some
    * items, as far as they are missing. For {@link TransactionParticipant#decide}.
    */
-  public void requireRoom(List<String> queueNames, List<PushItem> items) {
+  public void requireCapacity(List<String> queueNames, List<PushItem> items) {
     for (var name : queueNames) {
       requiredBytes += growth.bytesToMake(tenant, name);
     }
     requiredBytes += growth.bytesToAppend(tenant, items);
-    growth.requireRoom(tenant, requiredBytes);
+    growth.requireCapacity(tenant, requiredBytes);
   }
 
   /** Whether an item's partition exists, or the ledger has room for it. */
-  public boolean hasRoomFor(PushItem item) {
+  public boolean hasCapacityFor(PushItem item) {
     return growth.admits(tenant, item);
   }
 
@@ -332,6 +332,6 @@ public final class ParticipantContext {
 
   /** Whether the entries of all keys are cached; if not, the transaction waits for a read. */
   boolean knows(List<EntryKey> keys) {
-    return entries.knows(keys, work);
+    return entries.knows(keys, command);
   }
 }

@@ -28,12 +28,12 @@ final class RepeatedCommands {
       // The work has been refused twice, and this time it was alone in its commit.
       inCommit.getFirst().fail();
     } else {
-      for (var work : inCommit) {
-        work.strikes++;
-        if (work.strikes < STRIKES_MAX && work.again()) {
-          repeated.add(work);
+      for (var command : inCommit) {
+        command.strikes++;
+        if (command.strikes < STRIKES_MAX && command.again()) {
+          repeated.add(command);
         } else {
-          work.fail();
+          command.fail();
         }
       }
     }
@@ -41,11 +41,11 @@ final class RepeatedCommands {
   }
 
   /** Keeps an unprocessed work for the next term, or refuses it if it can't be repeated. */
-  synchronized void waits(Command work) {
-    if (work.again()) {
-      waiting.add(work);
+  synchronized void waits(Command command) {
+    if (command.again()) {
+      waiting.add(command);
     } else {
-      work.refuse(EngineUnavailableException.termOver());
+      command.refuse(EngineUnavailableException.termOver());
     }
   }
 
@@ -63,6 +63,6 @@ final class RepeatedCommands {
     all.addAll(waiting);
     repeated.clear();
     waiting.clear();
-    all.forEach(work -> work.refuse(EngineUnavailableException.termOver()));
+    all.forEach(command -> command.refuse(EngineUnavailableException.termOver()));
   }
 }

@@ -107,17 +107,17 @@ public final class Term {
   }
 
   /** Gives the writer work; refused at once when the term is over. */
-  public void post(Command work) {
-    if (parts.inbox.put(work)) {
+  public void post(Command command) {
+    if (parts.inbox.put(command)) {
       host.workArrived();
     } else {
-      work.refuse(EngineUnavailableException.termOver());
+      command.refuse(EngineUnavailableException.termOver());
     }
   }
 
-  public <T> CompletableFuture<T> start(WriterCommand<T> work) {
-    post(work);
-    return work.future;
+  public <T> CompletableFuture<T> start(WriterCommand<T> command) {
+    post(command);
+    return command.future;
   }
 
   /**
@@ -230,8 +230,8 @@ public final class Term {
   }
 
   /** Pops that wait for room for their answer. */
-  public int popsWithoutRoom() {
-    return parts.parked.countWithoutRoom;
+  public int popsWithoutCapacity() {
+    return parts.parked.countWithoutCapacity;
   }
 
   /** The open messages of all tenants. */
@@ -271,11 +271,11 @@ public final class Term {
 
   /** The partitions of all tenants, as far as memory and summaries tell. */
   public long storedPartitionCount() {
-    return partitionCount() + parts.committer.pagedOutCount + ofAbsent(TenantSummary::partitions);
+    return partitionCount() + parts.committer.pagedOutCount + ofUnloaded(TenantSummary::partitions);
   }
 
   /** The number of tenants whose queues are not in memory. */
-  public int absentTenants() {
+  public int unloadedTenants() {
     return (int) tenants.summaries().count();
   }
 
@@ -285,7 +285,7 @@ public final class Term {
   }
 
   /** The sum of a figure over the absent tenants. */
-  public long ofAbsent(ToLongFunction<TenantSummary> figure) {
+  public long ofUnloaded(ToLongFunction<TenantSummary> figure) {
     return tenants.summaries().mapToLong(figure).sum();
   }
 }

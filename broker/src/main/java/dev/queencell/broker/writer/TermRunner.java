@@ -70,13 +70,13 @@ public final class TermRunner {
       LOG.info(
           "a commit in doubt {} ({} requests)",
           happened ? "had happened" : "had not happened",
-          doubt.answers().size());
+          doubt.responses().size());
       doubts.remove(doubt);
-      for (var work : doubt.answers()) {
+      for (var command : doubt.responses()) {
         if (happened) {
-          work.answer();
+          command.respond();
         } else {
-          work.refuse(EngineUnavailableException.termOver());
+          command.refuse(EngineUnavailableException.termOver());
         }
       }
     }
@@ -90,7 +90,7 @@ public final class TermRunner {
 
   /** Starts the loaded term's writer, and lets the waiting requests in. */
   public void serve() {
-    int tenants = current.term.absentTenants();
+    int tenants = current.term.unloadedTenants();
     repeated.handOver(current.term);
     current.startWriter();
     admitRequests();

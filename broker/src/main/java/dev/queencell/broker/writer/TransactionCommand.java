@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
@@ -16,7 +17,6 @@ import dev.queencell.broker.engine.Transactions.Push;
 import dev.queencell.broker.engine.Transactions.Reason;
 import dev.queencell.broker.engine.Transactions.Request;
 import dev.queencell.broker.engine.Transactions.Result;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
@@ -135,8 +135,8 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   @Override
-  public WorkKind kind() {
-    return operations.isEmpty() ? WorkKind.MAINT : WorkKind.PUSH;
+  public CommandKind kind() {
+    return operations.isEmpty() ? CommandKind.MAINT : CommandKind.PUSH;
   }
 
   @Override
@@ -150,7 +150,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   @Override
-  public boolean lacksRoom(Disk disk) {
+  public boolean lacksCapacity(Disk disk) {
     return disk.refuses(tenant)
         && (operations.stream().anyMatch(Push.class::isInstance)
             || participants.stream().anyMatch(TransactionParticipant::grows));
@@ -163,7 +163,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       QueueDirectory directory,
       Acknowledgements acks,
       QueueMinutes history,
-      TenantShares answers) {
+      TenantShares responses) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
       refuse(Tries.superseded());
       abandon();
@@ -179,7 +179,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       var batch = each.next();
       step = prepareAcks(acks, batch);
       if (step == Step.READY && batch.acks.deadLetterBytes() > 0) {
-        step = holdDeadLetter(answers, batch, letterBytes);
+        step = holdDeadLetter(responses, batch, letterBytes);
         letterBytes += batch.acks.deadLetterBytes();
       }
     }
@@ -284,7 +284,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
         return Step.REFUSED;
       }
     }
-    context.requireRoom(List.of(), pushes().toList());
+    context.requireCapacity(List.of(), pushes().toList());
     return Step.READY;
   }
 
@@ -303,10 +303,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return step;
   }
 
-  private Step holdDeadLetter(TenantShares answers, AckBatch batch, long bytesBefore) {
+  private Step holdDeadLetter(TenantShares responses, AckBatch batch, long bytesBefore) {
     if (letters == null) {
-      letters = answers.open(tenant);
-      letterBytesMax = Math.max(LETTER_BYTES_MIN, answers.allowance(tenant));
+      letters = responses.open(tenant);
+      letterBytesMax = Math.max(LETTER_BYTES_MIN, responses.allowance(tenant));
       var share = letters;
       var _ = future.whenComplete((outcome, failure) -> share.close());
     }

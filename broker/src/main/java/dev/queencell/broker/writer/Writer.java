@@ -27,7 +27,7 @@ import java.util.List;
  * enough work waits. That next commit is dropped with the memory when the one before fails.
  */
 final class Writer {
-  private static final int COMMIT_WORKS_MAX = 4_096;
+  private static final int COMMIT_COMMANDS_MAX = 4_096;
 
   private static final long COMMIT_BYTES_MAX = 8L * 1024 * 1024;
 
@@ -37,7 +37,7 @@ final class Writer {
   private final Inbox inbox;
   private final OpenCommit commit;
   private final JournalStage stage;
-  private final Dispatcher dispatcher;
+  private final CommandDispatcher dispatcher;
   private final Committer committer;
   private final Residency residency;
   private final List<Command> gathered = new ArrayList<>();
@@ -102,7 +102,7 @@ final class Writer {
 
   private void gather(boolean waits) throws SQLException, InterruptedException {
     if (waits && stage.pending() != null) {
-      inbox.awaitEnough(stage.pending().answers().size(), stage::isWritten);
+      inbox.awaitEnough(stage.pending().responses().size(), stage::isWritten);
     }
     if (stage.isWritten()) {
       stage.await();
@@ -113,9 +113,9 @@ final class Writer {
       gathered.add(again);
     } else if (waits && stage.pending() == null) {
       inbox.pause(parts.pace);
-      inbox.gather(gathered, untilAlarmNanos(), COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
+      inbox.gather(gathered, untilAlarmNanos(), COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
     } else {
-      inbox.gather(gathered, 0, COMMIT_WORKS_MAX, COMMIT_BYTES_MAX);
+      inbox.gather(gathered, 0, COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
     }
   }
 
@@ -140,29 +140,33 @@ final class Writer {
    * The works of the pass in which the writer failed, and the failed commit, which may be that of
    * the pass before.
    *
-   * @param works that were gathered
+   * @param commands that were gathered
    * @param turn which of them was being processed for that commit; their number for none
-   * @param answers the works that the commit was to carry
+   * @param responses the works that the commit was to carry
    * @param dropped the works that were gathered or decided after the failed commit was sent
    */
   record Unfinished(
-      List<Command> works, int turn, List<Command> answers, Commit commit, List<Command> dropped) {}
+      List<Command> commands,
+      int turn,
+      List<Command> responses,
+      Commit commit,
+      List<Command> dropped) {}
 
   /** The failed pass; call this after the writer's loop has ended. */
   Unfinished unfinished() {
-    var works = List.copyOf(gathered);
-    var decided = List.copyOf(commit.answers);
+    var commands = List.copyOf(gathered);
+    var decided = List.copyOf(commit.responses);
     var failed = stage.pending();
     if (failed == null) {
-      return new Unfinished(works, turn, decided, commit.rows(), List.of());
+      return new Unfinished(commands, turn, decided, commit.rows(), List.of());
     }
     if (!stage.isOverlapping()) {
-      return new Unfinished(works, turn, failed.answers(), failed.rows(), List.of());
+      return new Unfinished(commands, turn, failed.responses(), failed.rows(), List.of());
     }
     var dropped = new LinkedHashSet<>(decided);
-    dropped.addAll(works.subList(Math.min(turn, works.size()), works.size()));
+    dropped.addAll(commands.subList(Math.min(turn, commands.size()), commands.size()));
     return new Unfinished(
-        works, works.size(), failed.answers(), failed.rows(), List.copyOf(dropped));
+        commands, commands.size(), failed.responses(), failed.rows(), List.copyOf(dropped));
   }
 
   /** One pass of the loop: decides the gathered works, and sends their commit. */

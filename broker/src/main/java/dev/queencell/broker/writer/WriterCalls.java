@@ -2,7 +2,7 @@ package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.engine.EngineUnavailableException.inDoubt;
 
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Limits;
@@ -41,7 +41,7 @@ import java.util.function.Supplier;
  */
 public final class WriterCalls {
   /** A request then ends as not done or in doubt, before published clients give up at 30 s. */
-  public static final long ANSWER_NANOS_MAX = 28_000_000_000L;
+  public static final long RESPONSE_NANOS_MAX = 28_000_000_000L;
 
   public final Clock clock;
   private final Metering metering;
@@ -105,7 +105,7 @@ public final class WriterCalls {
     }
     var writer = now.parts;
     return terms.counters.snapshot(
-        now.queues.all().size() + now.ofAbsent(TenantSummary::queues),
+        now.queues.all().size() + now.ofUnloaded(TenantSummary::queues),
         now.storedPartitionCount(),
         writer.committer.cacheBytes,
         writer.inbox.bytes());
@@ -181,7 +181,7 @@ public final class WriterCalls {
 
   /** The deadline for the answer to a request that arrives now. */
   public static long deadlineNanos(Clock clock) {
-    return clock.nanoTime() + ANSWER_NANOS_MAX;
+    return clock.nanoTime() + RESPONSE_NANOS_MAX;
   }
 
   /** The term that serves now; null between terms and on a standby. Does not wait. */
@@ -209,11 +209,11 @@ public final class WriterCalls {
       UUID tenant, Function<Term, CompletableFuture<T>> body, long deadlineNanos) {
     Function<Term, CompletableFuture<T>> limited = term -> limit(body.apply(term), deadlineNanos);
     var now = terms.now();
-    var answer =
+    var response =
         now == null
             ? terms.serving(tenant, deadlineNanos).thenCompose(limited)
             : limited.apply(now);
-    return answer.exceptionallyCompose(
+    return response.exceptionallyCompose(
         failure ->
             cause(failure) instanceof EngineUnavailableException e && e.isForNextTerm()
                 ? start(tenant, body, deadlineNanos)
@@ -246,8 +246,8 @@ public final class WriterCalls {
   }
 
   /** Starts a work like {@link #start}; each term gets a new one. */
-  public <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterCommand<T>> work) {
-    return start(tenant, term -> term.start(work.get()));
+  public <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterCommand<T>> command) {
+    return start(tenant, term -> term.start(command.get()));
   }
 
   /**
@@ -269,28 +269,28 @@ public final class WriterCalls {
 
   /** Waits for a command's value, which may be null. After the deadline the command is in doubt. */
   public static <T> T joined(CompletableFuture<T> future) {
-    return Answers.await(future, ANSWER_NANOS_MAX, WriterCalls::tooLate);
+    return EngineResults.await(future, RESPONSE_NANOS_MAX, WriterCalls::tooLate);
   }
 
   private static EngineUnavailableException tooLate() {
     return inDoubt("the database did not respond in time");
   }
 
-  private <T> CompletableFuture<T> limit(CompletableFuture<T> answer, long deadlineNanos) {
-    whenLate(clock, answer, deadlineNanos, () -> answer.completeExceptionally(tooLate()));
-    return answer;
+  private <T> CompletableFuture<T> limit(CompletableFuture<T> response, long deadlineNanos) {
+    whenLate(clock, response, deadlineNanos, () -> response.completeExceptionally(tooLate()));
+    return response;
   }
 
   /** Runs {@code end} if the answer is still missing at the deadline. */
   public static void whenLate(
-      Clock clock, CompletableFuture<?> answer, long deadlineNanos, Runnable end) {
-    if (!answer.isDone()) {
+      Clock clock, CompletableFuture<?> response, long deadlineNanos, Runnable end) {
+    if (!response.isDone()) {
       clock.poll(
           now -> {
-            if (!answer.isDone() && now - deadlineNanos >= 0) {
+            if (!response.isDone() && now - deadlineNanos >= 0) {
               end.run();
             }
-            return answer.isDone();
+            return response.isDone();
           });
     }
   }

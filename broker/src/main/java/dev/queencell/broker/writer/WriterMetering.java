@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
 import dev.queencell.broker.writer.state.EngineCounters;
@@ -28,8 +28,8 @@ final class WriterMetering implements Metering {
   }
 
   @Override
-  public Works works(WorkKind kind) {
-    return counters.works.read(kind);
+  public Commands commands(CommandKind kind) {
+    return counters.commands.read(kind);
   }
 
   @Override

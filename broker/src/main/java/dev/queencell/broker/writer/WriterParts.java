@@ -132,7 +132,7 @@ public final class WriterParts {
   final TenantUnloader unloader;
   final SegmentSealer sealer;
   public final Committer committer = new Committer(this);
-  final Dispatcher dispatcher = new Dispatcher(this);
+  final CommandDispatcher dispatcher = new CommandDispatcher(this);
   public final Removals removals = new Removals(this);
 
   final Shares shares;
@@ -147,10 +147,10 @@ public final class WriterParts {
   final PopMatch match;
   final Acknowledgements acks;
   final AckByCount streamAcks;
-  final TenantShares answers;
+  final TenantShares responses;
 
   final EngineCounters counters;
-  final Consumer<Runnable> answering;
+  final Consumer<Runnable> responding;
   final Consumer<Runnable> later;
 
   WriterParts(
@@ -169,12 +169,12 @@ public final class WriterParts {
         new MemoryAccounting(shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
     disk = term.disk;
     loadStepRows = host.loadStepRows();
-    answers = shares.answers;
-    answering = config.answering();
+    responses = shares.responses;
+    responding = config.responding();
     later = term::later;
     clock = new WriterClock(term.clock, time);
     pace = new CommitPace(config.pace(), clock.nanoTime());
-    inbox = new Inbox(term.clock, counters.works, tenant -> beginTurn(tenant, shares));
+    inbox = new Inbox(term.clock, counters.commands, tenant -> beginTurn(tenant, shares));
     stage = new JournalStage(journal, host, inbox::commitEnded, committer::committed);
     cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin());
     commit = newCommit(term, host);
@@ -232,7 +232,7 @@ public final class WriterParts {
 
   private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
     return new Acknowledgements(
-        commit, directory, cursors, reader, leases, ended, history, errors, deadLetters, answers);
+        commit, directory, cursors, reader, leases, ended, history, errors, deadLetters, responses);
   }
 
   private DeadLetterFiling newDeadLetterFiling() {
@@ -285,13 +285,14 @@ public final class WriterParts {
   }
 
   private ParkedPops newParkedPops() {
-    return new ParkedPops(clock, commit, reader, directory, discovery, answers, history, counters);
+    return new ParkedPops(
+        clock, commit, reader, directory, discovery, responses, history, counters);
   }
 
   private PopMatch newMatch(Set<GroupPops> touched, MessageTimeouts timeouts, int holdMs) {
     var offers = new Offers(cursors, reader, leases, budget, timeouts);
     var server =
-        new PopServer(commit, reader, offers, parked, answers, history, counters, overload);
+        new PopServer(commit, reader, offers, parked, responses, history, counters, overload);
     return new PopMatch(
         touched, holdMs, clock, directory, growth, cursors, discovery, parked, server);
   }
@@ -306,8 +307,8 @@ public final class WriterParts {
   }
 
   private Overload newOverload(Term term, EngineConfig config) {
-    var load = new CellLoad(config.host().newCpuGauge(), counters.works);
-    return new Overload(term.clock, clock, shares.pushHolds, load, answering, config.pace());
+    var load = new CellLoad(config.host().newCpuGauge(), counters.commands);
+    return new Overload(term.clock, clock, shares.pushHolds, load, responding, config.pace());
   }
 
   private Pager newPager() {

@@ -17,7 +17,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
 
   /** A function that may wait for reads, and then runs again; it finishes the work itself. */
   public interface Steps<T> {
-    void run(WriterParts writer, WriterCommand<T> work) throws SQLException;
+    void run(WriterParts writer, WriterCommand<T> command) throws SQLException;
   }
 
   private final Steps<T> steps;
@@ -27,7 +27,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
   boolean flushes;
 
   public static <T> WriterTask<T> of(UUID tenant, Body<T> body) {
-    return new WriterTask<T>(tenant, (writer, work) -> work.finish(body.run(writer)));
+    return new WriterTask<T>(tenant, (writer, command) -> command.finish(body.run(writer)));
   }
 
   public WriterTask(UUID tenant, Steps<T> steps) {

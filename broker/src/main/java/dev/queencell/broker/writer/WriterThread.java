@@ -37,10 +37,10 @@ final class WriterThread {
    *
    * @param sinceNanos when it was sent, at the latest
    */
-  record Doubt(Commit commit, List<Command> answers, long sinceNanos) {
+  record Doubt(Commit commit, List<Command> responses, long sinceNanos) {
     Doubt {
-      for (var work : answers) {
-        if (work instanceof PopCommand pop) {
+      for (var command : responses) {
+        if (command instanceof PopCommand pop) {
           pop.markInDoubt();
         }
       }
@@ -50,7 +50,7 @@ final class WriterThread {
     void refuse(Class<? extends Command> kind) {
       var why =
           EngineUnavailableException.inDoubt("the database became unavailable during the commit");
-      answers.stream().filter(kind::isInstance).forEach(work -> work.refuse(why));
+      responses.stream().filter(kind::isInstance).forEach(command -> command.refuse(why));
     }
   }
 
@@ -82,42 +82,44 @@ final class WriterThread {
       repeat(left);
     } else {
       boolean inDoubt =
-          cause instanceof SQLException e && Database.sessionLost(e) && !left.answers().isEmpty();
+          cause instanceof SQLException e && Database.sessionLost(e) && !left.responses().isEmpty();
       if (inDoubt) {
-        doubt = new Doubt(left.commit(), left.answers(), term.clock.nanoTime());
+        doubt = new Doubt(left.commit(), left.responses(), term.clock.nanoTime());
       } else {
-        left.answers().forEach(this::leave);
+        left.responses().forEach(this::leave);
       }
       left.dropped().forEach(this::leave);
-      left.works().stream().filter(work -> !left.answers().contains(work)).forEach(this::leave);
+      left.commands().stream()
+          .filter(command -> !left.responses().contains(command))
+          .forEach(this::leave);
     }
     term.end();
   }
 
   private void repeat(Writer.Unfinished left) {
-    var works = left.works();
-    var inCommit = new ArrayList<>(left.answers());
-    if (left.turn() < works.size() && !inCommit.contains(works.get(left.turn()))) {
-      inCommit.add(works.get(left.turn()));
+    var commands = left.commands();
+    var inCommit = new ArrayList<>(left.responses());
+    if (left.turn() < commands.size() && !inCommit.contains(commands.get(left.turn()))) {
+      inCommit.add(commands.get(left.turn()));
     }
-    int next = Math.min(left.turn() + 1, works.size());
+    int next = Math.min(left.turn() + 1, commands.size());
     var behind = new ArrayList<>(left.dropped());
-    behind.addAll(works.subList(next, works.size()));
+    behind.addAll(commands.subList(next, commands.size()));
     inCommit.removeIf(this::isLeftPop);
     behind.removeIf(this::isLeftPop);
     repeated.refused(inCommit, behind);
     refusal = true;
   }
 
-  private void leave(Command work) {
-    if (!isLeftPop(work)) {
-      work.refuse(EngineUnavailableException.termOver());
+  private void leave(Command command) {
+    if (!isLeftPop(command)) {
+      command.refuse(EngineUnavailableException.termOver());
     }
   }
 
   /** Keeps a pop until the term's end, since it may also be parked; false for other works. */
-  private boolean isLeftPop(Command work) {
-    if (work instanceof PopCommand pop) {
+  private boolean isLeftPop(Command command) {
+    if (command instanceof PopCommand pop) {
       leftPops.add(pop);
       return true;
     }
@@ -143,11 +145,11 @@ final class WriterThread {
     // A writer that still waits for its commit waits for a server that does not answer.
     term.parts.journal.close();
     thread.join(JOIN_MS);
-    for (var work : writer.close()) {
+    for (var command : writer.close()) {
       if (!refusal) {
-        leave(work);
-      } else if (!isLeftPop(work)) {
-        repeated.waits(work);
+        leave(command);
+      } else if (!isLeftPop(command)) {
+        repeated.waits(command);
       }
     }
     List.copyOf(leftPops).forEach(PopCommand::waitForTerm);

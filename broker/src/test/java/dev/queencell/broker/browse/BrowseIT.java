@@ -212,7 +212,7 @@ class BrowseIT {
     assertEquals(404, client.get(MESSAGES + "/one-segment").status());
   }
 
-  private static ApiFixture.Answer one(WireClient who, Message message, String transactionId) {
+  private static ApiFixture.Response one(WireClient who, Message message, String transactionId) {
     return who.get(MESSAGES + "/" + message.partitionId() + "/" + transactionId);
   }
 

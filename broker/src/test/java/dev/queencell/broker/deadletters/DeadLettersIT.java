@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.ApiFixture.Answer;
+import dev.queencell.broker.ApiFixture.Response;
 import dev.queencell.broker.SharedEngine;
 import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireClient.Message;
@@ -86,9 +86,9 @@ class DeadLettersIT {
   void aReplayMovesItToTheTailUnderAnIdOfItsOwn() {
     var id = letter("p", "bad");
     client.push(queue, "p", "later");
-    var answer = replay(id, "");
-    assertEquals(200, answer.status(), answer.body());
-    var moved = answer.json();
+    var response = replay(id, "");
+    assertEquals(200, response.status(), response.body());
+    var moved = response.json();
     assertEquals("moved", moved.get("result").stringValue());
     assertEquals("bad", moved.get("originalTransactionId").stringValue());
     assertTrue(moved.get("dlqRowRemoved").booleanValue());
@@ -113,9 +113,9 @@ class DeadLettersIT {
     for (int i = 0; i < 6; i++) {
       var id = letter("p" + i, "bad" + i);
       var target = queue + ".elsewhere" + i;
-      var answer = replay(id, "{\"queue\":\"  " + target + " \",\"partition\":\"new\"}");
-      assertEquals(200, answer.status(), answer.body());
-      assertEquals(target, answer.json().get("queue").stringValue());
+      var response = replay(id, "{\"queue\":\"  " + target + " \",\"partition\":\"new\"}");
+      assertEquals(200, response.status(), response.body());
+      assertEquals(target, response.json().get("queue").stringValue());
       var got = client.pop(target, "batch=5");
       assertEquals(List.of("bad" + i), texts(got));
       assertEquals("new", got.getFirst().json().get("partition").stringValue());
@@ -129,11 +129,11 @@ class DeadLettersIT {
   void theDestinationThatHasItAlreadyGetsNoSecondOne() {
     var id = letter("p", "bad");
     client.push(queue, "p", "dlq:" + id);
-    var answer = replay(id, "{}");
-    assertEquals(200, answer.status(), answer.body());
-    assertEquals("duplicate", answer.json().get("result").stringValue());
-    assertEquals(false, answer.json().get("dlqRowRemoved").booleanValue());
-    var as = answer.json().get("replayedAs");
+    var response = replay(id, "{}");
+    assertEquals(200, response.status(), response.body());
+    assertEquals("duplicate", response.json().get("result").stringValue());
+    assertEquals(false, response.json().get("dlqRowRemoved").booleanValue());
+    var as = response.json().get("replayedAs");
     assertEquals("duplicate", as.get("status").stringValue());
     assertEquals(new UUID(0, 0).toString(), as.get("message_id").stringValue());
     assertEquals(1, as.get("offset").intValue());
@@ -230,19 +230,19 @@ class DeadLettersIT {
   }
 
   private static List<JsonNode> list(WireClient of, String query) {
-    var answer = of.get("/api/v1/dlq?" + query);
-    assertEquals(200, answer.status(), answer.body());
+    var response = of.get("/api/v1/dlq?" + query);
+    assertEquals(200, response.status(), response.body());
     var letters = new ArrayList<JsonNode>();
-    answer.json().get("messages").forEach(letters::add);
-    assertEquals(letters.size(), answer.json().get("total").intValue());
+    response.json().get("messages").forEach(letters::add);
+    assertEquals(letters.size(), response.json().get("total").intValue());
     return letters;
   }
 
-  private Answer replay(String id, String body) {
+  private Response replay(String id, String body) {
     return api.postAs(TENANT, "/api/v1/dlq/" + id + "/replay", body);
   }
 
-  private Answer deleteAs(UUID tenant, String path) {
+  private Response deleteAs(UUID tenant, String path) {
     return api.send(
         api.request(path)
             .header("x-queen-tenant", tenant.toString())

@@ -240,9 +240,9 @@ class ReplayJobsIT {
             order().put("consumerGroup", 1))
         .forEach(
             (field, order) -> {
-              var answer = client.post(JOBS, order);
-              assertEquals(400, answer.status(), field);
-              assertTrue(answer.body().contains(field), answer.body());
+              var response = client.post(JOBS, order);
+              assertEquals(400, response.status(), field);
+              assertTrue(response.body().contains(field), response.body());
             });
     assertEquals(404, client.post(JOBS, order()).status());
     assertEquals(404, client.get(JOBS + "/none").status());
@@ -329,9 +329,9 @@ class ReplayJobsIT {
 
   /** Starts a job and returns its path. */
   private String start(ObjectNode order) {
-    var answer = client.post(JOBS, order);
-    assertEquals(202, answer.status(), answer.body());
-    return JOBS + "/" + answer.json().get("job").stringValue();
+    var response = client.post(JOBS, order);
+    assertEquals(202, response.status(), response.body());
+    return JOBS + "/" + response.json().get("job").stringValue();
   }
 
   /** Starts a job that stands still after one letter. */

@@ -117,30 +117,30 @@ final class BusyCell implements AutoCloseable {
       }
     }
 
-    private void arrive(Runnable answered) {
+    private void arrive(Runnable responded) {
       var place = holds().unread.enter(id, PUSH_BYTES);
       if (place == null) {
-        requests.add(() -> push(answered));
+        requests.add(() -> push(responded));
         return;
       }
       Runnable left =
           () -> {
             place.close();
-            answered.run();
+            responded.run();
           };
       var _ = place.turn().thenRun(() -> requests.add(() -> push(left)));
     }
 
-    private void push(Runnable answered) {
+    private void push(Runnable responded) {
       work(PUSH_BATCH);
       simulation.engine().push(id, ITEMS);
       pushed += PUSH_BATCH;
       var turn = holds().hold(id, QUEUE, PUSH_BATCH, 0);
       if (turn == null) {
-        answered.run();
+        responded.run();
       } else {
         held++;
-        var _ = turn.thenRun(answered);
+        var _ = turn.thenRun(responded);
       }
     }
 

@@ -424,7 +424,8 @@ final class ComparedClient {
       case 0 ->
           call(
               "renew" + subject,
-              () -> Answers.await(engine().startExtend(TENANT, batch.leaseId().toString(), 8)));
+              () ->
+                  EngineResults.await(engine().startExtend(TENANT, batch.leaseId().toString(), 8)));
       case 1, 2 -> {
         var acks =
             items.stream().<Transactions.Operation>map(item -> new Transactions.Ack(group, item));
@@ -434,7 +435,7 @@ final class ComparedClient {
             () -> new TransactionCalls(engine().calls()).execute(request, List.of()));
       }
       default ->
-          call("ack" + subject, () -> Answers.await(engine().startAck(TENANT, group, items)));
+          call("ack" + subject, () -> EngineResults.await(engine().startAck(TENANT, group, items)));
     }
   }
 
@@ -492,7 +493,7 @@ final class ComparedClient {
   }
 
   private SqsQueue sqsQueue(String name) {
-    return Answers.await(sqs().find(TENANT, name)).orElseThrow();
+    return EngineResults.await(sqs().find(TENANT, name)).orElseThrow();
   }
 
   private void send() {
@@ -502,7 +503,8 @@ final class ComparedClient {
     call(
         "send " + queue.name() + " " + item.partition(),
         () ->
-            Answers.await(sqs().send(queue, List.of(send), PlanHeaders.NO_LIMIT, QueueCaps.NONE)));
+            EngineResults.await(
+                sqs().send(queue, List.of(send), PlanHeaders.NO_LIMIT, QueueCaps.NONE)));
   }
 
   private void receive() {
@@ -523,7 +525,9 @@ final class ComparedClient {
     var handles = some.stream().map(Received::handle).toList();
     switch (choices.below("case", 3)) {
       case 0 ->
-          call("delete " + describe(some), () -> Answers.await(sqs().complete(queue, handles)));
+          call(
+              "delete " + describe(some),
+              () -> EngineResults.await(sqs().complete(queue, handles)));
       case 1 -> {
         var changes =
             handles.stream()
@@ -534,11 +538,11 @@ final class ComparedClient {
                 .toList();
         call(
             "change visibility " + describe(some),
-            () -> Answers.await(sqs().hide(queue, changes, 600)));
+            () -> EngineResults.await(sqs().hide(queue, changes, 600)));
       }
       default -> {
-        try (var share = engine().shares().answers.open(TENANT)) {
-          var repeated = Answers.await(sqs().repeat(queue, batch.leaseId(), 5, 300, share));
+        try (var share = engine().shares().responses.open(TENANT)) {
+          var repeated = EngineResults.await(sqs().repeat(queue, batch.leaseId(), 5, 300, share));
           // SQS promises no order between message groups.
           var messages =
               Received.of(repeated.result(), stored -> stored, Timeline.STEADY).stream()

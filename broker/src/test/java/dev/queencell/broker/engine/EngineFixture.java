@@ -249,7 +249,7 @@ final class EngineFixture implements AutoCloseable {
   }
 
   AckOutcome ack(Got message, AckStatus status, String leaseId) {
-    return Answers.await(
+    return EngineResults.await(
             engine.startAck(TENANT, PopRequest.QUEUE_MODE, List.of(item(message, status, leaseId))))
         .getFirst();
   }
@@ -260,7 +260,7 @@ final class EngineFixture implements AutoCloseable {
       var status = statuses.length == 0 ? AckStatus.COMPLETED : statuses[i];
       items.add(item(messages.get(i), status, messages.get(i).leaseId()));
     }
-    return Answers.await(engine.startAck(TENANT, PopRequest.QUEUE_MODE, items));
+    return EngineResults.await(engine.startAck(TENANT, PopRequest.QUEUE_MODE, items));
   }
 
   static AckItem item(Got message, AckStatus status, String leaseId) {

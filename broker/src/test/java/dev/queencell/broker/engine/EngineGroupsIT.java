@@ -65,7 +65,7 @@ class EngineGroupsIT {
   private void complete(List<Got> got) {
     for (var message : got) {
       var item = EngineFixture.item(message, AckStatus.COMPLETED, message.leaseId());
-      Answers.await(cell.engine.startAck(TENANT, queue, List.of(item)));
+      EngineResults.await(cell.engine.startAck(TENANT, queue, List.of(item)));
     }
   }
 

@@ -90,7 +90,7 @@ class EnginePopIT {
   private List<AckOutcome> ack(List<Got> messages, AckStatus status) {
     var items = new ArrayList<AckItem>();
     messages.forEach(m -> items.add(EngineFixture.item(m, status, m.leaseId())));
-    return Answers.await(cell.engine.startAck(TENANT, "g", items));
+    return EngineResults.await(cell.engine.startAck(TENANT, "g", items));
   }
 
   private void restartWithMessagesADayOlder() throws SQLException {

@@ -273,7 +273,7 @@ class EngineRestartIT {
               + " WHERE lease_until IS NOT NULL");
     }
     cell.restart();
-    var renewed = Answers.await(cell.engine.startExtend(TENANT, got.leaseId(), 1));
+    var renewed = EngineResults.await(cell.engine.startExtend(TENANT, got.leaseId(), 1));
     assertEquals(1, renewed.renewed());
     var latest = cell.now().plusSeconds(Limits.LEASE_SECONDS_MAX);
     assertTrue(renewed.expiresAt().isBefore(latest), renewed.toString());

@@ -122,7 +122,8 @@ class EngineRulesTest {
     assertEquals(List.of("b"), texts(got));
     assertEquals(
         1,
-        Answers.await(cell.engine.startExtend(TENANT, request.leaseId().toString(), 60)).renewed());
+        EngineResults.await(cell.engine.startExtend(TENANT, request.leaseId().toString(), 60))
+            .renewed());
   }
 
   @Test
@@ -306,7 +307,7 @@ class EngineRulesTest {
         cell.push(queue, "p", "a");
         var lease = cell.pop(queue, 1).getFirst().leaseId();
         cell.pass(5_000);
-        var outcome = Answers.await(cell.engine.startExtend(TENANT, lease, 0));
+        var outcome = EngineResults.await(cell.engine.startExtend(TENANT, lease, 0));
         long leftMs = Duration.between(cell.now(), outcome.expiresAt()).toMillis();
         assertEquals(Math.max(60, leaseTime), leftMs / 1e3, 0.01, queue);
       }
@@ -317,14 +318,15 @@ class EngineRulesTest {
   void anExtendedLeaseLivesLonger() throws Exception {
     cell.push("extend", "p", "a");
     var got = cell.pop("extend", 1);
-    var outcome = Answers.await(cell.engine.startExtend(TENANT, got.getFirst().leaseId(), 500));
+    var outcome =
+        EngineResults.await(cell.engine.startExtend(TENANT, got.getFirst().leaseId(), 500));
     assertEquals(1, outcome.renewed());
     assertEquals(cell.now().plusSeconds(500), outcome.expiresAt());
     assertEquals(
         0,
-        Answers.await(cell.engine.startExtend(UUID.randomUUID(), got.getFirst().leaseId(), 5))
+        EngineResults.await(cell.engine.startExtend(UUID.randomUUID(), got.getFirst().leaseId(), 5))
             .renewed());
-    assertEquals(0, Answers.await(cell.engine.startExtend(TENANT, "nonsense", 5)).renewed());
+    assertEquals(0, EngineResults.await(cell.engine.startExtend(TENANT, "nonsense", 5)).renewed());
   }
 
   @Test
@@ -375,7 +377,7 @@ class EngineRulesTest {
     var got = cell.pop("same", 10);
     assertEquals(List.of("mine"), texts(got));
     var foreign =
-        Answers.await(
+        EngineResults.await(
             cell.engine.startAck(
                 Neighbour.TENANT,
                 PopRequest.QUEUE_MODE,

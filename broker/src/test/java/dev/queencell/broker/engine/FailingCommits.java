@@ -36,22 +36,22 @@ final class FailingCommits implements Simulation.Listener {
     }
   }
 
-  <T> T answer(Supplier<CompletableFuture<T>> start) {
+  <T> T response(Supplier<CompletableFuture<T>> start) {
     if (simulation == null || random.nextInt(12) > 0) {
-      return Answers.await(start.get());
+      return EngineResults.await(start.get());
     }
     simulation.failNextCommit(FAULTS.get(random.nextInt(FAULTS.size())));
     simulation.hold();
-    var answer = start.get();
-    request = answer;
+    var response = start.get();
+    request = response;
     simulation.release();
     simulation.failNextCommit(null);
     request = null;
     try {
-      return Answers.await(answer);
+      return EngineResults.await(response);
     } catch (EngineUnavailableException e) {
       assertTrue(e.isForNextTerm(), e.toString());
-      return Answers.await(start.get());
+      return EngineResults.await(start.get());
     }
   }
 

@@ -59,7 +59,7 @@ final class MessageModel {
 
   /** What a pop must deliver; {@link #deliver} then hands it out. */
   List<Message> offer(int batch, boolean autoAck, Options options, long nowMs) {
-    long room =
+    long available =
         options.concurrency() == 0 ? batch : Math.min(batch, options.concurrency() - leased());
     var offer = new ArrayList<Message>();
     for (var message : messages) {
@@ -71,12 +71,14 @@ final class MessageModel {
           !autoAck
               && (message.suspect
                   || (ordered && message.failures > 0 && options.countsDeliveries()));
-      if (offer.size() >= room || (hidden && ordered) || (!hidden && alone && !offer.isEmpty())) {
+      if (offer.size() >= available
+          || (hidden && ordered)
+          || (!hidden && alone && !offer.isEmpty())) {
         break;
       }
       if (!hidden) {
         offer.add(message);
-        room = alone ? 1 : room;
+        available = alone ? 1 : available;
       }
     }
     return offer;

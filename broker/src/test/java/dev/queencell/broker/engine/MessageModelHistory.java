@@ -153,7 +153,7 @@ final class MessageModelHistory {
       model.push(text, nowMs + 1_000L * delaySeconds);
     }
     commits
-        .answer(() -> cell.engine.startPush(TENANT, items))
+        .response(() -> cell.engine.startPush(TENANT, items))
         .forEach(outcome -> expect(PushOutcome.Status.QUEUED, outcome.status()));
   }
 
@@ -169,7 +169,7 @@ final class MessageModelHistory {
     var tickets = new ArrayList<PopTicket>();
     var got =
         EngineFixture.got(
-            commits.answer(
+            commits.response(
                 () -> {
                   tickets.add(cell.engine.pop(request));
                   return tickets.getLast().result();
@@ -204,7 +204,7 @@ final class MessageModelHistory {
     var status = STATUSES.get(random.nextInt(STATUSES.size()));
     steps.add("ack %s %s, lease '%s'".formatted(got.text(), status, lease));
     var items = List.of(EngineFixture.item(got, status, lease));
-    var outcome = commits.answer(() -> cell.engine.startAck(TENANT, GROUP, items)).getFirst();
+    var outcome = commits.response(() -> cell.engine.startAck(TENANT, GROUP, items)).getFirst();
     steps.add(outcome.toString());
     expect(
         model.ack((int) got.offset(), lease, status, options, nowMs),
@@ -217,7 +217,7 @@ final class MessageModelHistory {
       steps.add("renew " + lease);
       expect(
           model.renew(lease, nowMs + 3_000),
-          Answers.await(cell.engine.startExtend(TENANT, lease, 3)).renewed());
+          EngineResults.await(cell.engine.startExtend(TENANT, lease, 3)).renewed());
     }
   }
 

@@ -80,7 +80,7 @@ class MigrationsIT {
     assertTrue(cell.ack(got.getFirst(), AckStatus.COMPLETED).success());
     held = got.getLast();
     var inGroup = cell.pop(request(KEPT, "q", G, 1));
-    Answers.await(cell.engine.startAck(TENANT, G, completed(inGroup)));
+    EngineResults.await(cell.engine.startAck(TENANT, G, completed(inGroup)));
     cell.ack(cell.pop("dead", 1).getFirst(), AckStatus.DLQ);
   }
 

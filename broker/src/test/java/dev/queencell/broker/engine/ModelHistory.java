@@ -78,7 +78,7 @@ final class ModelHistory {
   private final ReferenceModel model = new ReferenceModel();
   private final StateModel state;
   private final FailingCommits commits;
-  private final List<Object> answers = new ArrayList<>();
+  private final List<Object> responses = new ArrayList<>();
   private String partition;
   private String group;
   private int nextId;
@@ -119,7 +119,7 @@ final class ModelHistory {
       }
     }
     assertEquals(model.deadLetters(), deadLetters());
-    return answers;
+    return responses;
   }
 
   private void take(Step step) throws Exception {
@@ -164,8 +164,8 @@ final class ModelHistory {
       items.add(item(where, text));
       expected.add(model.push(where, text) ? Status.QUEUED : Status.DUPLICATE);
     }
-    var outcomes = commits.answer(() -> cell.engine.startPush(TENANT, items));
-    outcomes.forEach(outcome -> answers.add(outcome.messageId()));
+    var outcomes = commits.response(() -> cell.engine.startPush(TENANT, items));
+    outcomes.forEach(outcome -> responses.add(outcome.messageId()));
     assertEquals(expected, outcomes.stream().map(PushOutcome::status).toList());
   }
 
@@ -204,9 +204,9 @@ final class ModelHistory {
   }
 
   private List<Got> popped(PopRequest pop) {
-    var got = EngineFixture.got(commits.answer(() -> cell.engine.pop(pop).result()));
+    var got = EngineFixture.got(commits.response(() -> cell.engine.pop(pop).result()));
     cell.neighbour.pop(queue, group);
-    answers.add(got);
+    responses.add(got);
     return got;
   }
 
@@ -250,7 +250,8 @@ final class ModelHistory {
     var got = held.get(group + partition);
     if (got != null) {
       boolean live = model.isHeld(group, partition, got.getFirst().leaseId());
-      var renewed = Answers.await(cell.engine.startExtend(TENANT, got.getFirst().leaseId(), 90));
+      var renewed =
+          EngineResults.await(cell.engine.startExtend(TENANT, got.getFirst().leaseId(), 90));
       assertEquals(live ? 1 : 0, renewed.renewed());
       if (live) {
         model.renew(group, partition, 90);
@@ -277,7 +278,7 @@ final class ModelHistory {
               if (where.equals(each + name) && model.isHeld(each, name, message.leaseId())) {
                 var item = EngineFixture.item(message, AckStatus.RETRY, message.leaseId());
                 assertTrue(
-                    Answers.await(cell.engine.startAck(TENANT, each, List.of(item)))
+                    EngineResults.await(cell.engine.startAck(TENANT, each, List.of(item)))
                         .getFirst()
                         .success());
                 model.ack(
@@ -372,11 +373,11 @@ final class ModelHistory {
       return;
     }
     var actual =
-        commits.answer(() -> cell.engine.startAck(TENANT, group, items)).stream()
+        commits.response(() -> cell.engine.startAck(TENANT, group, items)).stream()
             .map(o -> o.success() ? o.noop() ? "noop" : "ok" : o.error())
             .toList();
     assertEquals(model.ack(group, partition, lease, ids, statuses), actual);
-    answers.add(actual);
+    responses.add(actual);
   }
 
   private List<String> deadLetters() throws Exception {

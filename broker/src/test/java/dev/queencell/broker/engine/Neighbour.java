@@ -132,7 +132,8 @@ public final class Neighbour {
     var items = got.stream().map(m -> EngineFixture.item(m, AckStatus.COMPLETED, m.leaseId()));
     if (!got.isEmpty()) {
       var acks = items.toList();
-      for (var outcome : awaited(() -> Answers.await(engine.get().startAck(TENANT, group, acks)))) {
+      for (var outcome :
+          awaited(() -> EngineResults.await(engine.get().startAck(TENANT, group, acks)))) {
         assertTrue(outcome.success(), outcome.error());
       }
     }

@@ -197,7 +197,7 @@ class PartitionMemoryIT {
       tenants.stream()
           .map(tenant -> cell.engine.startPush(tenant, items))
           .toList()
-          .forEach(Answers::await);
+          .forEach(EngineResults::await);
       tenants.stream()
           .map(
               tenant ->
@@ -205,7 +205,7 @@ class PartitionMemoryIT {
                       tenant, "orders", null, null, null, "g", 1, 1, true, 0, 0, false, null))
           .map(pop -> cell.engine.pop(pop).result())
           .toList()
-          .forEach(Answers::await);
+          .forEach(EngineResults::await);
       WriterMemory.unloadAll(calls, tenants);
     }
     // The counts of the last two minutes are bounded, but their size depends on where a minute

@@ -171,7 +171,7 @@ class PostgresCrashIT {
       }
     }
     checkOrder(claim.partition(), texts, lastFirst);
-    var outcomes = Answers.await(engine.startAck(tenant, "g", items));
+    var outcomes = EngineResults.await(engine.startAck(tenant, "g", items));
     for (int i = 0; i < outcomes.size(); i++) {
       if (outcomes.get(i).success()) {
         finished.add(texts.get(i));

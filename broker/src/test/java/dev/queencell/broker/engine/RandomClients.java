@@ -257,7 +257,7 @@ final class RandomClients {
     var first = batch.messages().getFirst();
     long askedMs = history.nowMs();
     int renewed =
-        Answers.await(history.engine().startExtend(tenant, first.leaseId(), LEASE_SECONDS))
+        EngineResults.await(history.engine().startExtend(tenant, first.leaseId(), LEASE_SECONDS))
             .renewed();
     assertFalse(
         renewed == 0 && batch.accounting().holds(first, history.nowMs()),

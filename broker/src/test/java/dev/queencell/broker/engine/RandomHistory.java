@@ -66,7 +66,7 @@ final class RandomHistory implements Simulation.Listener {
   private final Simulation simulation;
   private final long startNanos;
   private final List<RandomClients> tenants = new ArrayList<>();
-  private final List<String> answers = new ArrayList<>();
+  private final List<String> responses = new ArrayList<>();
 
   /** The requests that the broker has not answered. */
   private final IdentityHashMap<Object, Boolean> open = new IdentityHashMap<>();
@@ -104,7 +104,7 @@ final class RandomHistory implements Simulation.Listener {
       }
       history.drain();
     }
-    return history.answers;
+    return history.responses;
   }
 
   private static UUID tenantId(int index) {
@@ -185,28 +185,28 @@ final class RandomHistory implements Simulation.Listener {
   }
 
   /** Sends a request. A refusal tells the client nothing that the ledger needs. */
-  <T> void call(Supplier<CompletableFuture<T>> request, Consumer<T> answered) {
-    CompletableFuture<T> answer;
+  <T> void call(Supplier<CompletableFuture<T>> request, Consumer<T> responded) {
+    CompletableFuture<T> response;
     try {
-      answer = request.get();
+      response = request.get();
     } catch (EngineUnavailableException _) {
       return;
     }
-    open.put(answer, true);
+    open.put(response, true);
     var _ =
-        answer
+        response
             .whenComplete(
                 (value, refusal) -> {
-                  if (open.remove(answer) != null && refusal == null) {
-                    answered.accept(value);
+                  if (open.remove(response) != null && refusal == null) {
+                    responded.accept(value);
                   }
                 })
             .whenComplete((_, thrown) -> keep(thrown));
   }
 
   /** The client takes no answer to this request any more. */
-  void abandon(CompletableFuture<?> answer) {
-    open.remove(answer);
+  void abandon(CompletableFuture<?> response) {
+    open.remove(response);
   }
 
   /** Keeps the first failure of a check for the test's own stack: a future would swallow it. */
@@ -221,7 +221,7 @@ final class RandomHistory implements Simulation.Listener {
 
   private void rethrow() {
     if (failure != null) {
-      var last = answers.subList(Math.max(0, answers.size() - 30), answers.size());
+      var last = responses.subList(Math.max(0, responses.size() - 30), responses.size());
       throw new AssertionError(
           failure.getMessage() + ", after\n" + String.join("\n", last), failure);
     }
@@ -235,8 +235,8 @@ final class RandomHistory implements Simulation.Listener {
     return faulty;
   }
 
-  void note(String answer) {
-    answers.add(nowMs() + " ms: " + answer);
+  void note(String response) {
+    responses.add(nowMs() + " ms: " + response);
   }
 
   /** The true time, whatever the wall clocks say. */

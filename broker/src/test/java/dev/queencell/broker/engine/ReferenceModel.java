@@ -200,21 +200,21 @@ final class ReferenceModel {
         signal = statuses.get(i);
       }
     }
-    var answers = new ArrayList<String>();
+    var responses = new ArrayList<String>();
     for (int i = 0; i < ids.size(); i++) {
       int offset = stored.offsets.getOrDefault(ids.get(i), -1);
       boolean above = !lease.isEmpty() && offset > cursor.leaseEnd;
       boolean behind = offset > signalAt;
-      answers.add(answer(cursor, offset, above, behind, statuses.get(i)));
+      responses.add(response(cursor, offset, above, behind, statuses.get(i)));
       if (statuses.get(i) == AckStatus.COMPLETED && !above && offset < signalAt) {
         ok = Math.max(ok, offset);
       }
     }
     settle(stored, cursor, signal, signalAt, ok);
-    return answers;
+    return responses;
   }
 
-  private static String answer(
+  private static String response(
       Cursor cursor, int offset, boolean above, boolean behind, AckStatus status) {
     if (offset < 0 || above) {
       return AckOutcome.UNRESOLVABLE;

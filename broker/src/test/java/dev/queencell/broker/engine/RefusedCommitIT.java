@@ -145,7 +145,7 @@ class RefusedCommitIT {
   }
 
   private static long decidedPushes() {
-    return cell.engine.metering().works(WorkKind.PUSH).admitted();
+    return cell.engine.metering().commands(CommandKind.PUSH).admitted();
   }
 
   @Test

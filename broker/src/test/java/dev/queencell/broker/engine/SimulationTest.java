@@ -30,10 +30,10 @@ class SimulationTest {
         delivery + " twice",
         5,
         seed -> {
-          var answers = RandomHistory.run(seed, delivery, PlantedFault.NONE);
-          assertIterableEquals(answers, RandomHistory.run(seed, delivery, PlantedFault.NONE));
-          assertNotEquals(answers, RandomHistory.run(~seed, delivery, PlantedFault.NONE));
-          return answers;
+          var responses = RandomHistory.run(seed, delivery, PlantedFault.NONE);
+          assertIterableEquals(responses, RandomHistory.run(seed, delivery, PlantedFault.NONE));
+          assertNotEquals(responses, RandomHistory.run(~seed, delivery, PlantedFault.NONE));
+          return responses;
         });
   }
 

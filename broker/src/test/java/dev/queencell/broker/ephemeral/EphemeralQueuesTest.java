@@ -25,8 +25,8 @@ class EphemeralQueuesTest {
     queues.use(
         who,
         "q",
-        (queue, now, room) -> {
-          queue.push("p", List.of(new byte[bytes]), now, room);
+        (queue, now, capacity) -> {
+          queue.push("p", List.of(new byte[bytes]), now, capacity);
           return null;
         });
   }
@@ -41,7 +41,7 @@ class EphemeralQueuesTest {
   }
 
   private int depth() {
-    return queues.find(tenant, "q", (queue, now, room) -> queue.messages.size()).orElse(-1);
+    return queues.find(tenant, "q", (queue, now, capacity) -> queue.messages.size()).orElse(-1);
   }
 
   private void idle() {
@@ -79,8 +79,8 @@ class EphemeralQueuesTest {
         queues.use(
             tenant,
             "q",
-            (queue, now, room) -> {
-              queue.push("p", Collections.nCopies(100, new byte[2]), now, room);
+            (queue, now, capacity) -> {
+              queue.push("p", Collections.nCopies(100, new byte[2]), now, capacity);
               return queue.groups.get("g").skipped;
             });
     assertEquals(99, skipped);

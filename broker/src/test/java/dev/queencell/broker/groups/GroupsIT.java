@@ -108,7 +108,7 @@ class GroupsIT {
     throw new AssertionError(partition + " is missing");
   }
 
-  private ApiFixture.Answer seek(String group, String rest, String body) {
+  private ApiFixture.Response seek(String group, String rest, String body) {
     return api.postAs(
         client.tenant(),
         "/api/v1/consumer-groups/%s/queues/%s%s/seek".formatted(group, queue, rest),
@@ -187,11 +187,11 @@ class GroupsIT {
     ackAll(client, client.pop(queue, ALL + "&partitions=0"));
     assertEquals(List.of(), client.pop(queue, ALL + "&partitions=0"));
     var createdAt = first.getFirst().json().get("createdAt").stringValue();
-    var answer = seek("g", "", "{\"timestamp\":\"" + createdAt + "\"}");
-    assertEquals(200, answer.status());
-    assertEquals(2, answer.json().get("partitionsUpdated").intValue());
-    assertFalse(answer.json().get("seekToEnd").booleanValue());
-    assertEquals(createdAt, answer.json().get("targetTimestamp").stringValue());
+    var response = seek("g", "", "{\"timestamp\":\"" + createdAt + "\"}");
+    assertEquals(200, response.status());
+    assertEquals(2, response.json().get("partitionsUpdated").intValue());
+    assertFalse(response.json().get("seekToEnd").booleanValue());
+    assertEquals(createdAt, response.json().get("targetTimestamp").stringValue());
     var again = client.pop(queue, ALL + "&partitions=0");
     assertEquals(List.of("1", "2", "3"), texts(again).stream().sorted().toList());
     assertEquals(1, again.getFirst().attempt());
@@ -212,9 +212,9 @@ class GroupsIT {
     // Yesterday's, so that a test that runs over midnight sees the same.
     var day = today.minusDays(1).toString();
     for (var rest : List.of("", "/partitions/p")) {
-      var answer = seek("g", rest, "{\"timestamp\":\"" + day + "\"}");
-      assertEquals(200, answer.status());
-      assertEquals(day, answer.json().get("targetTimestamp").stringValue());
+      var response = seek("g", rest, "{\"timestamp\":\"" + day + "\"}");
+      assertEquals(200, response.status());
+      assertEquals(day, response.json().get("targetTimestamp").stringValue());
       var again = client.pop(queue, ALL);
       assertEquals(List.of("1", "2"), texts(again));
       ackAll(client, again);
@@ -229,10 +229,10 @@ class GroupsIT {
   void seekingToTheEndSkipsTheBacklogAndEndsTheLease() {
     client.push(queue, "p", "1", "2");
     var leased = client.pop(queue, ALL + "&batch=1");
-    var answer = seek("g", "", "{\"toEnd\":true}");
-    assertEquals(200, answer.status());
-    assertTrue(answer.json().get("seekToEnd").booleanValue());
-    assertTrue(answer.json().get("targetTimestamp").isNull());
+    var response = seek("g", "", "{\"toEnd\":true}");
+    assertEquals(200, response.status());
+    assertTrue(response.json().get("seekToEnd").booleanValue());
+    assertTrue(response.json().get("targetTimestamp").isNull());
     assertEquals(List.of(), client.pop(queue, ALL));
     var late =
         client
@@ -271,10 +271,10 @@ class GroupsIT {
     client.push(queue, "q", "2");
     ackAll(client, client.pop(queue, ALL + "&partitions=0"));
     client.pop(queue, "consumerGroup=other&subscriptionMode=all&batch=1");
-    var answer = seek("g", "/partitions/q", "{\"timestamp\":\"2000-01-01T00:00:00Z\"}");
-    assertEquals(200, answer.status());
-    assertTrue(answer.json().get("updated").booleanValue());
-    assertEquals("q", answer.json().get("partitionName").stringValue());
+    var response = seek("g", "/partitions/q", "{\"timestamp\":\"2000-01-01T00:00:00Z\"}");
+    assertEquals(200, response.status());
+    assertTrue(response.json().get("updated").booleanValue());
+    assertEquals("q", response.json().get("partitionName").stringValue());
     var again = client.pop(queue, ALL + "&partitions=0");
     assertEquals(List.of("2"), texts(again));
     ackAll(client, again);
@@ -309,10 +309,10 @@ class GroupsIT {
   void aDeletedGroupMakesAFirstContactAgain() {
     client.push(queue, "p", "1");
     ackAll(client, client.pop(queue, ALL));
-    var answer = client.delete("/api/v1/consumer-groups/g");
-    assertEquals(200, answer.status());
-    assertTrue(answer.json().get("metadataDeleted").booleanValue());
-    assertTrue(answer.json().get("deletedPartitions").intValue() >= 1);
+    var response = client.delete("/api/v1/consumer-groups/g");
+    assertEquals(200, response.status());
+    assertTrue(response.json().get("metadataDeleted").booleanValue());
+    assertTrue(response.json().get("deletedPartitions").intValue() >= 1);
     assertEquals("{}", client.get("/api/v1/consumer-groups/g").body());
     assertEquals(List.of(), client.pop(queue, "consumerGroup=g&subscriptionMode=new"));
     client.delete("/api/v1/consumer-groups/g/queues/" + queue);
@@ -325,11 +325,11 @@ class GroupsIT {
     client.pop(queue, "consumerGroup=g&subscriptionMode=new");
     client.push(queue, "p", "after");
     ackAll(client, client.pop(queue, ALL));
-    var answer =
+    var response =
         client.delete("/api/v1/consumer-groups/g/queues/" + queue + "?deleteMetadata=false");
-    assertEquals(queue, answer.json().get("queueName").stringValue());
-    assertEquals(1, answer.json().get("deletedPartitions").intValue());
-    assertFalse(answer.json().get("metadataDeleted").booleanValue());
+    assertEquals(queue, response.json().get("queueName").stringValue());
+    assertEquals(1, response.json().get("deletedPartitions").intValue());
+    assertFalse(response.json().get("metadataDeleted").booleanValue());
     assertEquals(0, listed(client, "g").get("partitionCursors").intValue());
     assertEquals(List.of("after"), texts(client.pop(queue, ALL)));
   }
@@ -352,10 +352,10 @@ class GroupsIT {
     client.pop(queue, "consumerGroup=g&subscriptionMode=new");
     var path = "/api/v1/consumer-groups/g/subscription";
     var body = Json.object().put("subscriptionTimestamp", "2001-01-01T00:00:00Z");
-    var answer = client.post(path, body);
-    assertEquals(200, answer.status());
-    assertEquals(1, answer.json().get("rowsUpdated").intValue());
-    assertEquals("2001-01-01T00:00:00Z", answer.json().get("newTimestamp").stringValue());
+    var response = client.post(path, body);
+    assertEquals(200, response.status());
+    assertEquals(1, response.json().get("rowsUpdated").intValue());
+    assertEquals("2001-01-01T00:00:00Z", response.json().get("newTimestamp").stringValue());
     assertEquals(
         "2001-01-01T00:00:00.000000Z",
         listed(client, "g").get("subscriptionTimestamp").stringValue());

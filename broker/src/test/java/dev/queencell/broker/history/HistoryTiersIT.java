@@ -122,15 +122,15 @@ class HistoryTiersIT {
     addMinutes(client, hour.minus(1, HOURS), 180);
     ageAllMinutes();
     var span = "queue-ops?from=%s&to=%s".formatted(hour.plus(10, MINUTES), hour.plus(20, MINUTES));
-    var answer = ask(client, span);
-    assertEquals(60, answer.get("bucketMinutes").intValue());
-    assertEquals(hour, Instant.parse(answer.at("/timeRange/from").stringValue()));
+    var response = ask(client, span);
+    assertEquals(60, response.get("bucketMinutes").intValue());
+    assertEquals(hour, Instant.parse(response.at("/timeRange/from").stringValue()));
     assertEquals(
         hour.plus(1, HOURS).minusMillis(1),
-        Instant.parse(answer.at("/timeRange/to").stringValue()));
-    assertEquals(1, answer.get("series").size());
-    assertEquals(2 * 60, answer.at("/series/0/pushMessages").intValue());
-    assertEquals(2 / 60.0, answer.at("/series/0/pushPerSecond").doubleValue(), 1e-9);
+        Instant.parse(response.at("/timeRange/to").stringValue()));
+    assertEquals(1, response.get("series").size());
+    assertEquals(2 * 60, response.at("/series/0/pushMessages").intValue());
+    assertEquals(2 / 60.0, response.at("/series/0/pushPerSecond").doubleValue(), 1e-9);
     assertEquals(1, ask(neighbour, span).get("bucketMinutes").intValue());
   }
 

@@ -127,17 +127,17 @@ class JsonTortureIT {
 
   private static byte[] pop(String queue) throws Exception {
     var request = api.request("/api/v1/pop/queue/" + queue + "?batch=1&autoAck=true").build();
-    var answer = client.send(request, BodyHandlers.ofByteArray());
-    assertEquals(200, answer.statusCode());
-    return answer.body();
+    var response = client.send(request, BodyHandlers.ofByteArray());
+    assertEquals(200, response.statusCode());
+    return response.body();
   }
 
   /** What stands between the key of the payload and the key behind it. */
-  private static byte[] data(byte[] answer) {
-    var text = new String(answer, java.nio.charset.StandardCharsets.ISO_8859_1);
+  private static byte[] data(byte[] response) {
+    var text = new String(response, java.nio.charset.StandardCharsets.ISO_8859_1);
     int from = text.indexOf(",\"data\":") + ",\"data\":".length();
     int to = text.lastIndexOf(",\"producerSub\":");
-    return java.util.Arrays.copyOfRange(answer, from, to);
+    return java.util.Arrays.copyOfRange(response, from, to);
   }
 
   @ParameterizedTest

@@ -87,8 +87,8 @@ class DeliveryModesIT {
   }
 
   private void queue(String delivery, String more, String... texts) {
-    var answer = client.configure("q", "{\"delivery\":\"%s\"%s}".formatted(delivery, more));
-    assertEquals(delivery, answer.at("/options/delivery").asString(), answer.toString());
+    var response = client.configure("q", "{\"delivery\":\"%s\"%s}".formatted(delivery, more));
+    assertEquals(delivery, response.at("/options/delivery").asString(), response.toString());
     client.push("q", "p", texts);
   }
 
@@ -381,10 +381,10 @@ class DeliveryModesIT {
         api.request("/api/v1/pop/queue/q")
             .header("x-queen-tenant", client.tenant().toString())
             .header(PlanHeaders.OPEN_MESSAGES_MAX, Integer.toString(openMax));
-    var answer = api.send(request);
-    return answer.status() == 204
+    var response = api.send(request);
+    return response.status() == 204
         ? List.of()
-        : answer.json().get("messages").valueStream().map(Message::new).toList();
+        : response.json().get("messages").valueStream().map(Message::new).toList();
   }
 
   @Test
@@ -433,14 +433,14 @@ class DeliveryModesIT {
         client.post("/api/v1/configure", replace).json().at("/options/delivery").asString());
   }
 
-  private ApiFixture.Answer configure(String options) {
+  private ApiFixture.Response configure(String options) {
     var body = Json.object().put("queue", "q");
     return client.post("/api/v1/configure", body.set("options", Json.mapper().readTree(options)));
   }
 
-  private static void assertRefused(ApiFixture.Answer answer, String reason) {
-    assertEquals(400, answer.status(), answer.body());
-    assertTrue(answer.body().contains(reason), answer.body());
+  private static void assertRefused(ApiFixture.Response response, String reason) {
+    assertEquals(400, response.status(), response.body());
+    assertTrue(response.body().contains(reason), response.body());
   }
 
   @Test

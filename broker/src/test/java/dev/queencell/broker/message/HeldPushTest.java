@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.ApiFixture.Answer;
+import dev.queencell.broker.ApiFixture.Response;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.testsupport.Await;
 import java.util.List;
@@ -35,7 +35,7 @@ class HeldPushTest {
       var first = CompletableFuture.supplyAsync(() -> api.postAs(TENANT, "/api/v1/push", body));
       Await.until("the answer is held", () -> holds.heldNow() == 1);
 
-      Answer neighbours;
+      Response neighbours;
       try {
         var unslowed = api.postAs(TENANT, "/api/v1/push", body.replace("slowed", "slower"));
         neighbours = api.postAs(new UUID(2, 2), "/api/v1/push", body);
@@ -50,7 +50,7 @@ class HeldPushTest {
     }
   }
 
-  private static String withoutIds(String answer) {
-    return answer.replaceAll("[0-9a-f-]{36}", "ID");
+  private static String withoutIds(String response) {
+    return response.replaceAll("[0-9a-f-]{36}", "ID");
   }
 }

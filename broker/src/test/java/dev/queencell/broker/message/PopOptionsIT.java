@@ -15,12 +15,12 @@ class PopOptionsIT extends PopsOverHttp {
   void aConflatingGroupGetsTheNewestOfEachPartitionAndRetiresTheRest() {
     client.push(queue, "a", "a1", "a2", "a3");
     client.push(queue, "b", "b1");
-    var answer = popAnswer(GROUP + "&conflation=true");
-    assertEquals(List.of("a3", "b1"), data(answer).stream().sorted().toList());
-    assertTrue(answer.get("conflation").booleanValue());
-    assertFalse(answer.has("conflationConflict"));
-    assertEquals(2, answer.get("partitionsClaimed").intValue());
-    for (var message : answer.get("messages")) {
+    var response = popResponse(GROUP + "&conflation=true");
+    assertEquals(List.of("a3", "b1"), data(response).stream().sorted().toList());
+    assertTrue(response.get("conflation").booleanValue());
+    assertFalse(response.has("conflationConflict"));
+    assertEquals(2, response.get("partitionsClaimed").intValue());
+    for (var message : response.get("messages")) {
       var ack = ackAs(message, "completed");
       assertTrue(ack.get("leaseReleased").booleanValue(), ack.toString());
       boolean longer = message.get("data").stringValue().equals("a3");
@@ -35,17 +35,17 @@ class PopOptionsIT extends PopsOverHttp {
   @Test
   void whatIsPushedWhileTheNewestIsLeasedIsTheNextNewest() {
     client.push(queue, "a", "1", "2");
-    var leased = popAnswer(GROUP + "&conflation=true").get("messages").get(0);
+    var leased = popResponse(GROUP + "&conflation=true").get("messages").get(0);
     client.push(queue, "a", "3", "4");
-    assertEquals(0, popAnswer(GROUP + "&conflation=true").get("messages").size());
+    assertEquals(0, popResponse(GROUP + "&conflation=true").get("messages").size());
     assertEquals(1, ackAs(leased, "completed").get("conflated").intValue());
-    var next = popAnswer(GROUP + "&conflation=true").get("messages").get(0);
+    var next = popResponse(GROUP + "&conflation=true").get("messages").get(0);
     assertEquals("4", next.get("data").stringValue());
     // A failure takes the usual way, and says nothing of conflation.
     var failed = ackAs(next, "failed");
     assertFalse(failed.has("conflated"));
     assertTrue(failed.get("leaseReleased").booleanValue());
-    var again = popAnswer(GROUP + "&conflation=true").get("messages").get(0);
+    var again = popResponse(GROUP + "&conflation=true").get("messages").get(0);
     assertEquals("4", again.get("data").stringValue());
     assertEquals(2, again.get("deliveryAttempt").intValue());
   }
@@ -53,15 +53,15 @@ class PopOptionsIT extends PopsOverHttp {
   @Test
   void theStoredPolicyWinsAndTheConflictIsSaid() {
     client.push(queue, "a", "1", "2");
-    assertEquals(List.of("1", "2"), data(popAnswer(GROUP)));
+    assertEquals(List.of("1", "2"), data(popResponse(GROUP)));
     var conflict = client.get("/api/v1/pop/queue/" + queue + "?" + GROUP + "&conflation=true");
     assertEquals(200, conflict.status());
     assertFalse(conflict.json().has("conflation"));
     assertTrue(conflict.json().get("conflationConflict").booleanValue());
     var other = "consumerGroup=other&subscriptionMode=all";
-    assertEquals(List.of("2"), data(popAnswer(other + "&conflation=true")));
+    assertEquals(List.of("2"), data(popResponse(other + "&conflation=true")));
     client.push(queue, "b", "3", "4");
-    var plain = popAnswer(other);
+    var plain = popResponse(other);
     assertEquals(List.of("4"), data(plain));
     assertTrue(plain.get("conflation").booleanValue());
     assertTrue(plain.get("conflationConflict").booleanValue());
@@ -74,8 +74,8 @@ class PopOptionsIT extends PopsOverHttp {
     for (int i = 0; i < 80; i++) {
       client.push(queue, "p" + i, "x", "y");
     }
-    assertEquals(64, popAnswer(GROUP + "&conflation=true&batch=1000").get("messages").size());
-    assertEquals(3, popAnswer(GROUP + "&conflation=true&partitions=3").get("messages").size());
+    assertEquals(64, popResponse(GROUP + "&conflation=true&batch=1000").get("messages").size());
+    assertEquals(3, popResponse(GROUP + "&conflation=true&partitions=3").get("messages").size());
     var pinned =
         client.get(
             "/api/v1/pop/queue/%s/partition/p79?consumerGroup=pin&conflation=true"
@@ -101,12 +101,12 @@ class PopOptionsIT extends PopsOverHttp {
     for (var partition : List.of("a", "b", "c")) {
       client.push(queue, partition, "1", "2", "3");
     }
-    var one = popAnswer(GROUP + "&batch=7");
+    var one = popResponse(GROUP + "&batch=7");
     assertEquals(3, one.get("messages").size());
     assertEquals(1, one.get("partitionsClaimed").intValue());
-    var two = popAnswer("consumerGroup=h&subscriptionMode=all&batch=7&partitions=2");
+    var two = popResponse("consumerGroup=h&subscriptionMode=all&batch=7&partitions=2");
     assertEquals(6, two.get("messages").size());
-    var all = popAnswer("consumerGroup=i&subscriptionMode=all&batch=7&partitions=0");
+    var all = popResponse("consumerGroup=i&subscriptionMode=all&batch=7&partitions=0");
     assertEquals(7, all.get("messages").size());
     assertEquals(3, all.get("partitionsClaimed").intValue());
     var leases = new java.util.HashSet<String>();

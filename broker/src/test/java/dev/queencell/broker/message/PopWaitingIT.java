@@ -103,7 +103,7 @@ class PopWaitingIT extends PopsOverHttp {
     items.addObject().put("queue", queue).put("payload", "later").put("delaySeconds", 600);
     items.addObject().put("queue", queue).put("payload", "behind");
     assertEquals(201, client.post("/api/v1/push", body).status());
-    var now = popAnswer(GROUP + "&batch=10");
+    var now = popResponse(GROUP + "&batch=10");
     assertEquals(List.of("now"), data(now));
     ackAs(now.get("messages").get(0), "completed");
     assertEquals(List.of("later", "behind"), popAfterTenMinutes());

@@ -69,15 +69,15 @@ abstract class PopsOverHttp {
     assertEquals(List.of("1", "2", "3"), texts(neighbour.pop(queue, GROUP + "&batch=10")));
   }
 
-  JsonNode popAnswer(String query) {
-    var answer = client.get("/api/v1/pop/queue/" + queue + "?" + query);
-    return answer.status() == 204 ? Json.object() : answer.json();
+  JsonNode popResponse(String query) {
+    var response = client.get("/api/v1/pop/queue/" + queue + "?" + query);
+    return response.status() == 204 ? Json.object() : response.json();
   }
 
-  static List<String> data(JsonNode answer) {
+  static List<String> data(JsonNode response) {
     var texts = new ArrayList<String>();
-    if (answer.has("messages")) {
-      answer.get("messages").forEach(message -> texts.add(message.get("data").stringValue()));
+    if (response.has("messages")) {
+      response.get("messages").forEach(message -> texts.add(message.get("data").stringValue()));
     }
     return texts;
   }

@@ -38,8 +38,8 @@ class QueueEffectsIT extends PopsOverHttp {
   @Test
   void aFailedPartitionRestsOnlyWhereThatWasAskedFor() {
     client.push(queue, "p", "1");
-    ackAs(popAnswer(GROUP).get("messages").get(0), "failed");
-    assertEquals(List.of("1"), data(popAnswer(GROUP + "&leaseSeconds=1")));
+    ackAs(popResponse(GROUP).get("messages").get(0), "failed");
+    assertEquals(List.of("1"), data(popResponse(GROUP + "&leaseSeconds=1")));
     client.configure(queue, "{\"retryDelay\":600000}");
     skip(1);
     var got = awaitOne(GROUP);
@@ -103,14 +103,15 @@ class QueueEffectsIT extends PopsOverHttp {
   void attemptsCountWhatBeganAtTheSameOffset() {
     client.push(queue, "p", "1", "2");
     assertEquals(
-        1, popAnswer(GROUP + "&batch=1").get("messages").get(0).get("deliveryAttempt").intValue());
+        1,
+        popResponse(GROUP + "&batch=1").get("messages").get(0).get("deliveryAttempt").intValue());
     client.get("/api/v1/pop/queue/" + queue + "?" + GROUP);
     var other = "consumerGroup=h&subscriptionMode=all&batch=2&leaseSeconds=1";
-    assertEquals(1, popAnswer(other).get("messages").get(0).get("deliveryAttempt").intValue());
+    assertEquals(1, popResponse(other).get("messages").get(0).get("deliveryAttempt").intValue());
     skip(1);
     var again = awaitOne(other);
     assertEquals(2, again.attempt());
-    var automatic = popAnswer("consumerGroup=i&subscriptionMode=all&autoAck=true");
+    var automatic = popResponse("consumerGroup=i&subscriptionMode=all&autoAck=true");
     assertEquals(1, automatic.get("messages").get(0).get("deliveryAttempt").intValue());
     assertEquals("", automatic.get("leaseId").stringValue());
   }
@@ -120,7 +121,7 @@ class QueueEffectsIT extends PopsOverHttp {
     var configured = client.configure(queue, "{\"leaseDurability\":\"relaxed\"}");
     assertEquals("relaxed", configured.get("options").get("leaseDurability").stringValue());
     client.push(queue, "p", "1");
-    var got = popAnswer(GROUP).get("messages").get(0);
+    var got = popResponse(GROUP).get("messages").get(0);
     assertEquals(List.of(), client.pop(queue, GROUP));
     assertTrue(ackAs(got, "completed").get("leaseReleased").booleanValue());
     var wrong = Json.object().put("queue", queue).put("leaseDurability", "loose");

@@ -38,10 +38,10 @@ class RepetitionsIT extends PopsOverHttp {
           .put("status", status);
     }
 
-    var answers = client.post("/api/v1/ack/batch", body).json();
+    var responses = client.post("/api/v1/ack/batch", body).json();
 
-    assertEquals(List.of("true", "true", "true"), answers.findValuesAsString("success"));
-    assertEquals(List.of("false", "false", "true"), answers.findValuesAsString("dlq"));
+    assertEquals(List.of("true", "true", "true"), responses.findValuesAsString("success"));
+    assertEquals(List.of("false", "false", "true"), responses.findValuesAsString("dlq"));
     var dead = client.get("/api/v1/dlq?queue=" + queue).json().get("messages");
     assertEquals(List.of("c"), dead.findValuesAsString("data"));
     assertEquals(List.of("d"), texts(client.pop(queue, "batch=4")));

@@ -86,9 +86,9 @@ class TransactionIT {
     client.push(queue, "p", "in");
     neighbour.push(queue, "p", "in");
     var got = client.pop(queue, "batch=1").getFirst();
-    var answer = execute(ops(ack(got, "completed", got.leaseId()), push(queue + "-out", "out")));
-    assertTrue(answer.get("success").booleanValue(), answer.toString());
-    var results = answer.get("results");
+    var response = execute(ops(ack(got, "completed", got.leaseId()), push(queue + "-out", "out")));
+    assertTrue(response.get("success").booleanValue(), response.toString());
+    var results = response.get("results");
     assertEquals(2, results.size());
     assertEquals("ack", results.get(0).get("type").stringValue());
     assertTrue(results.get(0).get("error").isNull());
@@ -110,9 +110,9 @@ class TransactionIT {
   void aPushOfNothingIsDoneAndNoOperationIsRefused() {
     var nothing = Json.object().put("type", "push");
     nothing.putArray("items");
-    var answer = execute(ops(nothing));
-    assertTrue(answer.get("success").booleanValue(), answer.toString());
-    assertEquals("[]", answer.get("results").toString());
+    var response = execute(ops(nothing));
+    assertTrue(response.get("success").booleanValue(), response.toString());
+    assertEquals("[]", response.get("results").toString());
     // Beside others it takes no place in the results.
     var beside = execute(ops(nothing, push(queue, "1")));
     assertEquals(1, beside.get("results").size());
@@ -205,13 +205,13 @@ class TransactionIT {
         List.of(
             ops(push(queue + "1", "x"), ack(got, "completed", wrong)),
             ops(push(queue + "2", "x"), ack(got, "completed", "no lease at all")))) {
-      var answer = execute(operations);
-      assertEquals("ack_rejected", answer.get("reason").stringValue());
-      assertTrue(answer.get("error").stringValue().contains("invalid or expired lease"));
+      var response = execute(operations);
+      assertEquals("ack_rejected", response.get("reason").stringValue());
+      assertTrue(response.get("error").stringValue().contains("invalid or expired lease"));
     }
     // Of somebody else's lease only: what was required is not what is held.
-    var answer = execute(ops(ack(got, "completed", null)), wrong);
-    assertEquals("ack_rejected", answer.get("reason").stringValue());
+    var response = execute(ops(ack(got, "completed", null)), wrong);
+    assertEquals("ack_rejected", response.get("reason").stringValue());
     assertEquals(List.of(), client.pop(queue + "1", "batch=5"));
     assertTrue(execute(ops(ack(got, "completed", null)), got.leaseId()).get("success").asBoolean());
   }
@@ -239,12 +239,12 @@ class TransactionIT {
             .stringValue()
             .startsWith("QTXN ack is beyond the leased"));
     var ghost = beyond.deepCopy().put("transactionId", "ghost");
-    var answer = execute(ops(ghost, push(queue, "x")));
-    assertEquals("ack_rejected", answer.get("reason").stringValue());
+    var response = execute(ops(ghost, push(queue, "x")));
+    assertEquals("ack_rejected", response.get("reason").stringValue());
     assertEquals(
         "QTXN ack references unknown transactionId; transaction rolled back",
-        answer.get("error").stringValue());
-    assertEquals(0, answer.get("failedIndex").intValue());
+        response.get("error").stringValue());
+    assertEquals(0, response.get("failedIndex").intValue());
     var foreign = op("ack").put("transactionId", "1").put("partitionId", neighboursPartition());
     assertEquals("ack_rejected", execute(ops(foreign)).get("reason").stringValue());
     var malformed = op("ack").put("transactionId", "1").put("partitionId", "p");
@@ -259,8 +259,8 @@ class TransactionIT {
 
   @Test
   void theSameIdTwiceInOneBundleIsStoredOnce() {
-    var answer = execute(ops(push(queue, "twice"), push(queue, "twice"), push(queue, "other")));
-    var results = answer.get("results");
+    var response = execute(ops(push(queue, "twice"), push(queue, "twice"), push(queue, "other")));
+    var results = response.get("results");
     assertFalse(results.get(0).has("duplicate"));
     assertTrue(results.get(1).get("duplicate").booleanValue());
     assertEquals(results.get(0).get("messageId"), results.get(1).get("messageId"));
@@ -276,9 +276,9 @@ class TransactionIT {
     var completed = ack(got.get(1), "completed", lease);
     var result = push(queue + "-out", "result of 2");
     for (var signal : List.of("failed", "retry", "dlq")) {
-      var answer = execute(ops(result, ack(got.getFirst(), signal, lease), completed));
-      assertEquals(2, answer.get("failedIndex").intValue());
-      assertTrue(answer.get("error").stringValue().contains("\"2\" can't be done"));
+      var response = execute(ops(result, ack(got.getFirst(), signal, lease), completed));
+      assertEquals(2, response.get("failedIndex").intValue());
+      assertTrue(response.get("error").stringValue().contains("\"2\" can't be done"));
     }
     assertTrue(execute(ops(result, completed)).get("success").booleanValue());
     assertEquals(List.of("result of 2"), texts(client.pop(queue + "-out", "batch=5")));
@@ -289,9 +289,9 @@ class TransactionIT {
     client.configure(queue, "{\"retryLimit\":0}");
     client.push(queue, "p", "poison");
     var got = client.pop(queue, "batch=1").getFirst();
-    var answer = execute(ops(ack(got, "failed", got.leaseId()), push(queue + "-out", "note")));
-    assertTrue(answer.get("success").booleanValue(), answer.toString());
-    assertTrue(answer.get("results").get(0).get("dlq").booleanValue());
+    var response = execute(ops(ack(got, "failed", got.leaseId()), push(queue + "-out", "note")));
+    assertTrue(response.get("success").booleanValue(), response.toString());
+    assertTrue(response.get("results").get(0).get("dlq").booleanValue());
     assertEquals(List.of("note"), texts(client.pop(queue + "-out", "batch=5")));
     assertEquals(List.of(), client.pop(queue, "batch=5"));
     try (var connection = DATABASE.connect();
@@ -319,9 +319,9 @@ class TransactionIT {
           {"queue":"%1$s","partition":"p"}],"type":"push"}]}\
         """
             .formatted(queue, trace);
-    var answer = api.postAs(TENANT, "/api/v1/transaction", body);
-    assertEquals(200, answer.status(), answer.body());
-    assertEquals(3, answer.json().get("results").size());
+    var response = api.postAs(TENANT, "/api/v1/transaction", body);
+    assertEquals(200, response.status(), response.body());
+    assertEquals(3, response.json().get("results").size());
     var popped = client.get("/api/v1/pop/queue/" + queue + "?batch=5").body();
     assertTrue(popped.contains("{\"a\" : 1e400,\"\\u00e9\":[ ]}"), popped);
     assertTrue(popped.contains("\"traceId\":\"" + trace + "\""), popped);
@@ -345,12 +345,12 @@ class TransactionIT {
             "{\"operations\":[{\"type\":\"push\",\"queue\":\"q\"}],\"kv\":[{\"op\":\"set\"}]}",
             "{\"operations\":[{\"type\":\"push\",\"queue\":\"q\"}],\"timers\":[{}]}",
             "{\"operations\":[{\"type\":\"push\",\"queue\":\"q\"},{\"type\":\"nope\"}]}")) {
-      var answer = api.postAs(TENANT, "/api/v1/transaction", body);
-      assertEquals(400, answer.status(), body);
-      assertEquals("bad_request", answer.json().get("reason").stringValue(), body);
-      assertFalse(answer.json().get("success").booleanValue());
-      assertEquals(0, answer.json().get("results").size());
-      assertEquals(36, answer.json().get("transactionId").stringValue().length());
+      var response = api.postAs(TENANT, "/api/v1/transaction", body);
+      assertEquals(400, response.status(), body);
+      assertEquals("bad_request", response.json().get("reason").stringValue(), body);
+      assertFalse(response.json().get("success").booleanValue());
+      assertEquals(0, response.json().get("results").size());
+      assertEquals(36, response.json().get("transactionId").stringValue().length());
     }
   }
 
@@ -371,10 +371,10 @@ class TransactionIT {
                         int target = thread % 2 == 0 ? i : QUEUES - 1 - i;
                         operations.add(push(queue + target, thread + "-" + round));
                       }
-                      var answer = execute(operations);
-                      if (!answer.get("success").booleanValue()) {
+                      var response = execute(operations);
+                      if (!response.get("success").booleanValue()) {
                         synchronized (failed) {
-                          failed.add(answer.toString());
+                          failed.add(response.toString());
                         }
                       }
                     }
@@ -407,9 +407,9 @@ class TransactionIT {
       var leases = body.putArray("requiredLeases");
       List.of(requiredLeases).forEach(leases::add);
     }
-    var answer = client.post("/api/v1/transaction", body);
-    assertEquals(200, answer.status(), answer.body());
-    return answer.json();
+    var response = client.post("/api/v1/transaction", body);
+    assertEquals(200, response.status(), response.body());
+    return response.json();
   }
 
   private static ArrayNode ops(ObjectNode... operations) {

@@ -117,8 +117,8 @@ class PauseAndPurgeIT {
   @ParameterizedTest
   @ValueSource(strings = {"true", "{\"pop\":true}", "{\"pops\":1}"})
   void aPauseOfAnotherShapeIsRefused(String value) {
-    var answer = client.configure("q", "{\"paused\":" + value + "}");
-    assertTrue(answer.get("error").stringValue().startsWith("options.paused must be"));
+    var response = client.configure("q", "{\"paused\":" + value + "}");
+    assertTrue(response.get("error").stringValue().startsWith("options.paused must be"));
   }
 
   @Test
@@ -209,9 +209,9 @@ class PauseAndPurgeIT {
       if (route.takes() != null) {
         var path = route.path().replaceAll("[{<]\\w+[}>]", "q");
         assertEquals(400, send(route.method(), path + "?only=p", "").status(), path);
-        var answer = send(route.method(), path, "{\"only\":\"p\"}");
-        assertEquals(400, answer.status(), path);
-        assertTrue(answer.body().contains("only is unknown"), answer::body);
+        var response = send(route.method(), path, "{\"only\":\"p\"}");
+        assertEquals(400, response.status(), path);
+        assertTrue(response.body().contains("only is unknown"), response::body);
       }
     }
     assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
@@ -245,7 +245,7 @@ class PauseAndPurgeIT {
     assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
   }
 
-  private ApiFixture.Answer send(String method, String path, String body) {
+  private ApiFixture.Response send(String method, String path, String body) {
     var request = api.request(path).header("x-queen-tenant", client.tenant().toString());
     return api.send(request.method(method, BodyPublishers.ofString(body)));
   }

@@ -24,15 +24,15 @@ class DeliveryLogTest {
     for (int gap : gaps) {
       now += gap;
       log = DeliveryLog.of(log.toBytes(), now);
-      int room = log.room(now, limit, WINDOW);
-      assertTrue(room <= limit - after(times, now - WINDOW));
-      assertTrue(room >= limit - after(times, now - WINDOW - WINDOW / 16));
-      if (room == 0) {
-        long free = log.nextRoomMicros(limit, WINDOW);
-        assertEquals(0, log.room(free - 1, limit, WINDOW));
-        assertTrue(log.room(free, limit, WINDOW) > 0);
+      int available = log.available(now, limit, WINDOW);
+      assertTrue(available <= limit - after(times, now - WINDOW));
+      assertTrue(available >= limit - after(times, now - WINDOW - WINDOW / 16));
+      if (available == 0) {
+        long free = log.nextCapacityMicros(limit, WINDOW);
+        assertEquals(0, log.available(free - 1, limit, WINDOW));
+        assertTrue(log.available(free, limit, WINDOW) > 0);
       } else {
-        int taken = 1 + gap % Math.min(room, 4);
+        int taken = 1 + gap % Math.min(available, 4);
         log = log.plus(now, taken, WINDOW);
         times.addAll(Collections.nCopies(taken, now));
       }
@@ -48,6 +48,6 @@ class DeliveryLogTest {
   void aClockThatWentBackBlocksForOneWindowAtMost() {
     var stored = DeliveryLog.EMPTY.plus(1_000_000, 1, WINDOW).toBytes();
 
-    assertEquals(100 + WINDOW, DeliveryLog.of(stored, 100).nextRoomMicros(1, WINDOW));
+    assertEquals(100 + WINDOW, DeliveryLog.of(stored, 100).nextCapacityMicros(1, WINDOW));
   }
 }

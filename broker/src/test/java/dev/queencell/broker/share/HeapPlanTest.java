@@ -48,10 +48,10 @@ class HeapPlanTest {
     var shares = new Shares(plan, 1_000, () -> 0);
 
     shares.ledgerHolds(plan.heapBytes());
-    assertEquals(500, shares.answers.freeBytes());
-    shares.answers.take(UUID.randomUUID(), 1_000, 1_000).close();
+    assertEquals(500, shares.responses.freeBytes());
+    shares.responses.take(UUID.randomUUID(), 1_000, 1_000).close();
     shares.ledgerHolds(0);
-    assertEquals(1_000, shares.answers.freeBytes());
+    assertEquals(1_000, shares.responses.freeBytes());
   }
 
   @Test

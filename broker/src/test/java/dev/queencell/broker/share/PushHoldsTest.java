@@ -50,11 +50,11 @@ class PushHoldsTest {
     assertEquals(0, holds.unread.waiting());
 
     assertNull(holds.hold(TENANT, "q", 100_000, 0));
-    var answer = holds.hold(TENANT, "q", 1, 0);
+    var response = holds.hold(TENANT, "q", 1, 0);
     pass(990);
-    assertFalse(answer.isDone());
+    assertFalse(response.isDone());
     pass(10);
-    assertTrue(answer.isDone());
+    assertTrue(response.isDone());
     holds.freeAll();
     assertNull(holds.unread.enter(TENANT, 8 << 20));
   }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushOutcome.Cause;
-import dev.queencell.broker.message.PushAnswer;
+import dev.queencell.broker.message.PushResponse;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
 import java.util.List;
@@ -25,7 +25,7 @@ class OwnerClientTest {
     var failed =
         PushOutcome.failed(
             null, new PushOutcome.Failure(Cause.IN_DOUBT, "in_doubt", "other words"));
-    var out = PushAnswer.writeForBroker(List.of(item), List.of(failed));
+    var out = PushResponse.writeForBroker(List.of(item), List.of(failed));
     var row = Json.mapper().readTree(out.buffer(), 0, out.size()).get(0);
     assertEquals(failed.failure(), OwnerClient.failure(row));
     assertEquals(Cause.REFUSED, causeOf("{\"cause\":\"OF_A_LATER_RELEASE\"}"));

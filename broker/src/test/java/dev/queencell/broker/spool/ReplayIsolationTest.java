@@ -82,7 +82,7 @@ class ReplayIsolationTest implements Replay.Destination {
   static Stream<Supplier<PushOutcome.Failure>> temporaryFailures() {
     return Stream.of(
         throwing(EngineUnavailableException.notLoaded()),
-        throwing(EngineUnavailableException.noRoomToLoad()),
+        throwing(EngineUnavailableException.noCapacityToLoad()),
         throwing(EngineUnavailableException.moving(false)),
         () -> PushOutcome.MEMORY_FULL);
   }

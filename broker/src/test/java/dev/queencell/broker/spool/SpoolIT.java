@@ -301,7 +301,7 @@ class SpoolIT {
    */
   @Test
   void aCommitInDoubtDoesNotBecomeTwoMessages() throws Exception {
-    var answered = ConcurrentHashMap.<String>newKeySet();
+    var responded = ConcurrentHashMap.<String>newKeySet();
     var failed = new AtomicInteger();
     var producing = new AtomicBoolean(true);
     var bufferedBy = ConcurrentHashMap.<Integer>newKeySet();
@@ -318,7 +318,7 @@ class SpoolIT {
                       if (status.equals("failed")) {
                         failed.incrementAndGet();
                       } else {
-                        answered.add(text);
+                        responded.add(text);
                       }
                       if (status.equals("buffered")) {
                         bufferedBy.add(number);
@@ -326,7 +326,7 @@ class SpoolIT {
                     }
                   }));
     }
-    Await.until("some are stored", () -> answered.size() > 500);
+    Await.until("some are stored", () -> responded.size() > 500);
     crash();
     host.skip(engine, Duration.ofSeconds(26));
     // Each had a push under way at the crash: the one that is answered as buffered first.
@@ -348,8 +348,8 @@ class SpoolIT {
             .add(message.text());
       }
     }
-    assertEquals(Set.copyOf(answered), Set.copyOf(all));
-    assertEquals(answered.size(), all.size(), "each exactly once");
+    assertEquals(Set.copyOf(responded), Set.copyOf(all));
+    assertEquals(responded.size(), all.size(), "each exactly once");
     byPartition.values().forEach(texts -> assertEquals(texts.stream().sorted().toList(), texts));
   }
 
@@ -411,9 +411,9 @@ class SpoolIT {
 
   @Test
   void recordsOfSomebodyElseAreRefusedByTheOwner() {
-    var answer = api.postAs(BOB, "/internal/api/spool", "nothing of the kind");
-    assertEquals(400, answer.status());
+    var response = api.postAs(BOB, "/internal/api/spool", "nothing of the kind");
+    assertEquals(400, response.status());
     assertEquals(
-        Json.mapper().readTree("{\"error\":\"bad body: a record is truncated\"}"), answer.json());
+        Json.mapper().readTree("{\"error\":\"bad body: a record is truncated\"}"), response.json());
   }
 }

@@ -384,7 +384,7 @@ class SpoolTest {
         (_, method, _) ->
             switch (method.getName()) {
               case "role" -> Engine.Role.OWNER;
-              case "shares" -> new Shares(Shares.ANSWER_BYTES);
+              case "shares" -> new Shares(Shares.RESPONSE_BYTES);
               default -> CompletableFuture.completedFuture(failed);
             };
     var engine =

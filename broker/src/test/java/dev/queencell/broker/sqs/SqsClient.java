@@ -70,7 +70,7 @@ record SqsClient(ApiFixture api, UUID tenant, SqsProtocol protocol, Map<String, 
     return request;
   }
 
-  ApiFixture.Answer raw(String action, ObjectNode parameters) {
+  ApiFixture.Response raw(String action, ObjectNode parameters) {
     if (protocol == SqsProtocol.JSON) {
       return api.send(
           request("/")
@@ -90,11 +90,11 @@ record SqsClient(ApiFixture api, UUID tenant, SqsProtocol protocol, Map<String, 
 
   /** The result of a call that must succeed. */
   JsonNode call(String action, ObjectNode parameters) {
-    var answer = raw(action, parameters);
-    assertEquals(200, answer.status(), answer.body());
-    assertEquals(protocol.contentType(), answer.header("Content-Type"));
-    assertNotNull(answer.header("x-amzn-RequestId"));
-    return protocol == SqsProtocol.JSON ? answer.json() : result(action, answer.body());
+    var response = raw(action, parameters);
+    assertEquals(200, response.status(), response.body());
+    assertEquals(protocol.contentType(), response.header("Content-Type"));
+    assertNotNull(response.header("x-amzn-RequestId"));
+    return protocol == SqsProtocol.JSON ? response.json() : result(action, response.body());
   }
 
   String error(String action, String queue, String fields) {
@@ -106,16 +106,16 @@ record SqsClient(ApiFixture api, UUID tenant, SqsProtocol protocol, Map<String, 
     return errorOf(raw(action, parameters));
   }
 
-  static String errorOf(ApiFixture.Answer answer) {
-    if (answer.status() == 200) {
+  static String errorOf(ApiFixture.Response response) {
+    if (response.status() == 200) {
       return "200";
     }
-    var header = answer.header("x-amzn-query-error");
+    var header = response.header("x-amzn-query-error");
     var code =
         header == null
-            ? child(child(xml(answer.body()), "Error"), "Code").getTextContent()
+            ? child(child(xml(response.body()), "Error"), "Code").getTextContent()
             : header.substring(0, header.indexOf(';'));
-    return answer.status() + " " + code.replace("AWS.SimpleQueueService.", "~");
+    return response.status() + " " + code.replace("AWS.SimpleQueueService.", "~");
   }
 
   void create(String queue, String attributes) {

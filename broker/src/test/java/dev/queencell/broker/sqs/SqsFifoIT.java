@@ -144,8 +144,8 @@ class SqsFifoIT extends SqsCase {
     sqs.send(FIFO, "a".repeat(300_000), "'MessageGroupId':'a','MessageDeduplicationId':'a'");
     var attempt = "'VisibilityTimeout':600,'ReceiveRequestAttemptId':'try'";
     assertEquals(sqs.receive(FIFO, attempt), sqs.receive(FIFO, attempt));
-    var answers = cell.engine.shares().answers;
-    Await.until("the memory is back", () -> answers.freeBytes() == answers.budgetBytes());
+    var responses = cell.engine.shares().responses;
+    Await.until("the memory is back", () -> responses.freeBytes() == responses.budgetBytes());
   }
 
   @Test

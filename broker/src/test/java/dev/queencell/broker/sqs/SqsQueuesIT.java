@@ -392,9 +392,9 @@ class SqsQueuesIT extends SqsCase {
         sqs.request("/")
             .header("X-Amz-Target", "AmazonSQS.SendMessage")
             .POST(BodyPublishers.ofString("{"));
-    var answer = cell.api.send(malformed);
+    var response = cell.api.send(malformed);
     assertEquals(
-        "com.amazonaws.sqs#InvalidParameterValueException", fields(answer.json(), "__type"));
+        "com.amazonaws.sqs#InvalidParameterValueException", fields(response.json(), "__type"));
     assertEquals(
         INVALID,
         errorOf(cell.api.send(sqs.request("/").POST(BodyPublishers.ofString("Action=%")))));

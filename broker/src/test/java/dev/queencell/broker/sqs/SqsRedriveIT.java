@@ -116,8 +116,8 @@ class SqsRedriveIT extends SqsCase {
             + (group == null ? "" : "&consumerGroup=" + group);
     var message = (ObjectNode) cell.api.getAs(sqs.tenant(), pop).json().at("/messages/0");
     message.retain("transactionId", "partitionId", "leaseId", "consumerGroup").put("status", "dlq");
-    var answer = cell.api.postAs(sqs.tenant(), "/api/v1/ack", message.toString());
-    assertTrue(answer.json().findValue("dlq").asBoolean(), answer.body());
+    var response = cell.api.postAs(sqs.tenant(), "/api/v1/ack", message.toString());
+    assertTrue(response.json().findValue("dlq").asBoolean(), response.body());
   }
 
   private int nativeDeadLetters() {
@@ -147,8 +147,8 @@ class SqsRedriveIT extends SqsCase {
     long beforeMs = cell.nowMs() - 60_000;
     var action = "/api/v1/consumer-groups/__QUEUE_MODE__/queues/q.fifo/partitions/a/dead-letter";
     for (int offset : List.of(0, 1)) {
-      var answer = cell.api.postAs(sqs.tenant(), action, "{\"offset\":" + offset + "}");
-      assertEquals(200, answer.status(), answer.body());
+      var response = cell.api.postAs(sqs.tenant(), action, "{\"offset\":" + offset + "}");
+      assertEquals(200, response.status(), response.body());
     }
     assertEquals(List.of("a3"), sqs.bodies(FIFO, ""));
     var letters = sqs.receive("dlq.fifo", "");

@@ -121,10 +121,10 @@ class MaintenanceIT {
     pause(PUSH, true);
     var away = directory.resolveSibling(directory.getFileName() + "-away");
     Files.move(directory, away);
-    var answer = api.postAs(ANN, "/api/v1/push", "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}");
+    var response = api.postAs(ANN, "/api/v1/push", "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}");
     Files.move(away, directory);
-    assertEquals(500, answer.status());
-    assertEquals("failed", answer.json().get(0).get("status").stringValue());
+    assertEquals(500, response.status());
+    assertEquals("failed", response.json().get(0).get("status").stringValue());
     assertFalse(api.get(PUSH).json().get("bufferHealthy").booleanValue());
   }
 
@@ -156,7 +156,7 @@ class MaintenanceIT {
 
   @Test
   void pausedPopsAreAnsweredWithNothingAtOnceAlsoThoseThatWait() throws Exception {
-    CompletableFuture<ApiFixture.Answer> parked =
+    CompletableFuture<ApiFixture.Response> parked =
         CompletableFuture.supplyAsync(
             () -> ann.get("/api/v1/pop/queue/idle?wait=true&timeout=100000"));
     Await.until("the pop is parked", () -> engine.stats().parkedConsumers() == 1);
@@ -206,9 +206,9 @@ class MaintenanceIT {
   void whatIsNoSwitchIsRefused() {
     for (var body : List.of("", "{}", "{\"enabled\":null}", "{\"enabled\":\"true\"}")) {
       for (var what : List.of(PUSH, POP)) {
-        var answer = api.post(what, body);
-        assertEquals(400, answer.status());
-        assertEquals("{\"error\":\"enabled (boolean) is required\"}", answer.body());
+        var response = api.post(what, body);
+        assertEquals(400, response.status());
+        assertEquals("{\"error\":\"enabled (boolean) is required\"}", response.body());
       }
     }
     assertEquals(400, api.post("/internal/api/notify", "{}").status());

@@ -68,8 +68,8 @@ class MetricsIT {
 
   private static void giveUp(WireClient who, String text) {
     who.push("dead", "p", text);
-    var answer = who.ack(who.pop("dead", "batch=1").getFirst(), "dlq");
-    assertTrue(answer.get("dlq").booleanValue());
+    var response = who.ack(who.pop("dead", "batch=1").getFirst(), "dlq");
+    assertTrue(response.get("dlq").booleanValue());
   }
 
   @Test

@@ -56,12 +56,12 @@ class TracesIT {
             .put("consumerGroup", "g")
             .put("eventType", "warning")
             .put("traceNames", "order"));
-    var answer = client.get(TRACES + "/" + partitionId + "/t1");
-    assertEquals(200, answer.status());
-    var traces = answer.json().get("traces");
+    var response = client.get(TRACES + "/" + partitionId + "/t1");
+    assertEquals(200, response.status());
+    var traces = response.json().get("traces");
     assertEquals(2, traces.size());
     assertEquals(first, traces.get(0).get("id").stringValue());
-    assertTrue(answer.body().contains("\"data\":{\"n\":1.50,\"big\":12345678901234567890}"));
+    assertTrue(response.body().contains("\"data\":{\"n\":1.50,\"big\":12345678901234567890}"));
     assertEquals("__QUEUE_MODE__", traces.get(0).get("consumer_group").stringValue());
     assertEquals("info", traces.get(0).get("event_type").stringValue());
     assertEquals("seg-rust", traces.get(0).get("worker_id").stringValue());
@@ -126,9 +126,9 @@ class TracesIT {
   void aForeignPartitionIsAMissingMessage() {
     var foreign = partition(neighbour, "q", "t1");
     for (var id : List.of(foreign, UUID.randomUUID().toString(), "nonsense")) {
-      var answer = client.post(TRACES, body("t1", id, "1"));
-      assertEquals(404, answer.status());
-      assertEquals("{\"success\":false,\"error\":\"Message not found\"}", answer.body());
+      var response = client.post(TRACES, body("t1", id, "1"));
+      assertEquals(404, response.status());
+      assertEquals("{\"success\":false,\"error\":\"Message not found\"}", response.body());
     }
   }
 
@@ -168,9 +168,9 @@ class TracesIT {
   }
 
   private void refused(ObjectNode body, String text) {
-    var answer = client.post(TRACES, body);
-    assertEquals(400, answer.status(), answer.body());
-    assertTrue(answer.json().get("error").stringValue().contains(text), answer.body());
+    var response = client.post(TRACES, body);
+    assertEquals(400, response.status(), response.body());
+    assertTrue(response.json().get("error").stringValue().contains(text), response.body());
   }
 
   /** Pushes messages and returns the id of their partition. */
@@ -192,9 +192,9 @@ class TracesIT {
   }
 
   private static String record(WireClient who, ObjectNode body) {
-    var answer = who.post(TRACES, body);
-    assertEquals(201, answer.status(), answer.body());
-    assertTrue(answer.json().get("success").booleanValue());
-    return answer.json().get("traceId").stringValue();
+    var response = who.post(TRACES, body);
+    assertEquals(201, response.status(), response.body());
+    assertTrue(response.json().get("success").booleanValue());
+    return response.json().get("traceId").stringValue();
   }
 }

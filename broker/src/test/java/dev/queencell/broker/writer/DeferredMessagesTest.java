@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.MessageLimits;
@@ -214,7 +214,7 @@ class DeferredMessagesTest {
             -1);
 
     assertTrue(
-        Answers.await(
+        EngineResults.await(
                 simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item)))
             .getFirst()
             .success());

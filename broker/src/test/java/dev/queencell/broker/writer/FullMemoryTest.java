@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
@@ -82,7 +82,7 @@ class FullMemoryTest {
     var request =
         PopRequests.plain(
             tenant, queue, partition, namespace, null, group, 1, 1, true, 0, 90, false, null);
-    return Answers.await(simulation.engine().pop(request).result());
+    return EngineResults.await(simulation.engine().pop(request).result());
   }
 
   private void assertRefused(Executable call) {
@@ -173,7 +173,7 @@ class FullMemoryTest {
     var tagged = new SqsOptions(Map.of(), tags, null, 0, 0, List.of());
 
     assertRefused(() -> sqs.create(tenant, "new", plain, NO_LIMIT));
-    assertRefused(() -> Answers.await(sqs.send(queue, fresh, NO_LIMIT, QueueCaps.NONE)));
+    assertRefused(() -> EngineResults.await(sqs.send(queue, fresh, NO_LIMIT, QueueCaps.NONE)));
     assertRefused(() -> sqs.change(queue, SqsCommands.Change.of(tagged)));
     assertEquals(1, sqs.send(queue, known, NO_LIMIT, QueueCaps.NONE).join().getFirst().offset());
   }
@@ -220,7 +220,7 @@ class FullMemoryTest {
       leases.add(jobs.pop(texts.length));
     }
 
-    assertRefused(() -> Answers.await(jobs.start(1, 0, null, SimulatedQueue.ORDINARY)));
+    assertRefused(() -> EngineResults.await(jobs.start(1, 0, null, SimulatedQueue.ORDINARY)));
     assertEquals(1, other.pop(1).size());
     assertEquals(1, pop("jobs", null, null, PopRequest.QUEUE_MODE).claims().size());
     leases.subList(0, 2).forEach(lease -> jobs.ack(lease.getLast(), AckStatus.COMPLETED));
@@ -276,13 +276,13 @@ class FullMemoryTest {
   void aPushThatWaitsForRoomIsAnsweredWhenItsTermEnds() {
     fill(tenant);
     simulation.hold();
-    var answer = simulation.engine().startPush(tenant, List.of(item("new", "p")));
+    var response = simulation.engine().startPush(tenant, List.of(item("new", "p")));
     simulation.step();
-    assertFalse(answer.isDone());
+    assertFalse(response.isDone());
 
     simulation.loseDatabase(Duration.ZERO);
     simulation.release();
 
-    assertTrue(answer.isDone());
+    assertTrue(response.isDone());
   }
 }

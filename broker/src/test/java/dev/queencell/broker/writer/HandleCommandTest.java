@@ -165,7 +165,7 @@ class HandleCommandTest {
   }
 
   private PopResult.Repeated repeat(UUID leaseId) {
-    try (var share = answers().open(tenant)) {
+    try (var share = responses().open(tenant)) {
       return repeat(leaseId, share);
     }
   }
@@ -174,8 +174,8 @@ class HandleCommandTest {
     return sqs().repeat(named(tenant, "ordered"), leaseId, 10, 300, share).join();
   }
 
-  private TenantShares answers() {
-    return simulation.engine().shares().answers;
+  private TenantShares responses() {
+    return simulation.engine().shares().responses;
   }
 
   @Test
@@ -186,11 +186,11 @@ class HandleCommandTest {
     ordered.pop(10, leaseId, lease(10));
     simulation.kill();
 
-    try (var unread = answers().open(tenant)) {
+    try (var unread = responses().open(tenant)) {
       assertEquals(1, repeat(leaseId, unread).result().claims().size());
       assertEquals(2, unread.bytes() / payloadBytes);
 
-      unread.resize(answers().budgetBytes() / 2 + 1);
+      unread.resize(responses().budgetBytes() / 2 + 1);
       assertEquals(new PopResult.Repeated(PopResult.EMPTY, false), repeat(leaseId));
     }
     assertEquals(1, repeat(leaseId).result().claims().size());

@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.store.Caller;
@@ -83,7 +83,7 @@ class InnocentJobsTest {
             SimulatedQueue.item(got.get(0), COMPLETED),
             SimulatedQueue.item(got.get(1), FAILED),
             SimulatedQueue.item(got.get(2), RETRY));
-    Answers.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items));
+    EngineResults.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items));
 
     assertEquals(List.of("bad"), deadLetters());
     assertEquals(List.of("behind"), texts(queue.pop(10)));
@@ -167,7 +167,7 @@ class InnocentJobsTest {
     var request =
         PopRequest.ofMessages(
             queue.tenant(), "q", 10, 0, null, Caller.UNKNOWN, SimulatedQueue.ORDINARY);
-    var result = Answers.await(simulation.engine().pop(request).result());
+    var result = EngineResults.await(simulation.engine().pop(request).result());
     return result.claims().getFirst().runs().getFirst().suspect();
   }
 

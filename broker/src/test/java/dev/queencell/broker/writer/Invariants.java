@@ -163,7 +163,7 @@ final class Invariants {
   /** Checks a writer that has no work, no read under way and no alarm that is due. */
   static void checkAtRest(WriterParts writer) {
     for (var pop : writer.parkedPops()) {
-      if (pop.group == null || pop.isOver() || writer.parked.awaitsRoom(pop)) {
+      if (pop.group == null || pop.isOver() || writer.parked.awaitsCapacity(pop)) {
         continue;
       }
       if (pop.group.starvedCursors > 0 && pop.group.lap.isOn()) {
@@ -242,15 +242,15 @@ final class Invariants {
       checkUnread(group);
       int fetching = group.seeding ? 1 : 0;
       int open = 0;
-      int shelved = 0;
+      int offloaded = 0;
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
         fetching += cursor != null && cursor.fetching ? 1 : 0;
         open += cursor instanceof MessageCursor messages ? messages.open.size() : 0;
-        shelved +=
-            cursor instanceof MessageCursor messages ? messages.offloaded().shelvedCount() : 0;
+        offloaded +=
+            cursor instanceof MessageCursor messages ? messages.offloaded().offloadedCount() : 0;
       }
-      require(open + shelved == group.openMessages, "a group's open messages add up", group.name);
+      require(open + offloaded == group.openMessages, "a group's open messages add up", group.name);
       openMessages += open;
       require(fetching == group.fetching, "a group counts the reads of its cursors", group.name);
     }
@@ -336,14 +336,15 @@ final class Invariants {
     int due = 0;
     for (var row : stored.values()) {
       boolean isDeferred = cursor.offloaded().isDeferred(row.offset());
-      boolean isShelved = cursor.offloaded().isShelved(row.offset());
+      boolean isOffloaded = cursor.offloaded().isOffloaded(row.offset());
       require(
-          (isDeferred ? 1 : 0) + (isShelved ? 1 : 0)
+          (isDeferred ? 1 : 0) + (isOffloaded ? 1 : 0)
               == (cursor.open.at(row.offset()) == null ? 1 : 0),
           "an open message is in memory, deferred or shelved",
           row);
       require(
-          !isShelved || (!row.leased() && (row.copyBytes() > 0 || row.offset() > cursor.committed)),
+          !isOffloaded
+              || (!row.leased() && (row.copyBytes() > 0 || row.offset() > cursor.committed)),
           "a shelved message has no lease, and keeps its segment or has a copy",
           row);
       require(

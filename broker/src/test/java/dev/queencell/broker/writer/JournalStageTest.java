@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
@@ -81,9 +81,9 @@ class JournalStageTest {
     assertEquals(3, stored());
   }
 
-  private Status repeatedIfUndone(CompletableFuture<List<PushOutcome>> answer, String id) {
+  private Status repeatedIfUndone(CompletableFuture<List<PushOutcome>> response, String id) {
     try {
-      return Answers.await(answer).getFirst().status();
+      return EngineResults.await(response).getFirst().status();
     } catch (EngineUnavailableException e) {
       assertTrue(e.isForNextTerm(), e.toString());
       return push(id).join().getFirst().status();

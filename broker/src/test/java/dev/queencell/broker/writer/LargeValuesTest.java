@@ -71,8 +71,8 @@ class LargeValuesTest {
     return TransactionCalls.start(term, keys.getFirst().tenant(), participant);
   }
 
-  private void stepUntil(CompletableFuture<?> answer) {
-    while (!answer.isDone()) {
+  private void stepUntil(CompletableFuture<?> response) {
+    while (!response.isDone()) {
       assertTrue(simulation.step());
     }
   }

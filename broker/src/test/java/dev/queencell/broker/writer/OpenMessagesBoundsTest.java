@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
@@ -153,14 +153,14 @@ class OpenMessagesBoundsTest {
         got.stream()
             .map(each -> new AckItem(each.frame().transactionId(), id, DLQ, null, null, false, -1));
     var outcomes =
-        Answers.await(
+        EngineResults.await(
             simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items.toList()));
 
     int filed = (int) outcomes.stream().filter(AckOutcome::deadLettered).count();
     assertTrue(filed > 0 && filed <= 16, "12 MiB do not fit a budget of 8: " + filed);
     int refused = outcomes.indexOf(AckOutcome.refused(AckOutcome.DLQ_REJECTED));
     assertEquals(24 - filed, queue.view().processing());
-    assertEquals(shares.answers.budgetBytes(), shares.answers.freeBytes());
+    assertEquals(shares.responses.budgetBytes(), shares.responses.freeBytes());
     assertTrue(queue.ack(got.get(refused), DLQ).deadLettered());
   }
 

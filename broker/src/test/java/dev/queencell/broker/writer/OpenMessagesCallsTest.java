@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
@@ -91,11 +91,13 @@ class OpenMessagesCallsTest {
     var ack = List.of(new AckItem(id, partitionId, COMPLETED, null, null, false, -1));
 
     assertTrue(
-        Answers.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
+        EngineResults.await(
+                simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
             .getFirst()
             .success());
     var again =
-        Answers.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
+        EngineResults.await(
+                simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
             .getFirst();
     assertEquals(AckOutcome.UNRESOLVABLE, again.error());
     pass(30);
@@ -127,19 +129,19 @@ class OpenMessagesCallsTest {
     var request =
         PopRequests.plain(
             queue.tenant(), "q", null, null, null, "g", 10, 1, false, 60_000, 0, false, from);
-    var answer = simulation.engine().pop(request).result();
+    var response = simulation.engine().pop(request).result();
 
     queue.configure("'partitionConcurrency':5");
-    assertFalse(answer.isDone());
+    assertFalse(response.isDone());
     simulation.holdReads(false);
 
-    assertEquals(List.of("a", "b"), texts(SimulatedQueue.messages(answer.getNow(null))));
+    assertEquals(List.of("a", "b"), texts(SimulatedQueue.messages(response.getNow(null))));
   }
 
   @Test
   void deadLettersThatArriveTogetherAreSpreadOverCommits() {
     var texts = IntStream.range(0, 1_000).mapToObj(Integer::toString).toArray(String[]::new);
-    var works = new ArrayList<AckCommand>();
+    var commands = new ArrayList<AckCommand>();
     for (int i = 0; i < 3; i++) {
       queue.push(texts);
       var got = queue.pop(texts.length);
@@ -150,7 +152,7 @@ class OpenMessagesCallsTest {
                   m ->
                       new AckItem(
                           m.frame().transactionId(), id.toString(), DLQ, null, null, false, -1));
-      works.add(
+      commands.add(
           new AckCommand(
               queue.tenant(),
               PopRequest.QUEUE_MODE,
@@ -168,9 +170,9 @@ class OpenMessagesCallsTest {
         });
 
     simulation.hold();
-    works.forEach(
-        work -> {
-          var _ = simulation.engine().calls().start(queue.tenant(), term -> term.start(work));
+    commands.forEach(
+        command -> {
+          var _ = simulation.engine().calls().start(queue.tenant(), term -> term.start(command));
         });
     simulation.release();
 

@@ -157,10 +157,10 @@ class OpenMessagesTest {
   void aTenantMayOpenAFewMessagesAlsoWhenOthersHaveTakenTheHeap() {
     var open = new Budget<UUID>(1_000);
     var tenant = new UUID(1, 1);
-    assertEquals(500, OpenBudget.heapRoom(open, tenant));
+    assertEquals(500, OpenBudget.heapLeft(open, tenant));
     open.take(new UUID(2, 2), 997);
     open.take(tenant, 3);
-    assertEquals(7, OpenBudget.heapRoom(open, tenant));
+    assertEquals(7, OpenBudget.heapLeft(open, tenant));
   }
 
   @Test

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
@@ -408,7 +408,7 @@ class PagedDelaysTest extends PagingFixture {
 
     var sqs = new SqsCalls(simulation.engine().calls());
     assertEquals(
-        1, sqs.count(Answers.await(sqs.find(TENANT, jobs.name())).orElseThrow()).delayed());
+        1, sqs.count(EngineResults.await(sqs.find(TENANT, jobs.name())).orElseThrow()).delayed());
     simulation.pass(Duration.ofMinutes(10));
     assertEquals(0, inMemory());
   }

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PartitionId;
@@ -176,7 +176,8 @@ class PagingTest extends PagingFixture {
             "declined",
             false,
             -1);
-    Answers.await(simulation.engine().startAck(TENANT, PopRequest.QUEUE_MODE, List.of(failure)));
+    EngineResults.await(
+        simulation.engine().startAck(TENANT, PopRequest.QUEUE_MODE, List.of(failure)));
     assertNotNull(pagedOutFailure());
 
     simulation.seek(all(PopRequest.QUEUE_MODE), 0);
@@ -263,7 +264,7 @@ class PagingTest extends PagingFixture {
     }
     simulation.release();
 
-    long most = found.stream().mapToLong(Answers::await).max().orElseThrow();
+    long most = found.stream().mapToLong(EngineResults::await).max().orElseThrow();
     assertTrue(most <= 2_000 + 256, most + " partitions were in memory");
   }
 

@@ -62,22 +62,22 @@ public enum PlantedFault {
   },
 
   /** Acknowledgements are answered when their commit is sent, not when it is durable. */
-  ANSWER_BEFORE_COMMIT {
+  RESPONSE_BEFORE_COMMIT {
     @Override
     void beforeCommit(WriterParts writer) {
-      var carried = writer.stage.pending().answers();
-      carried.stream().filter(AckCommand.class::isInstance).forEach(Command::answer);
+      var carried = writer.stage.pending().responses();
+      carried.stream().filter(AckCommand.class::isInstance).forEach(Command::respond);
     }
   },
 
   /**
    * Works that need no row, such as duplicates, are answered while the commit before is written.
    */
-  ANSWER_WITHOUT_ROWS_LEAVES_EARLY {
+  RESPONSE_WITHOUT_ROWS_LEAVES_EARLY {
     @Override
     void beforeCommit(WriterParts writer) {
       if (writer.commit.rows().isEmpty()) {
-        List.copyOf(writer.commit.answers).forEach(Command::answer);
+        List.copyOf(writer.commit.responses).forEach(Command::respond);
       }
     }
   };

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering.QueueDepth;
 import dev.queencell.broker.engine.PushItem;
@@ -522,8 +522,8 @@ class ResidencyTest {
     assertEquals(PARTITIONS, small.view().pending());
   }
 
-  private static EngineUnavailableException refusalOf(CompletableFuture<?> answer) {
-    assertTrue(answer.isDone());
-    return assertThrows(EngineUnavailableException.class, () -> Answers.await(answer));
+  private static EngineUnavailableException refusalOf(CompletableFuture<?> response) {
+    assertTrue(response.isDone());
+    return assertThrows(EngineUnavailableException.class, () -> EngineResults.await(response));
   }
 }

@@ -6,7 +6,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.MessageLimits;
@@ -57,9 +57,9 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   }
 
   List<Received> pop(int batch, UUID leaseId, MessageLimits terms) {
-    var answer = start(batch, 0, leaseId, terms);
-    assertTrue(answer.isDone(), "a pop without a wait is answered at once");
-    return answer.join();
+    var response = start(batch, 0, leaseId, terms);
+    assertTrue(response.isDone(), "a pop without a wait is answered at once");
+    return response.join();
   }
 
   CompletableFuture<List<Received>> start(
@@ -113,7 +113,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
 
   List<AckOutcome> ack(List<Received> messages, AckStatus status) {
     var items = messages.stream().map(message -> item(message, status));
-    return Answers.await(
+    return EngineResults.await(
         simulation.engine().startAck(tenant, PopRequest.QUEUE_MODE, items.toList()));
   }
 

@@ -423,7 +423,7 @@ public final class Simulation implements AutoCloseable {
   private void startBroker() {
     var config = new EngineSetup(NO_DATABASE, "http://127.0.0.1:1", tailCacheBytes, dedupBytes);
     // Reads take no time, so that no tenant's reads are paced by a timer's thread.
-    var shares = new Shares(heap, Shares.ANSWER_BYTES, () -> 0);
+    var shares = new Shares(heap, Shares.RESPONSE_BYTES, () -> 0);
     broker = new SteppedOwner(settings.apply(config.with(host).with(shares)).config());
     term = null;
     databaseBackNanos = clock.nanoTime();

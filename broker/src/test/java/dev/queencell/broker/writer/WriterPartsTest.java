@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.PartitionId;
@@ -15,7 +16,6 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.engine.VirtualClock;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.store.Frames;
@@ -24,8 +24,8 @@ import dev.queencell.broker.writer.ack.AckCommand;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.delivery.Lease;
 import dev.queencell.broker.writer.inbox.Command;
+import dev.queencell.broker.writer.inbox.CommandMeters;
 import dev.queencell.broker.writer.inbox.Inbox;
-import dev.queencell.broker.writer.inbox.WorkMeters;
 import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.FormerIds;
@@ -208,8 +208,8 @@ class WriterPartsTest {
     }
 
     @Override
-    public WorkKind kind() {
-      return name.startsWith("pop") ? WorkKind.POP : WorkKind.MAINT;
+    public CommandKind kind() {
+      return name.startsWith("pop") ? CommandKind.POP : CommandKind.MAINT;
     }
 
     @Override
@@ -218,7 +218,7 @@ class WriterPartsTest {
     }
 
     @Override
-    public void answer() {}
+    public void respond() {}
 
     @Override
     public void refuse(EngineUnavailableException why) {}
@@ -226,7 +226,7 @@ class WriterPartsTest {
 
   @Test
   void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
     var taken = new ArrayList<Command>();
     var writer =
         Thread.ofPlatform()
@@ -251,7 +251,7 @@ class WriterPartsTest {
 
   @Test
   void aCommitTakesOneLargeBodyOfATenantAndTheWorkOfTheOthers() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
     var heavy = UUID.randomUUID();
     inbox.put(new Item(heavy, "large", 2 << 20));
     inbox.put(new Item(heavy, "next large", 2 << 20));
@@ -259,14 +259,14 @@ class WriterPartsTest {
     var first = new ArrayList<Command>();
     inbox.gather(first, 0, 100, 8 << 20);
     assertEquals(
-        List.of("large", "modest"), first.stream().map(work -> ((Item) work).name).toList());
+        List.of("large", "modest"), first.stream().map(command -> ((Item) command).name).toList());
     assertEquals(1, inbox.close().size());
   }
 
   @Test
   void aCommitTakesOneLargeBodyOfAllTenantsAndEverybodysSmallCommands()
       throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
     for (var name : List.of("a", "b", "c")) {
       var tenant = UUID.randomUUID();
       inbox.put(new Item(tenant, "large " + name, 2 << 20));
@@ -286,13 +286,13 @@ class WriterPartsTest {
   private static List<String> nextCommit(Inbox inbox) throws InterruptedException {
     var taken = new ArrayList<Command>();
     inbox.gather(taken, 0, 100, 8 << 20);
-    return taken.stream().map(work -> ((Item) work).name).toList();
+    return taken.stream().map(command -> ((Item) command).name).toList();
   }
 
   @Test
   void anAcknowledgementPassesAFloodOfItsTenantsPushesWhichKeepTheirOrder()
       throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
     var tenant = UUID.randomUUID();
     var item = new PushItem("q", "p", null, null, Slice.of(new byte[100_000]));
     var pushes = new ArrayList<Command>();
@@ -312,7 +312,7 @@ class WriterPartsTest {
 
   @Test
   void aFloodOfOneTenantDoesNotKeepAnotherWaiting() throws InterruptedException {
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
     var flooding = UUID.randomUUID();
     for (int i = 0; i < 1_000; i++) {
       inbox.put(new Item(flooding, "flood" + i));
@@ -320,7 +320,7 @@ class WriterPartsTest {
     inbox.put(new Item(UUID.randomUUID(), "modest"));
     var first = new ArrayList<Command>();
     inbox.gather(first, 0, 100, Long.MAX_VALUE);
-    assertTrue(first.stream().anyMatch(work -> ((Item) work).name.equals("modest")));
+    assertTrue(first.stream().anyMatch(command -> ((Item) command).name.equals("modest")));
     assertEquals("flood0", ((Item) first.getFirst()).name);
     assertEquals(901, inbox.close().size());
     assertFalse(inbox.put(new Item(flooding, "too late")));

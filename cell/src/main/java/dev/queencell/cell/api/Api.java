@@ -32,7 +32,7 @@ import tools.jackson.databind.node.MissingNode;
  */
 public final class Api implements AutoCloseable {
   /** Payloads are the users' JSON, which the broker never parses, so they may be of any shape. */
-  private static final JsonMapper ANSWERS =
+  private static final JsonMapper RESPONSES =
       JsonMapper.builder(
               JsonFactory.builder()
                   .streamReadConstraints(
@@ -54,7 +54,7 @@ public final class Api implements AutoCloseable {
    * @param status 0 when no whole answer came
    * @param body with status 0, the reason
    */
-  public record Answer(int status, String body) {
+  public record Response(int status, String body) {
     public boolean isSuccess() {
       return status / 100 == 2;
     }
@@ -62,7 +62,7 @@ public final class Api implements AutoCloseable {
     /** The body as JSON; a missing node when the body is none. */
     public JsonNode json() {
       try {
-        return ANSWERS.readTree(body);
+        return RESPONSES.readTree(body);
       } catch (JacksonException e) {
         return MissingNode.getInstance();
       }
@@ -102,12 +102,12 @@ public final class Api implements AutoCloseable {
     return url;
   }
 
-  public Answer get(String path) throws InterruptedException {
+  public Response get(String path) throws InterruptedException {
     return send("GET", path, "");
   }
 
   /** Sends a JSON body, or none when {@code body} is empty. */
-  public Answer send(String method, String path, String body) throws InterruptedException {
+  public Response send(String method, String path, String body) throws InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create(url + path))
             .header("Content-Type", "application/json")
@@ -116,13 +116,13 @@ public final class Api implements AutoCloseable {
     headers.forEach(request::header);
     var call = client.sendAsync(request.build(), BodyHandlers.ofString());
     try {
-      var answer = call.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
-      return new Answer(answer.statusCode(), answer.body());
+      var response = call.get(deadline.toMillis(), TimeUnit.MILLISECONDS);
+      return new Response(response.statusCode(), response.body());
     } catch (ExecutionException e) {
       var cause = e.getCause();
-      return new Answer(0, cause.getMessage() == null ? "can't connect" : cause.getMessage());
+      return new Response(0, cause.getMessage() == null ? "can't connect" : cause.getMessage());
     } catch (TimeoutException e) {
-      return new Answer(0, "timed out after %d s".formatted(deadline.toSeconds()));
+      return new Response(0, "timed out after %d s".formatted(deadline.toSeconds()));
     } finally {
       call.cancel(true);
     }

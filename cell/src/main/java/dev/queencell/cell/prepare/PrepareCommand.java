@@ -36,23 +36,23 @@ public final class PrepareCommand extends Subcommand implements Runnable {
     var binaries =
         isSystems ? new PostgresBinaries(Path.of(home.get("PG_BIN"))) : PostgresBinaries.install();
     int major = isSystems ? binaries.major() : PostgresBinaries.packagedMajor();
-    answer(
+    respond(
         binaries.bin().toString(),
         "PostgreSQL " + major + (isSystems ? " in " + binaries.bin() : ", from the jar"));
     if (home.isExternal("pg")) {
-      answer("", existingServer(home, "PG", "the messages"));
+      respond("", existingServer(home, "PG", "the messages"));
     }
     if (home.isExternal("statepg")) {
-      answer("", existingServer(home, "STATEPG", "the tenant state"));
+      respond("", existingServer(home, "STATEPG", "the tenant state"));
     }
 
     var budget = Budget.of(home.number("CELL_CPUS"), home.number("CELL_MEM"), Budget.Host.here());
     var plan = CellPlan.of(budget);
     plan.writeServices(home.folder().resolve("conf"));
-    answer("", new Servers(home, binaries, major, plan).prepare());
+    respond("", new Servers(home, binaries, major, plan).prepare());
 
     var cap = CellCap.make(home);
-    answer(cap.how(), cap.why());
+    respond(cap.how(), cap.why());
   }
 
   private static String existingServer(CellHome home, String key, String contents) {
@@ -70,7 +70,7 @@ public final class PrepareCommand extends Subcommand implements Runnable {
     }
   }
 
-  private void answer(String value, String note) {
+  private void respond(String value, String note) {
     print(value + "|" + note.replace('\n', ' ') + "\n");
   }
 }

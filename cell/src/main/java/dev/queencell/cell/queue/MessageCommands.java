@@ -21,13 +21,13 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
             "transactionId",
             options.transactionId);
     body.putArray("items").add(item.putRawValue("payload", new RawValue(options.payload)));
-    var answer = calls.post("push", body);
-    var result = answer.json().path(0);
+    var response = calls.post("push", body);
+    var result = response.json().path(0);
     if (!result.path("status").asString("").matches("queued|buffered|duplicate")) {
       throw new IllegalStateException(result.path("error").asString("the message was not stored"));
     }
     calls.show(
-        answer.body(),
+        response.body(),
         new Table("STATUS ID").row(result.path("status"), result.path("transaction_id")));
   }
 
@@ -40,13 +40,13 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
             + "?batch=%s&wait=%s"
                 .formatted(options.limit.isEmpty() ? "1" : options.limit, options.waits)
             + (options.group.isEmpty() ? "" : "&consumerGroup=" + encode(options.group));
-    var answer = calls.api().get(path);
+    var response = calls.api().get(path);
     var table = new Table("PARTITION PARTITION-ID ID LEASE PAYLOAD");
-    if (answer.status() == NO_CONTENT) {
+    if (response.status() == NO_CONTENT) {
       calls.show("{\"messages\":[]}", table);
       return;
     }
-    for (var message : calls.requireSuccess(answer).json().path("messages")) {
+    for (var message : calls.requireSuccess(response).json().path("messages")) {
       table.row(
           message.path("partition"),
           message.path("partitionId"),
@@ -54,7 +54,7 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
           message.path("leaseId"),
           Table.excerpt(message.path("data")));
     }
-    calls.show(answer.body(), table);
+    calls.show(response.body(), table);
   }
 
   void ack() throws InterruptedException {
@@ -72,22 +72,25 @@ record MessageCommands(QueueCommands calls, QueueOptions options) {
             options.status,
             "error",
             options.error);
-    var answer = calls.post("ack", body);
-    var result = answer.json().path(0);
+    var response = calls.post("ack", body);
+    var result = response.json().path(0);
     if (!result.path("success").asBoolean(false)) {
       throw new IllegalStateException(
           result.path("error").asString("the acknowledgement was refused"));
     }
-    calls.show(answer.body(), new Table("STATUS ID").row(options.status, options.transactionId));
+    calls.show(response.body(), new Table("STATUS ID").row(options.status, options.transactionId));
   }
 
   void configure() throws InterruptedException {
-    var answer =
+    var response =
         calls.post(
             "configure",
             body("queue", options.name).putRawValue("options", new RawValue(options.queueOptions)));
     var table = new Table("OPTION VALUE");
-    answer.json().path("options").forEachEntry((name, value) -> table.row(name, value.toString()));
-    calls.show(answer.body(), table);
+    response
+        .json()
+        .path("options")
+        .forEachEntry((name, value) -> table.row(name, value.toString()));
+    calls.show(response.body(), table);
   }
 }

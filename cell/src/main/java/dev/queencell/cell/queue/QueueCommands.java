@@ -4,7 +4,7 @@ import static dev.queencell.cell.api.Api.encode;
 import static java.util.stream.Collectors.joining;
 
 import dev.queencell.cell.api.Api;
-import dev.queencell.cell.api.Api.Answer;
+import dev.queencell.cell.api.Api.Response;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Map;
@@ -78,7 +78,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private void partitions() throws InterruptedException {
-    var answer =
+    var response =
         get(
             "resources/queues/" + encode(options.name),
             "partitionLimit",
@@ -86,9 +86,9 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
             "partitionName",
             options.partition);
     show(
-        answer.body(),
+        response.body(),
         "PARTITION BACKLOG LEASED STORED DEAD LAST-PUSH",
-        answer.json().path("partitions"),
+        response.json().path("partitions"),
         (table, one) ->
             table.row(
                 one.path("name"),
@@ -127,7 +127,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
                 group.at("/lastError/message")));
   }
 
-  private Answer messagesAfter(String after) throws InterruptedException {
+  private Response messagesAfter(String after) throws InterruptedException {
     return get(
         "messages?from=1970-01-01",
         "queue",
@@ -147,14 +147,14 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   /** Shows the first page that has a message. */
   private void peek() throws InterruptedException {
     requireQueue();
-    var answer = messagesAfter("");
-    var found = answer.json();
+    var response = messagesAfter("");
+    var found = response.json();
     while (found.path("messages").isEmpty() && found.path("next").isString()) {
-      answer = messagesAfter(found.get("next").stringValue());
-      found = answer.json();
+      response = messagesAfter(found.get("next").stringValue());
+      found = response.json();
     }
     show(
-        answer.body(),
+        response.body(),
         "CREATED PARTITION ID STATUS PAYLOAD",
         found.path("messages"),
         (table, message) ->
@@ -172,8 +172,8 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private void deadLetter() throws InterruptedException {
-    var answer = intervene(body().put("offset", Long.parseLong(options.offset)));
-    showCursor(answer, "DEAD-OFFSET", answer.json().path("offset"));
+    var response = intervene(body().put("offset", Long.parseLong(options.offset)));
+    showCursor(response, "DEAD-OFFSET", response.json().path("offset"));
   }
 
   private void endLease() throws InterruptedException {
@@ -181,7 +181,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   /** Sends the command to the group's cursor in the partition. */
-  private Answer intervene(ObjectNode body) throws InterruptedException {
+  private Response intervene(ObjectNode body) throws InterruptedException {
     var group = options.group.isEmpty() ? QUEUE_MODE_GROUP : options.group;
     return post(
         "consumer-groups/%s/queues/%s/partitions/%s/%s"
@@ -190,10 +190,10 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
         body);
   }
 
-  private void showCursor(Answer answer, String heading, Object outcome) {
-    var cursor = answer.json();
+  private void showCursor(Response response, String heading, Object outcome) {
+    var cursor = response.json();
     show(
-        answer.body(),
+        response.body(),
         new Table("QUEUE GROUP PARTITION " + heading)
             .row(
                 cursor.path("queueName"),
@@ -203,15 +203,15 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private void causes() throws InterruptedException {
-    var answer = signatures(options.group);
+    var response = signatures(options.group);
     show(
-        answer.body(),
+        response.body(),
         "LETTERS NEWEST CAUSE",
-        answer.json().path("signatures"),
+        response.json().path("signatures"),
         (table, cause) -> table.row(cause.path("n"), cause.path("newest"), cause.path("text")));
   }
 
-  private Answer signatures(String group) throws InterruptedException {
+  private Response signatures(String group) throws InterruptedException {
     var path = "analytics/dlq-signatures";
     return get(path, "queue", options.name, "consumerGroup", group, "limit", PAGE_ROWS);
   }
@@ -238,7 +238,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
 
   private void letters() throws InterruptedException {
     requireQueue();
-    var answer =
+    var response =
         get(
             "dlq",
             "queue",
@@ -252,9 +252,9 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
             "limit",
             rows());
     show(
-        answer.body(),
+        response.body(),
         "FAILED GROUP PARTITION ERROR PAYLOAD",
-        answer.json().path("messages"),
+        response.json().path("messages"),
         (table, letter) ->
             table.row(
                 letter.path("failedAt"),
@@ -287,10 +287,10 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   /** Reports a job's progress until the job ends, and returns its last state. */
-  private Answer follow(Answer started) throws InterruptedException {
-    var answer = started;
+  private Response follow(Response started) throws InterruptedException {
+    var response = started;
     var reported = "";
-    for (var job = answer.json(); text(job, "state").equals("running"); job = answer.json()) {
+    for (var job = response.json(); text(job, "state").equals("running"); job = response.json()) {
       var waitsFor = text(job, "waitsFor");
       var progress =
           "job %s: %s of %s moved%s"
@@ -303,30 +303,30 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
         note(progress);
       }
       reported = progress;
-      answer = poll("/api/v1/dlq/replay/" + encode(text(job, "job")));
+      response = poll("/api/v1/dlq/replay/" + encode(text(job, "job")));
     }
-    return answer;
+    return response;
   }
 
-  private Answer poll(String path) throws InterruptedException {
+  private Response poll(String path) throws InterruptedException {
     long deadline = System.nanoTime() + JOB_SILENCE_MAX.multipliedBy(options.patience).toNanos();
     while (true) {
       Thread.sleep(JOB_POLL_INTERVAL);
-      var answer = api.get(path);
+      var response = api.get(path);
       boolean isTransient =
-          answer.status() == 0 || answer.status() == 429 || answer.status() >= 500;
+          response.status() == 0 || response.status() == 429 || response.status() >= 500;
       if (!isTransient || System.nanoTime() - deadline >= 0) {
-        return requireSuccess(answer);
+        return requireSuccess(response);
       }
     }
   }
 
   private void jobs() throws InterruptedException {
-    var answer = get("dlq/replay", "queue", options.name);
-    show(answer.body(), JOB_HEADINGS, answer.json().path("jobs"), QueueCommands::addJob);
+    var response = get("dlq/replay", "queue", options.name);
+    show(response.body(), JOB_HEADINGS, response.json().path("jobs"), QueueCommands::addJob);
   }
 
-  private void showJob(Answer job) {
+  private void showJob(Response job) {
     var table = new Table(JOB_HEADINGS);
     addJob(table, job.json());
     show(job.body(), table);
@@ -355,18 +355,18 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     if (pushes) {
       paused.put("pushes", isPaused);
     }
-    var answer = post("configure", body);
-    var queue = answer.json();
+    var response = post("configure", body);
+    var queue = response.json();
     show(
-        answer.body(),
+        response.body(),
         new Table("QUEUE PAUSED").row(queue.path("queue"), pauses(queue.at("/options/paused"))));
   }
 
   private void purge() throws InterruptedException {
-    var answer = post("purge", body("queue", options.name, "partition", options.partition));
-    var purged = answer.json();
+    var response = post("purge", body("queue", options.name, "partition", options.partition));
+    var purged = response.json();
     show(
-        answer.body(),
+        response.body(),
         new Table("QUEUE PARTITION DELETED")
             .row(purged.path("queue"), purged.path("partition"), purged.path("deleted")));
   }
@@ -381,32 +381,32 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   /** Calls a route with a query of those names and values whose value is not empty. */
-  private Answer get(String route, String... namesAndValues) throws InterruptedException {
+  private Response get(String route, String... namesAndValues) throws InterruptedException {
     var query = new StringJoiner("&", route.contains("?") ? "&" : "?", "").setEmptyValue("");
     body(namesAndValues)
         .forEachEntry((name, value) -> query.add(name + "=" + encode(value.stringValue())));
     return call("GET", route + query, "");
   }
 
-  Answer post(String route, ObjectNode body) throws InterruptedException {
+  Response post(String route, ObjectNode body) throws InterruptedException {
     return call("POST", route, body.toString());
   }
 
-  private Answer call(String method, String route, String body) throws InterruptedException {
+  private Response call(String method, String route, String body) throws InterruptedException {
     return requireSuccess(api.send(method, "/api/v1/" + route, body));
   }
 
-  Answer requireSuccess(Answer answer) {
-    if (answer.status() == 0) {
+  Response requireSuccess(Response response) {
+    if (response.status() == 0) {
       throw new IllegalStateException(
-          "no response from %s: %s".formatted(api.url(), answer.body()));
+          "no response from %s: %s".formatted(api.url(), response.body()));
     }
-    var json = answer.json();
-    if (answer.isSuccess() && !json.isMissingNode()) {
-      return answer;
+    var json = response.json();
+    if (response.isSuccess() && !json.isMissingNode()) {
+      return response;
     }
     var reason = json.path("error").asString("no JSON from " + api.url());
-    throw new IllegalStateException("%s (HTTP %d)".formatted(reason, answer.status()));
+    throw new IllegalStateException("%s (HTTP %d)".formatted(reason, response.status()));
   }
 
   /** An object of those names and values whose value is not empty. */

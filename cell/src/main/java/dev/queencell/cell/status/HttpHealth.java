@@ -16,32 +16,32 @@ import tools.jackson.databind.JsonNode;
 final class HttpHealth implements AutoCloseable {
   private static final int DETAIL_CHARACTERS_MAX = 120;
 
-  private final Duration answerDeadline;
+  private final Duration responseDeadline;
   private final HttpClient client;
 
-  /** Gives each answer {@code answerDeadline} to come. */
-  HttpHealth(Duration answerDeadline) {
-    this.answerDeadline = answerDeadline;
+  /** Gives each answer {@code responseDeadline} to come. */
+  HttpHealth(Duration responseDeadline) {
+    this.responseDeadline = responseDeadline;
     this.client =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(answerDeadline)
+            .connectTimeout(responseDeadline)
             .build();
   }
 
   /** The health by {@code url}: 200 is well; a broker that is not the leader says so in "role". */
   Health ask(String url) {
     try {
-      var answer =
+      var response =
           client.send(
-              HttpRequest.newBuilder(URI.create(url)).timeout(answerDeadline).build(),
+              HttpRequest.newBuilder(URI.create(url)).timeout(responseDeadline).build(),
               HttpResponse.BodyHandlers.ofString());
-      var json = parsed(answer.body());
+      var json = parsed(response.body());
       var health =
-          answer.statusCode() == 200
-              ? answered(json)
+          response.statusCode() == 200
+              ? responded(json)
               : Health.unwell(
-                  "answered %d %s".formatted(answer.statusCode(), shortened(answer.body())));
+                  "answered %d %s".formatted(response.statusCode(), shortened(response.body())));
       return health
           .with(Ages.of(json), Clocks.of(json, Clocks.SYSTEM_RULES))
           .withWarming(json.path("warming").asBoolean(false))
@@ -74,15 +74,15 @@ final class HttpHealth implements AutoCloseable {
   }
 
   /** A proxy whose certificate has expired serves no client that checks it. */
-  private static Health answered(JsonNode answer) {
+  private static Health responded(JsonNode response) {
     try {
-      var end = answer.path("certificateNotAfter").asString("");
+      var end = response.path("certificateNotAfter").asString("");
       if (end.isEmpty()) {
-        var disk = answer.has("disk") ? ", disk " + answer.get("disk").asString("") : "";
-        return Health.well(answer.path("role").asString("") + disk + failingMail(answer));
+        var disk = response.has("disk") ? ", disk " + response.get("disk").asString("") : "";
+        return Health.well(response.path("role").asString("") + disk + failingMail(response));
       }
       var library =
-          answer.has("tlsLibrary") ? ", TLS by " + answer.get("tlsLibrary").asString("") : "";
+          response.has("tlsLibrary") ? ", TLS by " + response.get("tlsLibrary").asString("") : "";
       return Instant.parse(end).isAfter(Instant.now())
           ? Health.well("certificate valid until " + end + library)
           : Health.unwell("its certificate expired at " + end);
@@ -92,8 +92,8 @@ final class HttpHealth implements AutoCloseable {
   }
 
   /** Failing mail leaves the tenant-state service healthy: it still serves every request. */
-  private static String failingMail(JsonNode answer) {
-    long failures = answer.at("/mail/consecutive_failures").asLong(0);
+  private static String failingMail(JsonNode response) {
+    long failures = response.at("/mail/consecutive_failures").asLong(0);
     return failures == 0
         ? ""
         : "MAIL FAILS (%d in a row, see tools/tenant.sh mail)".formatted(failures);

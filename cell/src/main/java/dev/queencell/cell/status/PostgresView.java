@@ -28,14 +28,14 @@ record PostgresView(
   }
 
   /**
-   * Connects and asks, each within {@code answerDeadline}; any failure is told in the health, never
-   * thrown.
+   * Connects and asks, each within {@code responseDeadline}; any failure is told in the health,
+   * never thrown.
    */
   static PostgresView read(
-      String jdbcUrl, String user, Path passwordFile, Duration answerDeadline) {
-    try (var connection = connect(jdbcUrl, user, passwordFile, answerDeadline);
+      String jdbcUrl, String user, Path passwordFile, Duration responseDeadline) {
+    try (var connection = connect(jdbcUrl, user, passwordFile, responseDeadline);
         var query = connection.createStatement()) {
-      query.setQueryTimeout((int) answerDeadline.toSeconds());
+      query.setQueryTimeout((int) responseDeadline.toSeconds());
       var settings = new TreeMap<String, String>();
       var changed = query.executeQuery(Resource.text(PostgresView.class, "changed-settings.sql"));
       while (changed.next()) {
@@ -52,13 +52,14 @@ record PostgresView(
     }
   }
 
-  static Connection connect(String jdbcUrl, String user, Path passwordFile, Duration answerDeadline)
+  static Connection connect(
+      String jdbcUrl, String user, Path passwordFile, Duration responseDeadline)
       throws IOException, SQLException {
     var options = new Properties();
     options.setProperty("user", user);
     options.setProperty("password", PasswordFile.read(passwordFile));
-    options.setProperty("connectTimeout", Long.toString(answerDeadline.toSeconds()));
-    options.setProperty("socketTimeout", Long.toString(answerDeadline.toSeconds()));
+    options.setProperty("connectTimeout", Long.toString(responseDeadline.toSeconds()));
+    options.setProperty("socketTimeout", Long.toString(responseDeadline.toSeconds()));
     options.setProperty("ApplicationName", "vm-cell status");
     return new Driver().connect(jdbcUrl, options);
   }

@@ -31,18 +31,18 @@ public final class StatusCommand extends Subcommand implements Callable<Integer>
       defaultValue = "5",
       paramLabel = "S",
       description = "how long each process may take to respond; default ${DEFAULT-VALUE}")
-  private int answerSeconds;
+  private int responseSeconds;
 
   @Override
   public Integer call() throws InterruptedException {
     var home = CellHome.read(folder);
-    if (answerSeconds < 1) {
+    if (responseSeconds < 1) {
       throw new ParameterException(
           spec.commandLine(),
-          "--answer-seconds is %d; it takes at least 1".formatted(answerSeconds));
+          "--answer-seconds is %d; it takes at least 1".formatted(responseSeconds));
     }
     var status =
-        new StatusReader(home, Detection.present(), Duration.ofSeconds(answerSeconds)).read();
+        new StatusReader(home, Detection.present(), Duration.ofSeconds(responseSeconds)).read();
     print(json ? Json.text(StatusJson.of(status)) + "\n" : StatusText.of(status));
     return status.exitCode();
   }

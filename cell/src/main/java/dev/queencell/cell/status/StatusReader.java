@@ -29,14 +29,14 @@ import java.util.stream.Stream;
  * Looks at every part of a cell at once: two readings of the processor time with a moment between
  * them, while the health questions are asked.
  */
-record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDeadline) {
+record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseDeadline) {
   /** Long enough for a percentage of whole clock ticks, short enough to wait for. */
   private static final long CPU_WINDOW_MS = 400;
 
   private static final Path PROC = Path.of("/proc");
 
   CellStatus read() throws InterruptedException {
-    try (var http = new HttpHealth(answerDeadline);
+    try (var http = new HttpHealth(responseDeadline);
         var questions = Executors.newVirtualThreadPerTaskExecutor()) {
       var pg = questions.submit(() -> postgres("PG"));
       var statePg = questions.submit(() -> postgres("STATEPG"));
@@ -150,7 +150,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
         home.get(prefix + "_JDBC_URL"),
         home.get(prefix + "_USER"),
         Path.of(home.get(prefix + "_PASSWORD_FILE")),
-        answerDeadline);
+        responseDeadline);
   }
 
   private Disk disk() {
@@ -186,7 +186,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration answerDea
                 home.get(database + "_JDBC_URL"),
                 home.get(database + "_USER"),
                 passwordFile,
-                answerDeadline);
+                responseDeadline);
         var query = connection.prepareStatement(Resource.text(StatusReader.class, file))) {
       for (int i = 0; i < parameters.length; i++) {
         query.setString(i + 1, parameters[i]);

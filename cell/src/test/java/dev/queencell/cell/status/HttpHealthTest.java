@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class HttpHealthTest {
   private static final Duration DEADLINE = Duration.ofMinutes(1);
 
-  private static Health answered(int status, String body) throws IOException {
+  private static Health responded(int status, String body) throws IOException {
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/health",
@@ -35,40 +35,40 @@ class HttpHealthTest {
 
   @Test
   void twoHundredIsWell() throws IOException {
-    assertEquals(Health.well(""), answered(200, "{\"status\":\"healthy\"}"));
-    assertEquals(Health.well(""), answered(200, "ok"));
+    assertEquals(Health.well(""), responded(200, "{\"status\":\"healthy\"}"));
+    assertEquals(Health.well(""), responded(200, "ok"));
   }
 
   @Test
   void aStandbySaysSo() throws IOException {
-    assertEquals(Health.well("standby"), answered(200, "{\"role\":\"standby\"}"));
+    assertEquals(Health.well("standby"), responded(200, "{\"role\":\"standby\"}"));
   }
 
   @Test
   void aBrokerOnAFullDiskIsWellAndSaysSo() throws IOException {
     var body = "{\"role\":\"owner\",\"disk\":\"full\"}";
-    assertEquals(Health.well("owner, disk full"), answered(200, body));
+    assertEquals(Health.well("owner, disk full"), responded(200, body));
   }
 
   @Test
   void failingMailIsShownBesideAServiceThatIsWell() throws IOException {
     var body = "{\"mail\":{\"consecutive_failures\":%d}}";
-    assertEquals(Health.well(""), answered(200, body.formatted(0)));
+    assertEquals(Health.well(""), responded(200, body.formatted(0)));
     assertEquals(
         Health.well("MAIL FAILS (5 in a row, see tools/tenant.sh mail)"),
-        answered(200, body.formatted(5)));
+        responded(200, body.formatted(5)));
   }
 
   @Test
   void theAgesInTheDatabaseAreKeptAlsoFromAServiceThatIsNotWell() throws IOException {
     var body = "{\"primary\":{\"ages\":{\"snapshotSeconds\":5,\"transactionIds\":9}}}";
-    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), answered(200, body).ages());
-    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), answered(503, body).ages());
+    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), responded(200, body).ages());
+    assertEquals(new Ages(5, 0, "", 0, 0, "", 9, 0, ""), responded(503, body).ages());
   }
 
   @Test
   void anythingElseIsNotWellAndKeepsTheReasonShort() throws IOException {
-    var health = answered(503, "{\"error\":\n  \"database down\"}" + "x".repeat(500));
+    var health = responded(503, "{\"error\":\n  \"database down\"}" + "x".repeat(500));
     assertFalse(health.isHealthy());
     assertTrue(health.detail().startsWith("answered 503 {\"error\": \"database down\"}"));
     assertTrue(health.detail().length() < 160, health.detail());
@@ -78,12 +78,12 @@ class HttpHealthTest {
   void whoTakesACallAndSaysNothingIsNotWell() throws IOException {
     try (var silent = new java.net.ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         var health = new HttpHealth(Duration.ofMillis(200))) {
-      var answer = health.ask("http://127.0.0.1:%d/health".formatted(silent.getLocalPort()));
-      assertFalse(answer.isHealthy());
+      var response = health.ask("http://127.0.0.1:%d/health".formatted(silent.getLocalPort()));
+      assertFalse(response.isHealthy());
       // On a slow machine the time is over before the connection stands.
       assertTrue(
-          answer.detail().matches("no response \\(Http(Connect)?TimeoutException\\)"),
-          answer::detail);
+          response.detail().matches("no response \\(Http(Connect)?TimeoutException\\)"),
+          response::detail);
     }
   }
 
@@ -94,8 +94,8 @@ class HttpHealthTest {
       port = probe.getLocalPort();
     }
     try (var health = new HttpHealth(DEADLINE)) {
-      var answer = health.ask("http://127.0.0.1:%d/health".formatted(port));
-      assertEquals(Health.unwell("no response (ConnectException)"), answer);
+      var response = health.ask("http://127.0.0.1:%d/health".formatted(port));
+      assertEquals(Health.unwell("no response (ConnectException)"), response);
     }
   }
 
@@ -103,9 +103,9 @@ class HttpHealthTest {
   void aCertificatesEndIsToldAndAnExpiredOneIsNotWell() throws IOException {
     assertEquals(
         Health.well("certificate valid until 2999-01-01T00:00:00Z"),
-        answered(200, "{\"certificateNotAfter\":\"2999-01-01T00:00:00Z\"}"));
+        responded(200, "{\"certificateNotAfter\":\"2999-01-01T00:00:00Z\"}"));
     assertEquals(
         Health.unwell("its certificate expired at 2020-04-01T00:00:00Z"),
-        answered(200, "{\"certificateNotAfter\":\"2020-04-01T00:00:00Z\"}"));
+        responded(200, "{\"certificateNotAfter\":\"2020-04-01T00:00:00Z\"}"));
   }
 }

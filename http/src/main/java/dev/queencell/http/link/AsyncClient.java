@@ -87,7 +87,7 @@ public final class AsyncClient {
       Consumer<RequestBytes> head,
       boolean repeatable,
       long timeoutMs,
-      AnswerReceiver receiver) {
+      ResponseReceiver receiver) {
     return new Call(this, new Address(host, port), head, repeatable, timeoutMs, receiver);
   }
 
@@ -135,7 +135,7 @@ public final class AsyncClient {
       for (var gone = brokenOff.poll(); gone != null; gone = brokenOff.poll()) {
         for (var call : waiting) {
           if (call.address.equals(gone)) {
-            call.failSoon(AnswerReceiver.Failure.BROKEN);
+            call.failSoon(ResponseReceiver.Failure.BROKEN);
           }
         }
       }

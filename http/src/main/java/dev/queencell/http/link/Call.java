@@ -15,7 +15,7 @@ public final class Call {
   private final Consumer<RequestBytes> head;
   final boolean repeatable;
   private volatile long timeoutNanos;
-  final AnswerReceiver receiver;
+  final ResponseReceiver receiver;
   private volatile Transport connection;
   private volatile SelectorClient selectorClient;
   boolean overHttp;
@@ -34,7 +34,7 @@ public final class Call {
 
   private volatile long deadlineNanos;
   private volatile boolean held;
-  private volatile boolean answered;
+  private volatile boolean responded;
   private volatile boolean over;
   private boolean repeated;
 
@@ -47,7 +47,7 @@ public final class Call {
       Consumer<RequestBytes> head,
       boolean repeatable,
       long timeoutMs,
-      AnswerReceiver receiver) {
+      ResponseReceiver receiver) {
     this.client = client;
     this.address = address;
     this.head = head;
@@ -97,7 +97,7 @@ public final class Call {
     selectorClient.selector.soonest(() -> selectorClient.send(this));
   }
 
-  /** Sets the timeout of a retry. Allowed only within {@link AnswerReceiver#repeats}. */
+  /** Sets the timeout of a retry. Allowed only within {@link ResponseReceiver#repeats}. */
   public void retryWithin(long timeoutMs) {
     timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMs);
   }
@@ -114,9 +114,9 @@ public final class Call {
     return true;
   }
 
-  /** Fails the call as {@link AnswerReceiver.Failure#CANCELLED}, unless it ends first. */
+  /** Fails the call as {@link ResponseReceiver.Failure#CANCELLED}, unless it ends first. */
   public void cancel() {
-    failSoon(AnswerReceiver.Failure.CANCELLED);
+    failSoon(ResponseReceiver.Failure.CANCELLED);
   }
 
   /**
@@ -136,10 +136,10 @@ public final class Call {
   /** No connection could be opened, so the idle ones are most likely dead too. */
   void findsNoServer() {
     client.closeIdle(address);
-    failSoon(AnswerReceiver.Failure.UNREACHABLE);
+    failSoon(ResponseReceiver.Failure.UNREACHABLE);
   }
 
-  void failSoon(AnswerReceiver.Failure failure) {
+  void failSoon(ResponseReceiver.Failure failure) {
     selectorClient.later(() -> fail(failure));
   }
 
@@ -185,7 +185,7 @@ public final class Call {
     deadlineNanos = System.nanoTime() + timeoutNanos;
     held = false;
     if (!whole) {
-      fail(AnswerReceiver.Failure.CUT_SHORT);
+      fail(ResponseReceiver.Failure.CUT_SHORT);
     }
   }
 
@@ -203,7 +203,7 @@ public final class Call {
   }
 
   void begins(int status, Headers headers, long lengthBytes) {
-    answered = true;
+    responded = true;
     receiver.begins(status, headers, lengthBytes);
   }
 
@@ -231,10 +231,10 @@ public final class Call {
     if (over || !broken.equals(connection)) {
       return;
     }
-    if (!answered) {
+    if (!responded) {
       client.closeIdle(address);
     }
-    if (!answered && repeatable && !repeated && !halfClosed && broken.isReused()) {
+    if (!responded && repeatable && !repeated && !halfClosed && broken.isReused()) {
       repeated = true;
       client.repeats.incrementAndGet();
       receiver.repeats();
@@ -242,11 +242,11 @@ public final class Call {
       connection = null;
       selectorClient.connect(this);
     } else {
-      fail(AnswerReceiver.Failure.BROKEN);
+      fail(ResponseReceiver.Failure.BROKEN);
     }
   }
 
-  void fail(AnswerReceiver.Failure failure) {
+  void fail(ResponseReceiver.Failure failure) {
     if (over) {
       return;
     }
@@ -269,7 +269,7 @@ public final class Call {
       selectorClient.later(
           () -> {
             if (!held && System.nanoTime() - deadlineNanos >= 0) {
-              fail(AnswerReceiver.Failure.TIMED_OUT);
+              fail(ResponseReceiver.Failure.TIMED_OUT);
             }
           });
     }

@@ -162,15 +162,15 @@ final class LinkClient extends LinkEnd implements Transport {
     }
     try {
       switch (kind) {
-        case ANSWER -> {
+        case RESPONSE -> {
           begins(call, content);
           take(call, content);
         }
         case PIECE -> take(call, content);
-        case COUNTED_ANSWER, COUNTED_PIECE -> {
+        case COUNTED_RESPONSE, COUNTED_PIECE -> {
           int messages = content.getInt();
           int spooled = content.getInt();
-          if (kind == Kind.COUNTED_ANSWER) {
+          if (kind == Kind.COUNTED_RESPONSE) {
             begins(call, content);
           }
           call.receiver.counted(messages, spooled);
@@ -218,7 +218,7 @@ final class LinkClient extends LinkEnd implements Transport {
     call.begins(status, new Headers(fields), length);
   }
 
-  /** Reads the lines {@code name: value} that {@link LinkExchange#answerHeader} has written. */
+  /** Reads the lines {@code name: value} that {@link LinkExchange#responseHeader} has written. */
   private static void addFields(HttpFields.Mutable fields, byte[] bytes, int start, int end) {
     for (int from = start, to; from < end; from = to + "\r\n".length()) {
       to = LinkExchange.indexOf(bytes, from, end, (byte) '\r');

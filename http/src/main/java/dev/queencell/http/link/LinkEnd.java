@@ -59,7 +59,7 @@ abstract class LinkEnd extends AbstractConnection {
     /** The client asks for the next piece of a body. */
     MORE(3),
     /** Status, header fields, length of the body and its first piece. */
-    ANSWER(4),
+    RESPONSE(4),
     /** The next piece of a body. */
     PIECE(5),
     /** The request is to be sent over HTTP; nothing of it was done. */
@@ -74,10 +74,10 @@ abstract class LinkEnd extends AbstractConnection {
      */
     LAST(9),
     /**
-     * An {@link #ANSWER} behind two numbers: the billed messages up to the end of this piece, and
+     * An {@link #RESPONSE} behind two numbers: the billed messages up to the end of this piece, and
      * the spooled ones among them.
      */
-    COUNTED_ANSWER(10),
+    COUNTED_RESPONSE(10),
     /** A {@link #PIECE} behind the same two numbers. */
     COUNTED_PIECE(11),
     /**

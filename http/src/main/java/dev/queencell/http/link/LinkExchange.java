@@ -21,7 +21,7 @@ import org.eclipse.jetty.util.thread.Scheduler;
  */
 final class LinkExchange implements AsyncExchange {
   /** Status, length of the header fields, whether the body is JSON, length of the body. */
-  static final int ANSWER_HEAD_BYTES = Short.BYTES + Short.BYTES + 1 + Integer.BYTES;
+  static final int RESPONSE_HEAD_BYTES = Short.BYTES + Short.BYTES + 1 + Integer.BYTES;
 
   private static final int COUNT_BYTES = 2 * Integer.BYTES;
   private static final int NO_CONTENT = 204;
@@ -40,14 +40,14 @@ final class LinkExchange implements AsyncExchange {
 
   private byte[] body;
   private String subject;
-  private String answerFields = "";
+  private String responseFields = "";
 
   /** Null when the client has to count the answer's messages itself. */
   private MessageCount count;
 
   // The answer, while pieces of it are still to be sent.
-  private byte[] answer;
-  private int answerLength;
+  private byte[] response;
+  private int responseLength;
   private int sent;
   private Runnable onFailed;
   private Runnable onOver = () -> {};
@@ -196,13 +196,13 @@ final class LinkExchange implements AsyncExchange {
   }
 
   @Override
-  public AsyncExchange answerHeader(String name, String value) {
-    answerFields += name + ": " + value + "\r\n";
+  public AsyncExchange responseHeader(String name, String value) {
+    responseFields += name + ": " + value + "\r\n";
     return this;
   }
 
   @Override
-  public void answerCount(MessageCount stated) {
+  public void responseCount(MessageCount stated) {
     count = link.knowsCounts ? stated : null;
   }
 
@@ -212,7 +212,7 @@ final class LinkExchange implements AsyncExchange {
   }
 
   @Override
-  public void watchAnswer(long stallMsMax, Runnable callback) {
+  public void watchResponse(long stallMsMax, Runnable callback) {
     link.selector.soonest(
         () -> {
           onOver = callback;
@@ -232,7 +232,7 @@ final class LinkExchange implements AsyncExchange {
 
   @Override
   public void send(HttpProblem problem) {
-    problem.headers(this::answerHeader);
+    problem.headers(this::responseHeader);
     var json = problem.body();
     send(problem.status(), json, json.length, () -> {});
   }
@@ -269,8 +269,8 @@ final class LinkExchange implements AsyncExchange {
     }
     gone = true;
     clientEnded();
-    if (answer != null) {
-      answer = null;
+    if (response != null) {
+      response = null;
       fail(onFailed);
     }
   }
@@ -280,9 +280,9 @@ final class LinkExchange implements AsyncExchange {
       fail(failed);
       return;
     }
-    var extra = answerFields.getBytes(StandardCharsets.ISO_8859_1);
+    var extra = responseFields.getBytes(StandardCharsets.ISO_8859_1);
     int first = Math.min(length, link.pieceBytesMax());
-    writeFrame(ANSWER_HEAD_BYTES + extra.length, first)
+    writeFrame(RESPONSE_HEAD_BYTES + extra.length, first)
         .putShort((short) status)
         .putShort((short) extra.length)
         .put((byte) (status == NO_CONTENT ? 0 : 1))
@@ -290,8 +290,8 @@ final class LinkExchange implements AsyncExchange {
         .put(extra)
         .put(json, 0, first);
     if (first < length) {
-      answer = json;
-      answerLength = length;
+      response = json;
+      responseLength = length;
       onFailed = failed;
     } else {
       link.ifLost(failed);
@@ -301,16 +301,16 @@ final class LinkExchange implements AsyncExchange {
 
   /** Sends the next piece of the answer, which the client has asked for. */
   void sendPiece() {
-    if (answer == null) {
+    if (response == null) {
       return;
     }
-    int next = Math.min(answerLength - sent, link.pieceBytesMax());
+    int next = Math.min(responseLength - sent, link.pieceBytesMax());
     int from = sent;
-    writeFrame(0, next).put(answer, from, next);
+    writeFrame(0, next).put(response, from, next);
     pieceNanos = System.nanoTime();
-    if (sent == answerLength) {
+    if (sent == responseLength) {
       link.ifLost(onFailed);
-      answer = null;
+      response = null;
       end();
     }
   }
@@ -321,9 +321,9 @@ final class LinkExchange implements AsyncExchange {
     stallsAllowed = Math.max(1, Math.ceilDiv(pieceBytes, LinkEnd.PIECE_BYTES_MAX));
     int bytes = headBytes + pieceBytes;
     if (count == null) {
-      return link.writePiece(headBytes > 0 ? Kind.ANSWER : Kind.PIECE, number, bytes);
+      return link.writePiece(headBytes > 0 ? Kind.RESPONSE : Kind.PIECE, number, bytes);
     }
-    var kind = headBytes > 0 ? Kind.COUNTED_ANSWER : Kind.COUNTED_PIECE;
+    var kind = headBytes > 0 ? Kind.COUNTED_RESPONSE : Kind.COUNTED_PIECE;
     return link.writePiece(kind, number, COUNT_BYTES + bytes)
         .putInt(count.within(sent))
         .putInt(count.spooled());
@@ -344,7 +344,7 @@ final class LinkExchange implements AsyncExchange {
 
   private void end() {
     over = true;
-    link.answered(number);
+    link.responded(number);
     if (nextStallCheck != null) {
       nextStallCheck.cancel();
     }

@@ -69,12 +69,12 @@ public final class LinkServer extends LinkEnd {
   /** Answers a request for a link and makes its connection one; false when the client has gone. */
   public static boolean upgrade(
       ClientEndPoint socket, SelectorConnector connector, HttpFields request, Handler handler) {
-    var answer =
+    var response =
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: %s\r\nConnection: Upgrade\r\n%s: 1\r\n\r\n"
             .formatted(PROTOCOL, KNOWS_COUNTS);
     try {
       // A client that has read its earlier answers has room for these few bytes.
-      if (!socket.flush(ByteBuffer.wrap(answer.getBytes(StandardCharsets.US_ASCII)))) {
+      if (!socket.flush(ByteBuffer.wrap(response.getBytes(StandardCharsets.US_ASCII)))) {
         return false;
       }
     } catch (IOException e) {
@@ -170,7 +170,7 @@ public final class LinkServer extends LinkEnd {
   }
 
   /** A request has had its answer. */
-  void answered(int number) {
+  void responded(int number) {
     open.remove(number);
     handler.ended();
   }

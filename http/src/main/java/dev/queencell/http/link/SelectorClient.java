@@ -68,7 +68,7 @@ final class SelectorClient {
       return;
     }
     if (link != null && link.isLeaving()) {
-      call.fail(AnswerReceiver.Failure.UNREACHABLE);
+      call.fail(ResponseReceiver.Failure.UNREACHABLE);
     } else if (link == null || !link.begin(call)) {
       sendOverHttp(call);
     }
@@ -132,14 +132,14 @@ final class SelectorClient {
             } else if (call.sendOver(connection)) {
               connection.fillMore();
             } else {
-              call.fail(AnswerReceiver.Failure.UNREACHABLE);
+              call.fail(ResponseReceiver.Failure.UNREACHABLE);
             }
           });
     }
 
     @Override
     public void failed() {
-      call.failSoon(AnswerReceiver.Failure.UNREACHABLE);
+      call.failSoon(ResponseReceiver.Failure.UNREACHABLE);
     }
   }
 }

@@ -43,14 +43,14 @@ public interface AsyncExchange extends Executor {
   void readBody(int bytes, Consumer<byte[]> whole, Runnable onBroken);
 
   /** Adds a header field to the answer. */
-  AsyncExchange answerHeader(String name, String value);
+  AsyncExchange responseHeader(String name, String value);
 
   /**
    * States the messages of the answer that is about to be sent. Only a link carries the count.
    *
    * @param count null states nothing
    */
-  default void answerCount(MessageCount count) {}
+  default void responseCount(MessageCount count) {}
 
   /**
    * Answers with JSON, or over HTTP with the {@code Content-Type} that was set before.
@@ -66,7 +66,7 @@ public interface AsyncExchange extends Executor {
    *
    * @param onOver is called once when the answer has been written or has failed
    */
-  void watchAnswer(long stallMsMax, Runnable onOver);
+  void watchResponse(long stallMsMax, Runnable onOver);
 
   /** Answers with a refusal. */
   void send(HttpProblem problem);

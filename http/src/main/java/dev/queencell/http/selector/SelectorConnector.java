@@ -91,7 +91,7 @@ public final class SelectorConnector extends ServerConnector {
   private boolean isListenerShared;
   private boolean isPaced;
   private volatile boolean isHandedOver;
-  private volatile boolean answersClose;
+  private volatile boolean respondsWithClose;
 
   /** Makes the connection of a client's socket that comes from another selector. */
   private record Moved(Function<ClientEndPoint, Connection> connection) {}
@@ -177,7 +177,7 @@ public final class SelectorConnector extends ServerConnector {
 
   /** Ends each connection with its next answer. */
   public void endKeepAlive() {
-    answersClose = true;
+    respondsWithClose = true;
   }
 
   public boolean hasClients() {
@@ -207,7 +207,7 @@ public final class SelectorConnector extends ServerConnector {
   /** Jetty sends {@code Connection: close} with every answer of a connector that is shut down. */
   @Override
   public boolean isShutdown() {
-    return answersClose || super.isShutdown();
+    return respondsWithClose || super.isShutdown();
   }
 
   /** Closing an inherited listener would also close standard output and error, and so the log. */

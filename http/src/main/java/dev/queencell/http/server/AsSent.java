@@ -9,14 +9,14 @@ import org.eclipse.jetty.server.Request;
  * show its path in the plain spelling, and its body unpacked, with headers to match.
  */
 public final class AsSent {
-  private final HttpExchange exchange;
+  private final ConnectionExchange exchange;
   private final String path;
   private final Headers headers;
 
   /** Null when the body is read as it was sent. */
   private final PlainBody plainBody;
 
-  public AsSent(HttpExchange exchange) {
+  public AsSent(ConnectionExchange exchange) {
     this.exchange = exchange;
     if (exchange instanceof JettyExchange jetty) {
       var sent = Request.unWrap(jetty.request);

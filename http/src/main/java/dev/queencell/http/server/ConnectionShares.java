@@ -137,7 +137,7 @@ public final class ConnectionShares implements Connection.Listener {
    *
    * @return false when the tenant has more connections than its limit
    */
-  public boolean claim(HttpExchange request, String tenant, long limit) {
+  public boolean claim(ConnectionExchange request, String tenant, long limit) {
     var connection = request.connection;
     var holder = holders.get(connection);
     if (holder == null) {

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * A request that its {@link ServerConnection} serves by itself, without Jetty's request, response
  * and channel. Any thread may answer; reading and writing happen on the selector's thread.
  */
-final class DirectExchange extends HttpExchange {
+final class DirectExchange extends ConnectionExchange {
   private static final Logger LOG = LoggerFactory.getLogger(DirectExchange.class);
 
   /** Takes the bytes of all bodies that nobody wants. Never read. */
@@ -29,7 +29,7 @@ final class DirectExchange extends HttpExchange {
 
   final String sentPath;
   private final Disconnect disconnect = new Disconnect();
-  private final AnswerEncoder answer;
+  private final ResponseEncoder response;
   private final int bodyBytes;
   private int bodyBytesLeft;
 
@@ -50,7 +50,7 @@ final class DirectExchange extends HttpExchange {
   DirectExchange(ServerConnection connection, RequestHead head) {
     super(connection, head.method, head.path, head.query, head.fields);
     this.sentPath = head.sentPath;
-    this.answer = new AnswerEncoder(head.closes);
+    this.response = new ResponseEncoder(head.closes);
     this.bodyBytes = (int) head.bodyBytes();
     this.bodyBytesLeft = bodyBytes;
   }
@@ -154,7 +154,7 @@ final class DirectExchange extends HttpExchange {
     reader = null;
     restoreIdleTimeout();
     if (bodyBytesLeft > 0) {
-      answer.closeConnection();
+      response.closeConnection();
       ended.onBroken.run();
     } else {
       if (bodyBytes > 0) {
@@ -193,26 +193,26 @@ final class DirectExchange extends HttpExchange {
   }
 
   @Override
-  public void watchAnswer(long stallMsMax, Runnable callback) {
+  public void watchResponse(long stallMsMax, Runnable callback) {
     onOver = callback;
     shortenIdleTimeout(stallMsMax);
   }
 
   @Override
-  HttpFields.Mutable answerFields() {
-    return answer.fields;
+  HttpFields.Mutable responseFields() {
+    return response.fields;
   }
 
   @Override
-  public void answerStatus(int status) {
-    answer.status = status;
+  public void responseStatus(int status) {
+    response.status = status;
   }
 
   @Override
   public void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
     if (!selector().isCurrent()) {
       selector().later(() -> write(piece, last, onWritten, onFailed));
-    } else if (bodyBytesLeft > 0 && !answer.closesConnection() && !isOver) {
+    } else if (bodyBytesLeft > 0 && !response.closesConnection() && !isOver) {
       discardBody(() -> write(piece, last, onWritten, onFailed));
     } else {
       flush(piece, false, last, onWritten, onFailed);
@@ -223,11 +223,11 @@ final class DirectExchange extends HttpExchange {
    * Half a request would make the connection unusable, see {@link UnreadBody}. A reader that still
    * waits for the body is told after the answer that the body broke off.
    */
-  private void discardBody(Runnable answering) {
+  private void discardBody(Runnable responding) {
     var overtaken = reader;
     Runnable next =
         () -> {
-          answering.run();
+          responding.run();
           if (overtaken != null) {
             overtaken.onBroken.run();
           }
@@ -253,7 +253,7 @@ final class DirectExchange extends HttpExchange {
   private void flush(
       ByteBuffer piece, boolean isLent, boolean last, Runnable onWritten, Runnable onFailed) {
     if (bodyBytesLeft > 0 || connection.connector.isShutdown()) {
-      answer.closeConnection();
+      response.closeConnection();
     }
     ByteBuffer[] buffers;
     boolean isComplete;
@@ -262,7 +262,7 @@ final class DirectExchange extends HttpExchange {
         throw new IOException("the response is complete, or a chunk is still being written");
       }
       var date = connection.connector.getServer().getDateField();
-      buffers = answer.encode(selector().writeBuffer(), date, piece, last);
+      buffers = response.encode(selector().writeBuffer(), date, piece, last);
       isComplete = connection.getEndPoint().flush(buffers);
     } catch (IOException | RuntimeException e) {
       failed(e, onFailed);
@@ -330,7 +330,7 @@ final class DirectExchange extends HttpExchange {
       isOver = true;
       var unserved = reader;
       reader = null;
-      connection.endExchange(answer.closesConnection(), bodyBytesLeft == 0);
+      connection.endExchange(response.closesConnection(), bodyBytesLeft == 0);
       if (unserved != null) {
         unserved.onBroken.run();
       }

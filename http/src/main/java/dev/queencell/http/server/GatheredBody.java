@@ -32,8 +32,8 @@ final class GatheredBody implements Invocable.Task {
     while (read < bytes.length) {
       var chunk = request.read();
       if (chunk == null) {
-        if (bytes.length > HttpExchange.SMALL_BODY_BYTES_MAX) {
-          exchange.shortenIdleTimeout(HttpExchange.SILENCE_MS_MAX);
+        if (bytes.length > ConnectionExchange.SMALL_BODY_BYTES_MAX) {
+          exchange.shortenIdleTimeout(ConnectionExchange.SILENCE_MS_MAX);
         }
         request.demand(this);
         return;

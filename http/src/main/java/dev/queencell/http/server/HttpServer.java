@@ -80,11 +80,11 @@ public final class HttpServer implements AutoCloseable {
   }
 
   private final Javalin javalin;
-  private final Dispatcher dispatcher;
+  private final RequestDispatcher dispatcher;
   private final long stopTimeoutMs;
   private volatile boolean isHandedOver;
 
-  private HttpServer(Javalin javalin, Dispatcher dispatcher, long stopTimeoutMs) {
+  private HttpServer(Javalin javalin, RequestDispatcher dispatcher, long stopTimeoutMs) {
     this.javalin = javalin;
     this.dispatcher = dispatcher;
     this.stopTimeoutMs = stopTimeoutMs;
@@ -99,7 +99,7 @@ public final class HttpServer implements AutoCloseable {
    * @param client calls others on this server's threads; null for none
    */
   public record Async(
-      AsyncRoutes<? super HttpExchange> routes,
+      AsyncRoutes<? super ConnectionExchange> routes,
       AsyncRoutes<AsyncExchange> linked,
       AsyncClient client) {
     /** Every request takes a thread. */
@@ -144,7 +144,7 @@ public final class HttpServer implements AutoCloseable {
       BinaryOperator<String> names) {
     var virtualThreads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("http-", 0).factory());
-    var dispatcher = new Dispatcher(async, virtualThreads, names);
+    var dispatcher = new RequestDispatcher(async, virtualThreads, names);
     var javalin =
         Javalin.create(
             config -> {
@@ -172,7 +172,7 @@ public final class HttpServer implements AutoCloseable {
               config.routes.exception(Exception.class, HttpServer::writeUnexpected);
               routes.accept(config.routes);
             });
-    answerHeads(javalin);
+    responseHeads(javalin);
     try {
       javalin.start();
     } catch (RuntimeException e) {
@@ -185,8 +185,8 @@ public final class HttpServer implements AutoCloseable {
    * Batches the answers of {@link AsyncRoutes} that a task gives: they are handed to their
    * selectors at the task's end, which wakes each selector once.
    */
-  public static void together(Runnable answering) {
-    TaskBatch.together(answering);
+  public static void together(Runnable responding) {
+    TaskBatch.together(responding);
   }
 
   /** The port that is listened on. */
@@ -218,7 +218,7 @@ public final class HttpServer implements AutoCloseable {
    * HEAD is answered by what answers GET: the server itself leaves the body out. A route whose GET
    * changes something has a HEAD of its own.
    */
-  private static void answerHeads(Javalin javalin) {
+  private static void responseHeads(Javalin javalin) {
     var router = javalin.unsafe.internalRouter;
     var endpoints = router.allHttpHandlers().stream().map(parsed -> parsed.endpoint).toList();
     var own = new HashSet<String>();
@@ -320,7 +320,7 @@ public final class HttpServer implements AutoCloseable {
   public void close() {
     // Jetty's shutdown also ends the connections to other servers, so no request may begin in it.
     refuse();
-    dispatcher.awaitAnswers(stopTimeoutMs);
+    dispatcher.awaitResponses(stopTimeoutMs);
     endConnections();
     javalin.stop();
   }

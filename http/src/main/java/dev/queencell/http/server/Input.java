@@ -30,7 +30,7 @@ final class Input {
   }
 
   /** False while a buffer's worth of bytes waits; what follows stays in the socket. */
-  boolean hasRoom() {
+  boolean hasCapacity() {
     return unread == null || unread.remaining() < shared.capacity();
   }
 

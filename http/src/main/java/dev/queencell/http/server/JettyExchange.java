@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A request that Jetty has parsed. Its body may be chunked, compressed or still unasked for. */
-final class JettyExchange extends HttpExchange {
+final class JettyExchange extends ConnectionExchange {
   private static final Logger LOG = LoggerFactory.getLogger(JettyExchange.class);
 
   final Request request;
@@ -95,12 +95,12 @@ final class JettyExchange extends HttpExchange {
   }
 
   @Override
-  HttpFields.Mutable answerFields() {
+  HttpFields.Mutable responseFields() {
     return response.getHeaders();
   }
 
   @Override
-  public void answerStatus(int status) {
+  public void responseStatus(int status) {
     response.setStatus(status);
   }
 
@@ -138,7 +138,7 @@ final class JettyExchange extends HttpExchange {
   }
 
   @Override
-  public void watchAnswer(long stallMsMax, Runnable onOver) {
+  public void watchResponse(long stallMsMax, Runnable onOver) {
     shortenIdleTimeout(stallMsMax);
     Request.addCompletionListener(request, _ -> onOver.run());
   }

@@ -140,7 +140,7 @@ public record Listener(
    * selectors.
    */
   SelectorConnector connector(
-      Server server, int selectors, Dispatcher dispatcher, AsyncClient client) {
+      Server server, int selectors, RequestDispatcher dispatcher, AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);
     // Rendered once a second for all answers.
@@ -187,9 +187,9 @@ public record Listener(
 
   /** Makes the clients' connections, and Jetty's for the requests that they leave to it. */
   private static final class Connections extends HttpConnectionFactory {
-    private final Dispatcher dispatcher;
+    private final RequestDispatcher dispatcher;
 
-    Connections(HttpConfiguration http, Dispatcher dispatcher) {
+    Connections(HttpConfiguration http, RequestDispatcher dispatcher) {
       super(http);
       this.dispatcher = dispatcher;
     }

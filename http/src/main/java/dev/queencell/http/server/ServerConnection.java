@@ -42,7 +42,7 @@ final class ServerConnection extends AbstractConnection {
     /** Jetty reads a request through {@link #bridge}. */
     JETTY_READS,
     /** Jetty has read its request, and answers it. */
-    JETTY_ANSWERS,
+    JETTY_RESPONDS,
     /** The last answer is out; bytes are discarded until the client closes, up to a bound. */
     CLOSING
   }
@@ -54,14 +54,14 @@ final class ServerConnection extends AbstractConnection {
   /** Null when the socket has closed before it was asked. */
   final InetAddress peer;
 
-  /** See {@link HttpExchange#remember}. */
+  /** See {@link ConnectionExchange#remember}. */
   volatile Object remembered;
 
-  /** See {@link HttpExchange#isSurplus}. */
+  /** See {@link ConnectionExchange#isSurplus}. */
   volatile boolean isSurplus;
 
   private final ClientEndPoint socket;
-  private final Dispatcher dispatcher;
+  private final RequestDispatcher dispatcher;
   private final HttpConfiguration http;
   private final Function<EndPoint, Connection> jetty;
   private final RequestHead head;
@@ -71,14 +71,14 @@ final class ServerConnection extends AbstractConnection {
 
   private volatile boolean isDrained;
   private State state = State.HEAD;
-  private long bytesAtLastAnswer;
+  private long bytesAtLastResponse;
   private boolean bridgesNoBody;
   private boolean hasHadTurn;
   private volatile boolean awaitsTurn;
   private DirectExchange exchange;
   private volatile JettyBridge bridge;
   private volatile long requests;
-  private volatile long answers;
+  private volatile long responses;
 
   /**
    * @param jetty makes Jetty's HTTP connection for an end point
@@ -86,7 +86,7 @@ final class ServerConnection extends AbstractConnection {
   ServerConnection(
       EndPoint endPoint,
       SelectorConnector connector,
-      Dispatcher dispatcher,
+      RequestDispatcher dispatcher,
       HttpConfiguration http,
       Function<EndPoint, Connection> jetty) {
     super(endPoint, connector.getExecutor());
@@ -154,14 +154,14 @@ final class ServerConnection extends AbstractConnection {
         case HEAD -> takeHead();
         case DIRECT -> exchange.onInput();
         case JETTY_READS -> {}
-        case JETTY_ANSWERS -> {
+        case JETTY_RESPONDS -> {
           if (hasClientEnded()) {
             bridge.disconnect.report();
           }
         }
         case CLOSING -> {
           input.discard();
-          if (input.hasEnded() || input.bytesRead() - bytesAtLastAnswer > UnreadBody.BYTES_MAX) {
+          if (input.hasEnded() || input.bytesRead() - bytesAtLastResponse > UnreadBody.BYTES_MAX) {
             close();
           }
         }
@@ -180,7 +180,7 @@ final class ServerConnection extends AbstractConnection {
   private boolean hasWholeRequest() {
     return state == State.DIRECT
         ? exchange.bodyBytesLeft() <= unreadBytes()
-        : state == State.JETTY_ANSWERS;
+        : state == State.JETTY_RESPONDS;
   }
 
   private void fill() {
@@ -210,7 +210,7 @@ final class ServerConnection extends AbstractConnection {
         && state != State.JETTY_READS
         // Each read would begin the time-out of a stalled answer anew.
         && !(state == State.DIRECT && exchange.isWriting())
-        && (input.hasRoom() || (state == State.HEAD && head.headBytes() == unreadBytes()));
+        && (input.hasCapacity() || (state == State.HEAD && head.headBytes() == unreadBytes()));
   }
 
   private int unreadBytes() {
@@ -296,7 +296,7 @@ final class ServerConnection extends AbstractConnection {
   void takeInputBack(JettyBridge from) {
     if (state == State.JETTY_READS && from.equals(bridge)) {
       input.takeBack(from.rest);
-      state = State.JETTY_ANSWERS;
+      state = State.JETTY_RESPONDS;
       advance(false);
     }
   }
@@ -320,8 +320,8 @@ final class ServerConnection extends AbstractConnection {
   }
 
   private void endRequest(boolean closes, boolean isBodyRead) {
-    answers = requests;
-    bytesAtLastAnswer = input.bytesRead();
+    responses = requests;
+    bytesAtLastResponse = input.bytesRead();
     restoreIdleTimeout();
     // With unread bytes, a close would reset the connection and could take the answer with it.
     if (closes && isSurplus && isBodyRead && input.isEmpty()) {
@@ -366,7 +366,7 @@ final class ServerConnection extends AbstractConnection {
     isDrained = state == State.CLOSING;
   }
 
-  /** See {@link HttpExchange#shortenIdleTimeout}. Any thread may call it. */
+  /** See {@link ConnectionExchange#shortenIdleTimeout}. Any thread may call it. */
   void shortenIdleTimeout(long silenceMsMax) {
     socket.notIdle();
     socket.setIdleTimeout(Math.min(connector.getIdleTimeout(), silenceMsMax));
@@ -398,7 +398,7 @@ final class ServerConnection extends AbstractConnection {
   }
 
   private long progress() {
-    return input.bytesRead() + answers;
+    return input.bytesRead() + responses;
   }
 
   private void onIdle() {
@@ -409,7 +409,7 @@ final class ServerConnection extends AbstractConnection {
       }
       case DIRECT -> exchange.onIdle();
       case CLOSING -> close();
-      case JETTY_READS, JETTY_ANSWERS -> {}
+      case JETTY_READS, JETTY_RESPONDS -> {}
     }
   }
 
@@ -440,7 +440,7 @@ final class ServerConnection extends AbstractConnection {
 
   @Override
   public long getMessagesOut() {
-    return answers;
+    return responses;
   }
 
   @Override

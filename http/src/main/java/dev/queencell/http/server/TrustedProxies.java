@@ -102,13 +102,13 @@ public final class TrustedProxies {
   }
 
   /** The address of a request's client, as a text. */
-  public String clientOf(HttpExchange http) {
+  public String clientOf(ConnectionExchange http) {
     var peer = http.peer();
     return peer == null ? "unknown" : client(peer, http.headers()).getHostAddress();
   }
 
   /** The scheme that a request's client has used. */
-  public String schemeOf(HttpExchange http) {
+  public String schemeOf(ConnectionExchange http) {
     var said = networks.isEmpty() ? null : http.header("X-Forwarded-Proto");
     boolean isTold = said != null && http.peer() != null && contains(http.peer());
     boolean isSecure = isTold ? said.regionMatches(true, 0, "https", 0, 5) : http.isSecure();

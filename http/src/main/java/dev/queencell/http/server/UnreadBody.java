@@ -26,28 +26,28 @@ final class UnreadBody implements Invocable.Task {
   static final long WAIT_MS_MAX = 2_000;
 
   private final Request request;
-  private final HttpFields.Mutable answerHeaders;
-  private final Runnable answer;
+  private final HttpFields.Mutable responseHeaders;
+  private final Runnable response;
 
   // Guarded by this: the end of the body and the timeout may come together.
   private Scheduler.Task timeout;
   private long bytes;
   private boolean over;
 
-  private UnreadBody(Request request, HttpFields.Mutable answerHeaders, Runnable answer) {
+  private UnreadBody(Request request, HttpFields.Mutable responseHeaders, Runnable response) {
     this.request = request;
-    this.answerHeaders = answerHeaders;
-    this.answer = answer;
+    this.responseHeaders = responseHeaders;
+    this.response = response;
   }
 
   /**
    * Answers once the body has been read, at once when it has been already.
    *
-   * @param answerHeaders of the answer, which must not have been begun
-   * @param answer begins it, on any thread; must not block
+   * @param responseHeaders of the answer, which must not have been begun
+   * @param response begins it, on any thread; must not block
    */
-  private static void skip(Request request, HttpFields.Mutable answerHeaders, Runnable answer) {
-    new UnreadBody(request, answerHeaders, answer).run();
+  private static void skip(Request request, HttpFields.Mutable responseHeaders, Runnable response) {
+    new UnreadBody(request, responseHeaders, response).run();
   }
 
   @Override
@@ -66,7 +66,7 @@ final class UnreadBody implements Invocable.Task {
         timeout.cancel();
       }
     }
-    answer.run();
+    response.run();
   }
 
   /** Discards the available bytes of the body; false when more are awaited. */
@@ -114,16 +114,16 @@ final class UnreadBody implements Invocable.Task {
       over = true;
       endConnection();
     }
-    answer.run();
+    response.run();
   }
 
   private void endConnection() {
-    answerHeaders.put(HttpHeader.CONNECTION, HttpHeaderValue.CLOSE.asString());
+    responseHeaders.put(HttpHeader.CONNECTION, HttpHeaderValue.CLOSE.asString());
   }
 
   /** A request whose {@link Draining} answer looks after the rest of its body. */
-  static final class LeftToTheAnswer extends Request.Wrapper {
-    LeftToTheAnswer(Request request) {
+  static final class LeftToTheResponse extends Request.Wrapper {
+    LeftToTheResponse(Request request) {
       super(request);
     }
 

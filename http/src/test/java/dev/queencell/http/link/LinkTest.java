@@ -91,23 +91,23 @@ class LinkTest {
     switch (exchange.path()) {
       case "/echo" ->
           exchange.readBody(
-              (int) exchange.bodyBytes(), body -> answer(exchange, body), exchange::abandon);
-      case "/query" -> answer(exchange, exchange.query().getBytes(ASCII));
+              (int) exchange.bodyBytes(), body -> respond(exchange, body), exchange::abandon);
+      case "/query" -> respond(exchange, exchange.query().getBytes(ASCII));
       case "/header" -> {
         var value = exchange.header("x-Asked") + exchange.repeats("X-ASKED");
-        answer(exchange, value.getBytes(ASCII));
+        respond(exchange, value.getBytes(ASCII));
       }
       case "/large" -> exchange.send(200, large, large.length, lost::incrementAndGet);
       case "/watched" -> {
         // More than the kernel's buffers take.
-        var answer = new byte[16 << 20];
-        exchange.watchAnswer(Long.parseLong(exchange.query()), over::release);
-        exchange.send(200, answer, answer.length, lost::incrementAndGet);
+        var response = new byte[16 << 20];
+        exchange.watchResponse(Long.parseLong(exchange.query()), over::release);
+        exchange.send(200, response, response.length, lost::incrementAndGet);
       }
       case "/nothing" -> exchange.sendNothing();
       case "/refused" ->
           exchange
-              .answerHeader("Location", "http://elsewhere/")
+              .responseHeader("Location", "http://elsewhere/")
               .send(new HttpProblem(503, "not now", "away", 7));
       case "/held" -> held.add(exchange);
       default -> mine = false;
@@ -118,7 +118,7 @@ class LinkTest {
     return mine;
   }
 
-  private static void answer(AsyncExchange exchange, byte[] body) {
+  private static void respond(AsyncExchange exchange, byte[] body) {
     exchange.send(200, body, body.length, () -> {});
   }
 
@@ -130,20 +130,20 @@ class LinkTest {
     }
   }
 
-  private CollectedAnswer call(String method, String target, String headers, String body) {
+  private CollectedResponse call(String method, String target, String headers, String body) {
     return call(method, target, headers, body, TIMEOUT_MS, false);
   }
 
-  private CollectedAnswer call(
+  private CollectedResponse call(
       String method, String target, String headers, String body, long timeoutMs, boolean holds) {
     return call(server.port(), method, target, headers, body, timeoutMs, holds);
   }
 
-  private CollectedAnswer call(int port, String method, String target, String body) {
+  private CollectedResponse call(int port, String method, String target, String body) {
     return call(port, method, target, "", body, TIMEOUT_MS, false);
   }
 
-  private CollectedAnswer call(
+  private CollectedResponse call(
       int port,
       String method,
       String target,
@@ -154,30 +154,30 @@ class LinkTest {
     var request =
         "%s %s HTTP/1.1\r\nHost: x\r\n%sContent-Length: %d\r\n\r\n%s"
             .formatted(method, target, headers, body.length(), body);
-    var answer = new CollectedAnswer(holds);
-    answer.call =
+    var response = new CollectedResponse(holds);
+    response.call =
         client.call(
             "127.0.0.1",
             port,
             head -> head.lines(request.getBytes(ASCII)),
             method.equals("GET"),
             timeoutMs,
-            answer);
-    answer.call.send();
-    return answer;
+            response);
+    response.call.send();
+    return response;
   }
 
   @Test
   void manyCallsAtOnceEachGetTheirOwnAnswerOverOneConnection() throws Exception {
     int before = linked.get();
-    var answers = new ArrayList<CollectedAnswer>();
+    var responses = new ArrayList<CollectedResponse>();
     for (int i = 0; i < CALLS; i++) {
-      answers.add(call("POST", "/echo", "", "body " + i));
+      responses.add(call("POST", "/echo", "", "body " + i));
     }
     for (int i = 0; i < CALLS; i++) {
-      assertEquals("body " + i, answers.get(i).text());
-      assertEquals("application/json", answers.get(i).fields.get("Content-Type"));
-      assertEquals(("body " + i).length(), answers.get(i).announced);
+      assertEquals("body " + i, responses.get(i).text());
+      assertEquals("application/json", responses.get(i).fields.get("Content-Type"));
+      assertEquals(("body " + i).length(), responses.get(i).announced);
     }
     assertEquals(before + CALLS, linked.get());
     assertEquals(0, client.connectionsInUse());
@@ -186,12 +186,12 @@ class LinkTest {
   @Test
   void theFirstCallsToAServerWaitForItsLinkAndOpenNoConnectionEach() throws Exception {
     try (var fresh = server(0, 1_000)) {
-      var answers = new ArrayList<CollectedAnswer>();
+      var responses = new ArrayList<CollectedResponse>();
       for (int i = 0; i < CALLS; i++) {
-        answers.add(call(fresh.port(), "POST", "/echo", "body " + i));
+        responses.add(call(fresh.port(), "POST", "/echo", "body " + i));
       }
       for (int i = 0; i < CALLS; i++) {
-        assertEquals("body " + i, answers.get(i).text());
+        assertEquals("body " + i, responses.get(i).text());
       }
       assertEquals(0, overHttp.get());
     }
@@ -202,7 +202,7 @@ class LinkTest {
     var first = call("GET", "/held", "", "");
     var second = call("GET", "/query?second", "", "");
     assertEquals("second", second.text());
-    answer(held.take(), "first".getBytes(ASCII));
+    respond(held.take(), "first".getBytes(ASCII));
     assertEquals("first", first.text());
   }
 
@@ -399,7 +399,7 @@ class LinkTest {
             ByteBuffer.allocate(4).putInt(-1).array(),
             ByteBuffer.allocate(4).putInt(0).array(),
             ByteBuffer.allocate(9).putInt(5).put((byte) 99).array(),
-            ByteBuffer.allocate(9).putInt(5).put(LinkEnd.Kind.ANSWER.code).array(),
+            ByteBuffer.allocate(9).putInt(5).put(LinkEnd.Kind.RESPONSE.code).array(),
             twice(request(1, "GET /held HTTP/1.1\r\n\r\n")));
     for (var bytes : bad) {
       try (var raw = link()) {

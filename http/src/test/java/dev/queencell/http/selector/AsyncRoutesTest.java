@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.http.RawClient;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.platform.HttpProblem;
@@ -95,7 +95,7 @@ class AsyncRoutesTest {
         begun.add(exchange);
       }
       case "/now" -> exchange.send(new HttpProblem(418, exchange.query(), null));
-      case "/soon" -> exchange.execute(() -> answer(exchange, exchange.query()));
+      case "/soon" -> exchange.execute(() -> respond(exchange, exchange.query()));
       case "/echo" -> {
         if (exchange.bodyBytes() < 0) {
           return false;
@@ -115,7 +115,7 @@ class AsyncRoutesTest {
     return true;
   }
 
-  private static void answer(AsyncExchange exchange, String text) {
+  private static void respond(AsyncExchange exchange, String text) {
     var body = ascii('"' + text + '"');
     exchange.send(200, body, body.length, () -> {});
   }
@@ -124,7 +124,7 @@ class AsyncRoutesTest {
   void whatIsBegunIsAnsweredLaterFromAnotherThread() throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("GET /later?a HTTP/1.1\r\nHost: x\r\n\r\n");
-      answer(begun.take(), "late");
+      respond(begun.take(), "late");
       assertEquals("\"late\"", client.body());
     }
   }
@@ -169,7 +169,7 @@ class AsyncRoutesTest {
         client.send("GET /later?" + (i + 1));
         client.send(" HTTP/1.1\r\nHost: x\r\n\r\n");
         assertEquals(0, begun.size(), "taken before its turn");
-        answer(exchange, exchange.query());
+        respond(exchange, exchange.query());
         assertEquals("\"" + i + '"', client.body());
       }
       // The server's stop would wait for it.
@@ -191,8 +191,8 @@ class AsyncRoutesTest {
                 () -> {
                   throw new IllegalStateException("meant to fail");
                 });
-            first.execute(() -> answer(first, "1"));
-            HttpServer.together(() -> second.execute(() -> answer(second, "2")));
+            first.execute(() -> respond(first, "1"));
+            HttpServer.together(() -> second.execute(() -> respond(second, "2")));
           });
       assertEquals("\"1\"", one.body());
       assertEquals("\"2\"", other.body());
@@ -206,7 +206,7 @@ class AsyncRoutesTest {
         client.send("GET /later HTTP/1.1\r\nHost: x\r\n\r\n");
         var exchange = begun.take();
         var text = "x".repeat(8 * 1024 * 1024);
-        answer(exchange, text);
+        respond(exchange, text);
         // An early request makes the socket readable while it has yet to become writable.
         client.send("GET /route HTTP/1.1\r\nHost: x\r\n\r\n");
         assertEquals('"' + text + '"', client.body());
@@ -219,14 +219,14 @@ class AsyncRoutesTest {
   void aLentPieceComesUnchangedThoughItsBufferIsOverwrittenBeforeTheClientReads() throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("GET /glance HTTP/1.1\r\nHost: x\r\n\r\n");
-      var exchange = (HttpExchange) begun.take();
+      var exchange = (ConnectionExchange) begun.take();
       // More than the kernel's buffers take.
       var text = "0123456789abcdef".repeat(1 << 20);
       var unwritten = new CompletableFuture<Integer>();
       exchange.execute(
           () -> {
             var lent = ascii(text);
-            exchange.answerHeader("Content-Length", Integer.toString(lent.length));
+            exchange.responseHeader("Content-Length", Integer.toString(lent.length));
             exchange.writeLent(ByteBuffer.wrap(lent), true, null, () -> {});
             Arrays.fill(lent, (byte) '!');
             unwritten.complete(exchange.selector().unwrittenBytes());
@@ -313,7 +313,7 @@ class AsyncRoutesTest {
       client.send("GET /later?a HTTP/1.1\r\nHost: x\r\n\r\n");
       var exchange = begun.take();
       var stopping = Thread.ofVirtual().start(server::close);
-      answer(exchange, "last");
+      respond(exchange, "last");
       assertEquals("\"last\"", client.body());
       stopping.join();
     }
@@ -327,13 +327,14 @@ class AsyncRoutesTest {
       early.send("GET /slow HTTP/1.1\r\nHost: x\r\n\r\n");
       slowEntered.await();
       var stopping = Thread.ofVirtual().start(server::close);
-      String answer;
+      String response;
       do {
         late.send("GET /soon?b HTTP/1.1\r\nHost: x\r\n\r\n");
-        answer = late.body();
-      } while (answer.equals("\"b\""));
+        response = late.body();
+      } while (response.equals("\"b\""));
       assertEquals(
-          "{\"error\":\"upstream timeout: the server is stopping\",\"code\":\"stopping\"}", answer);
+          "{\"error\":\"upstream timeout: the server is stopping\",\"code\":\"stopping\"}",
+          response);
       assertTrue(late.isEnding());
       slowMayEnd.countDown();
       assertEquals("\"slow\"", early.body());

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ClientWatchTest {
   /** Each parked request takes one permit to end, or ends because its client has gone. */
-  private final Semaphore answers = new Semaphore(0);
+  private final Semaphore responses = new Semaphore(0);
 
   private final Semaphore parked = new Semaphore(0);
   private final CompletableFuture<Void> gone = new CompletableFuture<>();
@@ -40,7 +40,7 @@ class ClientWatchTest {
             1000,
             routes -> {
               routes.get("/park/{name}", this::park);
-              routes.get("/echo/{name}", ctx -> answer(ctx, ctx.pathParam("name")));
+              routes.get("/echo/{name}", ctx -> respond(ctx, ctx.pathParam("name")));
             });
   }
 
@@ -77,10 +77,10 @@ class ClientWatchTest {
       for (int i = 0; i < 5; i++) {
         send(client, "/park/" + i);
         awaitParked();
-        answers.release();
-        assertEquals(Integer.toString(i), readAnswer(in));
+        responses.release();
+        assertEquals(Integer.toString(i), readResponse(in));
         send(client, "/echo/after-" + i);
-        assertEquals("after-" + i, readAnswer(in));
+        assertEquals("after-" + i, readResponse(in));
       }
     }
     assertFalse(gone.isDone());
@@ -96,10 +96,10 @@ class ClientWatchTest {
       for (int i = 0; i < 300; i++) {
         send(client, "/echo/" + i);
       }
-      answers.release();
-      assertEquals("first", readAnswer(in));
+      responses.release();
+      assertEquals("first", readResponse(in));
       for (int i = 0; i < 300; i++) {
-        assertEquals(Integer.toString(i), readAnswer(in));
+        assertEquals(Integer.toString(i), readResponse(in));
       }
     }
   }
@@ -112,12 +112,12 @@ class ClientWatchTest {
     awaitParked();
     send(client, "/park/second");
     send(client, "/echo/third");
-    answers.release();
-    assertEquals("first", readAnswer(in));
+    responses.release();
+    assertEquals("first", readResponse(in));
     awaitParked();
-    answers.release();
-    assertEquals("second", readAnswer(in));
-    assertEquals("third", readAnswer(in));
+    responses.release();
+    assertEquals("second", readResponse(in));
+    assertEquals("third", readResponse(in));
     send(client, "/park/last");
     awaitParked();
     client.close();
@@ -128,7 +128,7 @@ class ClientWatchTest {
   void aSegmentMayHoldEncodedSlashesAndPercentSigns() throws Exception {
     try (var client = connect()) {
       send(client, "/echo/a%2Fb%25c%20d");
-      assertEquals("a/b%c d", readAnswer(reader(client)));
+      assertEquals("a/b%c d", readResponse(reader(client)));
     }
   }
 
@@ -140,22 +140,22 @@ class ClientWatchTest {
             () -> {
               goneCalls.incrementAndGet();
               left.complete(null);
-              answers.release();
+              responses.release();
             });
     try {
       parked.release();
-      answers.acquire();
+      responses.acquire();
     } finally {
       watch.close();
     }
     if (left.isDone()) {
       gone.complete(null);
     } else {
-      answer(ctx, ctx.pathParam("name"));
+      respond(ctx, ctx.pathParam("name"));
     }
   }
 
-  private static void answer(Context ctx, String text) throws IOException {
+  private static void respond(Context ctx, String text) throws IOException {
     HttpServer.json(ctx, 200, text.getBytes(ISO_8859_1));
   }
 
@@ -178,7 +178,7 @@ class ClientWatchTest {
   }
 
   /** Reads one answer and returns its body. */
-  private static String readAnswer(BufferedReader in) throws IOException {
+  private static String readResponse(BufferedReader in) throws IOException {
     int length = 0;
     for (var line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
       if (line.startsWith("Content-Length: ")) {

@@ -62,33 +62,33 @@ class BothWaysTest {
           "A: 1\r\na: 2\r\n");
 
   /** Answers with what it has understood of a request. */
-  private record Echo(boolean isDirect) implements AsyncRoutes<HttpExchange> {
+  private record Echo(boolean isDirect) implements AsyncRoutes<ConnectionExchange> {
     @Override
-    public boolean begin(HttpExchange http) {
+    public boolean begin(ConnectionExchange http) {
       if (!isDirect || http.path().equals("/thread")) {
         return false;
       }
-      http.readBody((int) http.bodyBytes(), body -> answer(http, body), http::abandon);
+      http.readBody((int) http.bodyBytes(), body -> respond(http, body), http::abandon);
       return true;
     }
 
     @Override
-    public boolean serve(HttpExchange http) {
+    public boolean serve(ConnectionExchange http) {
       try {
-        answer(http, http.body().readAllBytes());
+        respond(http, http.body().readAllBytes());
       } catch (IOException e) {
         http.abandon();
       }
       return true;
     }
 
-    private static void answer(HttpExchange http, byte[] body) {
+    private static void respond(ConnectionExchange http, byte[] body) {
       var seen = List.of(http.method(), http.path(), "" + http.query(), http.headerValues("A"));
       var text = (seen + new String(body, ISO_8859_1)).getBytes(ISO_8859_1);
       if (body.length == 1) {
         http.sendNothing();
       } else {
-        http.answerHeader("Cache-Control", "no-store").send(201, text, text.length, () -> {});
+        http.responseHeader("Cache-Control", "no-store").send(201, text, text.length, () -> {});
       }
     }
   }
@@ -108,8 +108,8 @@ class BothWaysTest {
         sent.setLength(isCut ? 1 + random.nextInt(sent.length()) : sent.length());
         var bytes = sent.toString().getBytes(ISO_8859_1);
         UnaryOperator<String> certain = isCut ? BothWaysTest::withoutLastRefusal : text -> text;
-        var ofJetty = answers(jetty, bytes, new Random(random.nextLong()));
-        var ofDirect = answers(direct, bytes, new Random(random.nextLong()));
+        var ofJetty = responses(jetty, bytes, new Random(random.nextLong()));
+        var ofDirect = responses(direct, bytes, new Random(random.nextLong()));
         assertEquals(
             certain.apply(ofJetty),
             certain.apply(ofDirect),
@@ -132,7 +132,7 @@ class BothWaysTest {
                   buffers.complete(request.getComponents().getByteBufferPool());
                 });
     try (var server = HttpServer.start("127.0.0.1", 0, 10, routes)) {
-      answers(server, "GET / HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(ISO_8859_1), new Random(1));
+      responses(server, "GET / HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(ISO_8859_1), new Random(1));
       var pool = buffers.getNow(null);
       var released = pool.acquire(32 * 1024, false);
       var bytes = released.getByteBuffer();
@@ -146,8 +146,8 @@ class BothWaysTest {
    * Jetty writes the 400 for a head that breaks off on one thread while it ends the output on
    * another, so either way the client may get none.
    */
-  private static String withoutLastRefusal(String answers) {
-    return answers.replaceFirst("(?s)HTTP/1\\.1 400 (?!.*HTTP/1\\.1 ).*", "");
+  private static String withoutLastRefusal(String responses) {
+    return responses.replaceFirst("(?s)HTTP/1\\.1 400 (?!.*HTTP/1\\.1 ).*", "");
   }
 
   private static HttpServer start(boolean isDirect) {
@@ -175,7 +175,8 @@ class BothWaysTest {
   }
 
   /** All answers on a connection. A reset fails the test, since it can cost a client its answer. */
-  private static String answers(HttpServer server, byte[] bytes, Random random) throws IOException {
+  private static String responses(HttpServer server, byte[] bytes, Random random)
+      throws IOException {
     try (var client = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       client.setTcpNoDelay(true);
       for (int at = 0; at < bytes.length; ) {

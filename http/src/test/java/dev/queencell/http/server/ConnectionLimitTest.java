@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.queencell.http.link.AsyncClient;
-import dev.queencell.http.link.CollectedAnswer;
+import dev.queencell.http.link.CollectedResponse;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.ClientProbes;
 import java.io.IOException;
@@ -51,12 +51,12 @@ class ConnectionLimitTest {
         var server = server(CONNECTIONS_MAX, new HttpServer.Async(null, null, client))) {
       var request = "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
       for (int i = 0; i < ROUNDS; i++) {
-        var answer = new CollectedAnswer(false);
+        var response = new CollectedResponse(false);
         var bytes = request.getBytes(StandardCharsets.US_ASCII);
         client
-            .call("127.0.0.1", other.port(), head -> head.lines(bytes), true, 10_000, answer)
+            .call("127.0.0.1", other.port(), head -> head.lines(bytes), true, 10_000, response)
             .send();
-        assertEquals("1", answer.text());
+        assertEquals("1", response.text());
       }
       var crowd = new ArrayList<Socket>();
       for (int i = 0; i < CONNECTIONS_MAX; i++) {
@@ -123,8 +123,8 @@ class ConnectionLimitTest {
           .write(
               "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"
                   .getBytes(StandardCharsets.US_ASCII));
-      var answer = new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-      return answer.lines().findFirst().orElse("no answer");
+      var response = new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+      return response.lines().findFirst().orElse("no answer");
     } catch (IOException e) {
       return e.toString();
     }

@@ -165,8 +165,8 @@ class HttpServerTest {
   @Test
   void aRequestIsRoutedByTheMethodThatItWasSentWith() throws Exception {
     try (var server = start(100)) {
-      var answer = send(to(server, "/busy").header("X-HTTP-Method-Override", "DELETE"));
-      assertEquals(429, answer.statusCode());
+      var response = send(to(server, "/busy").header("X-HTTP-Method-Override", "DELETE"));
+      assertEquals(429, response.statusCode());
     }
   }
 
@@ -190,13 +190,13 @@ class HttpServerTest {
       slow.send("GET /slow HTTP/1.1\r\nHost: x\r\n\r\n");
       entered.await();
       var stopping = Thread.ofVirtual().start(server::close);
-      HttpResponse<String> answer;
+      HttpResponse<String> response;
       do {
-        answer = send(to(server, "/none"));
-      } while (answer.statusCode() == 404);
+        response = send(to(server, "/none"));
+      } while (response.statusCode() == 404);
       mayEnd.countDown();
       stopping.join();
-      return answer;
+      return response;
     }
   }
 
@@ -261,10 +261,10 @@ class HttpServerTest {
     var entered = new CountDownLatch(1);
     var server = HttpServer.start("127.0.0.1", 0, 50, r -> routes(r, entered));
     try (var http = HttpClient.newHttpClient()) {
-      var answer = http.sendAsync(to(server, "/stuck").build(), BodyHandlers.ofString());
+      var response = http.sendAsync(to(server, "/stuck").build(), BodyHandlers.ofString());
       assertTrue(entered.await(20, TimeUnit.SECONDS));
       server.close();
-      assertThrows(ExecutionException.class, () -> answer.get(20, TimeUnit.SECONDS));
+      assertThrows(ExecutionException.class, () -> response.get(20, TimeUnit.SECONDS));
     }
   }
 
@@ -376,9 +376,10 @@ class HttpServerTest {
               + "Content-Type: application/json; charset=latin1\r\n\r\n[1,";
       socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
       socket.shutdownOutput();
-      var answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      var response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       assertTrue(
-          answer.contains("bad body: the connection closed before the body was complete"), answer);
+          response.contains("bad body: the connection closed before the body was complete"),
+          response);
     }
   }
 }

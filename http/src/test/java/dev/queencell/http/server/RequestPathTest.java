@@ -50,7 +50,7 @@ class RequestPathTest {
 
   @Test
   void bothWaysOfServingSeeTheSamePathWhateverTheClientWrote() throws IOException {
-    AsyncRoutes<HttpExchange> async =
+    AsyncRoutes<ConnectionExchange> async =
         exchange -> {
           boolean asked = "async".equals(exchange.query());
           if (asked) {

@@ -31,13 +31,14 @@ class SilentClientTest {
   private static final String HALF_A_BODY =
       "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{";
 
-  private final BlockingQueue<HttpExchange> begun = new LinkedBlockingQueue<>();
+  private final BlockingQueue<ConnectionExchange> begun = new LinkedBlockingQueue<>();
   private HttpServer server;
   private RawClient client;
 
   @BeforeEach
   void start() throws IOException {
-    var async = new HttpServer.Async((HttpExchange exchange) -> begun.add(exchange), null, null);
+    var async =
+        new HttpServer.Async((ConnectionExchange exchange) -> begun.add(exchange), null, null);
     server = HttpServer.start(Listener.on("127.0.0.1", 0), 10_000, _ -> {}, async);
     client = new RawClient(server.port());
   }
@@ -50,7 +51,8 @@ class SilentClientTest {
 
   @Test
   void theIdleTimeoutEndsAnIdleConnectionButNoRequestThatWaitsForTheServer() throws Exception {
-    var async = new HttpServer.Async((HttpExchange exchange) -> begun.add(exchange), null, null);
+    var async =
+        new HttpServer.Async((ConnectionExchange exchange) -> begun.add(exchange), null, null);
     var listener = Listener.on("127.0.0.1", 0).withIdleTimeoutMs(1_000);
     try (var impatient = HttpServer.start(listener, 10_000, _ -> {}, async);
         var waiting = new RawClient(impatient.port())) {
@@ -112,7 +114,7 @@ class SilentClientTest {
     if (end.equals("abandon")) {
       exchange.abandon();
     } else {
-      exchange.answerHeader("Connection", end.equals("answer") ? "keep-alive" : "close");
+      exchange.responseHeader("Connection", end.equals("answer") ? "keep-alive" : "close");
       exchange.send(HttpProblem.badRequest("refused"));
       var discards = new CompletableFuture<Void>();
       exchange.execute(() -> discards.complete(null));
@@ -129,7 +131,7 @@ class SilentClientTest {
     client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
     var exchange = begun.take();
     var cut = new CountDownLatch(1);
-    exchange.watchAnswer(500, () -> {});
+    exchange.watchResponse(500, () -> {});
     exchange.write(ByteBuffer.allocate(64 << 20), true, null, cut::countDown);
 
     // Fewer bytes than the connection would read ahead, for twenty times the time-out.

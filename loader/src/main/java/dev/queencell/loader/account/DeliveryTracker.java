@@ -60,8 +60,8 @@ public final class DeliveryTracker {
   }
 
   /** Up to which sequence every push of the partition has been answered; -1 when none has. */
-  public long answeredThrough(int tenant, int partition) {
-    return tenants[tenant].partition(partition).answeredThrough();
+  public long confirmedThrough(int tenant, int partition) {
+    return tenants[tenant].partition(partition).confirmedThrough();
   }
 
   /** The server said that it has this message, or will have it. */
@@ -90,7 +90,7 @@ public final class DeliveryTracker {
       judgement = Column.NEVER_ISSUED;
     } else {
       judgement =
-          account.partition(stamp.partition).deliver(stamp.sequence, stamp.answered, stamp.base);
+          account.partition(stamp.partition).deliver(stamp.sequence, stamp.confirmed, stamp.base);
       if (judgement == Column.OUT_OF_ORDER && !ordered) {
         judgement = Column.DELIVERED;
       }

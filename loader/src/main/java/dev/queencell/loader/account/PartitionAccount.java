@@ -15,7 +15,7 @@ final class PartitionAccount {
   private final SequenceSet accepted = new SequenceSet();
   private final SequenceSet delivered = new SequenceSet();
   private final SequenceSet completed = new SequenceSet();
-  private final SequenceSet answered = new SequenceSet();
+  private final SequenceSet confirmed = new SequenceSet();
   private final boolean verify;
   private long issued;
   private int requestSize;
@@ -48,8 +48,8 @@ final class PartitionAccount {
     requestSize = count;
   }
 
-  synchronized long answeredThrough() {
-    return answered.through();
+  synchronized long confirmedThrough() {
+    return confirmed.through();
   }
 
   synchronized void accept(long sequence) {
@@ -62,12 +62,12 @@ final class PartitionAccount {
   /** The push of these sequences has ended, well or not. */
   synchronized void conclude(long base, int count) {
     for (long s = base; s < base + count; s++) {
-      answered.add(s);
+      confirmed.add(s);
     }
   }
 
-  /** Accounts one delivery of a sequence; {@code answeredThrough} and {@code base} are its own. */
-  synchronized Column deliver(long sequence, long answeredThrough, long base) {
+  /** Accounts one delivery of a sequence; {@code confirmedThrough} and {@code base} are its own. */
+  synchronized Column deliver(long sequence, long confirmedThrough, long base) {
     if (sequence < 0 || sequence >= issued) {
       return Column.NEVER_ISSUED;
     }
@@ -79,7 +79,7 @@ final class PartitionAccount {
         (sequence <= mustHaveCome && accepted.contains(sequence))
             || delivered.containsAny(sequence + 1, base + requestSize - 1);
     highestDelivered = Math.max(highestDelivered, sequence);
-    mustHaveCome = Math.max(mustHaveCome, answeredThrough);
+    mustHaveCome = Math.max(mustHaveCome, confirmedThrough);
     return late ? Column.OUT_OF_ORDER : Column.DELIVERED;
   }
 

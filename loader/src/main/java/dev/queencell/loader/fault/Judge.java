@@ -85,7 +85,7 @@ public final class Judge {
     }
     var partition = new MessageKey(stamp.tenant, stamp.partition, 0);
     var waiting = held.get(partition);
-    if (waiting != null && stamp.answered >= waiting.sequence) {
+    if (waiting != null && stamp.confirmed >= waiting.sequence) {
       held.remove(partition);
       tracker.deliver(consumerTenant, stamp);
       tracker.deliver(consumerTenant, waiting);

@@ -105,9 +105,9 @@ final class BadClients {
     // Blanks take memory on their way like any bytes, and cost no commit.
     var large = Bodies.push("files", "1", 1, 1) + " ".repeat(12 * MIB);
     return () -> {
-      var answer = other.post(PUSH, large);
-      if (!answer.isOk()) {
-        trial.fail("large push " + answer.outcome());
+      var response = other.post(PUSH, large);
+      if (!response.isOk()) {
+        trial.fail("large push " + response.outcome());
       }
     };
   }

@@ -40,7 +40,7 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
    * @param status 0 when the connection failed
    * @param cookie what the server set; empty for none
    */
-  record Answer(int status, byte[] body, String cookie) {
+  record Response(int status, byte[] body, String cookie) {
     boolean isOk() {
       return status / 100 == 2;
     }
@@ -87,16 +87,16 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
     return new Endpoint(http, tls, url, all);
   }
 
-  Answer get(String path) {
+  Response get(String path) {
     return call("GET", path, null);
   }
 
-  Answer post(String path, String body) {
+  Response post(String path, String body) {
     return call("POST", path, body.getBytes(UTF_8));
   }
 
   /** Sends a request; {@code body} may be null. */
-  Answer call(String method, String path, byte[] body) {
+  Response call(String method, String path, byte[] body) {
     var request = ClassicRequestBuilder.create(method).setUri(url + path);
     headers.forEach(request::addHeader);
     if (body != null) {
@@ -105,7 +105,7 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
     try {
       return http.execute(request.build(), Endpoint::read);
     } catch (IOException e) {
-      return new Answer(0, e.toString().getBytes(UTF_8), "");
+      return new Response(0, e.toString().getBytes(UTF_8), "");
     }
   }
 
@@ -114,14 +114,14 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
    *
    * @throws SetupFailedException unless the server does it
    */
-  Answer must(String method, String path, String body) {
-    var answer = call(method, path, body == null ? null : body.getBytes(UTF_8));
-    if (!answer.isOk()) {
-      var said = new String(answer.body(), 0, Math.min(200, answer.body().length), UTF_8);
+  Response must(String method, String path, String body) {
+    var response = call(method, path, body == null ? null : body.getBytes(UTF_8));
+    if (!response.isOk()) {
+      var said = new String(response.body(), 0, Math.min(200, response.body().length), UTF_8);
       throw new SetupFailedException(
-          "%s %s: %s %s".formatted(method, path, answer.outcome(), said));
+          "%s %s: %s %s".formatted(method, path, response.outcome(), said));
     }
-    return answer;
+    return response;
   }
 
   /**
@@ -169,7 +169,7 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
     }
   }
 
-  private static Answer read(ClassicHttpResponse response) throws IOException {
+  private static Response read(ClassicHttpResponse response) throws IOException {
     var body = new byte[0];
     if (response.getEntity() != null) {
       var content = response.getEntity().getContent();
@@ -177,7 +177,7 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
       content.transferTo(OutputStream.nullOutputStream());
     }
     var cookie = response.getFirstHeader("Set-Cookie");
-    return new Answer(
+    return new Response(
         response.getCode(), body, cookie == null ? "" : cookie.getValue().split(";", 2)[0]);
   }
 }

@@ -38,20 +38,21 @@ final class FullPlans {
   /** Stops where the cell's memory is full. */
   private static void fill(Endpoint api) {
     for (int queue = 0; queue < QUEUES; queue++) {
-      var answer = api.post("/api/v1/push", Bodies.push("q" + queue, "1", PARTITIONS, PARTITIONS));
-      for (int group = 0; group < GROUPS && answer.isOk(); group++) {
-        answer = pop(api, queue, group);
+      var response =
+          api.post("/api/v1/push", Bodies.push("q" + queue, "1", PARTITIONS, PARTITIONS));
+      for (int group = 0; group < GROUPS && response.isOk(); group++) {
+        response = pop(api, queue, group);
       }
-      if (answer.status() == MEMORY_FULL) {
+      if (response.status() == MEMORY_FULL) {
         return;
       }
-      if (!answer.isOk()) {
-        throw new SetupFailedException("a tenant that fills its plan got " + answer.outcome());
+      if (!response.isOk()) {
+        throw new SetupFailedException("a tenant that fills its plan got " + response.outcome());
       }
     }
   }
 
-  private static Endpoint.Answer pop(Endpoint api, int queue, int group) {
+  private static Endpoint.Response pop(Endpoint api, int queue, int group) {
     return api.get(
         "/api/v1/pop/queue/q%d?consumerGroup=g%d&subscriptionMode=all&autoAck=true&batch=%d&partitions=%3$d"
             .formatted(queue, group, PARTITIONS));

@@ -74,8 +74,8 @@ final class Leavers {
     fillWorkQueue(worker, WORKER_BATCH);
     Interrupts.sleep(GONE_MS);
     return () -> {
-      var answer = worker.api.get(POP + "?batch=" + WORKER_BATCH);
-      int jobs = answer.status() == 200 ? answer.json().path("messages").size() : 0;
+      var response = worker.api.get(POP + "?batch=" + WORKER_BATCH);
+      int jobs = response.status() == 200 ? response.json().path("messages").size() : 0;
       if (jobs < WORKER_BATCH) {
         trial.fail("%d of %d jobs in a pop".formatted(jobs, WORKER_BATCH));
       }

@@ -82,18 +82,18 @@ final class QuietRun implements Callable<QuietRun.Result> {
   private void produce(int number) {
     var payload = "{\"n\":%d,\"fill\":%s}".formatted(number, number % 20 == 3 ? LARGE : SMALL);
     var push = Bodies.push(queue, payload, 1, 1);
-    var answer =
+    var response =
         switch (number % 20) {
           case 9 -> api.post("/api/v1/timers", Bodies.timers(queue, "t" + number, 1, 0, payload));
           case 15 -> pushOnNewConnection(push);
           default -> api.post("/api/v1/push", push);
         };
-    if (!succeeded("push", answer) && settled.add(number)) {
+    if (!succeeded("push", response) && settled.add(number)) {
       open.countDown();
     }
   }
 
-  private Endpoint.Answer pushOnNewConnection(String push) {
+  private Endpoint.Response pushOnNewConnection(String push) {
     try (var pool = Endpoint.newPool(api.tls())) {
       long began = System.nanoTime();
       var response =
@@ -101,18 +101,18 @@ final class QuietRun implements Callable<QuietRun.Result> {
       result.newConnections().recordValue((System.nanoTime() - began) / 1000);
       return response;
     } catch (IOException e) {
-      return new Endpoint.Answer(0, e.toString().getBytes(UTF_8), "");
+      return new Endpoint.Response(0, e.toString().getBytes(UTF_8), "");
     }
   }
 
   private void consume() {
     while (!ended) {
-      var answer = api.get("/api/v1/pop/queue/" + queue + "?wait=true&timeout=1000&batch=40");
+      var response = api.get("/api/v1/pop/queue/" + queue + "?wait=true&timeout=1000&batch=40");
       long now = System.nanoTime();
-      if (!succeeded("pop", answer)) {
+      if (!succeeded("pop", response)) {
         Interrupts.sleep(200);
-      } else if (answer.body().length > 0) {
-        var popped = answer.json().path("messages");
+      } else if (response.body().length > 0) {
+        var popped = response.json().path("messages");
         for (var message : popped) {
           int number = message.path("data").path("n").asInt();
           if (settled.add(number)) {
@@ -136,10 +136,10 @@ final class QuietRun implements Callable<QuietRun.Result> {
     succeeded("ack", api.post("/api/v1/ack", ack));
   }
 
-  private boolean succeeded(String call, Endpoint.Answer answer) {
-    if (!answer.isOk()) {
-      result.errors().merge(call + " " + answer.outcome(), 1, Integer::sum);
+  private boolean succeeded(String call, Endpoint.Response response) {
+    if (!response.isOk()) {
+      result.errors().merge(call + " " + response.outcome(), 1, Integer::sum);
     }
-    return answer.isOk();
+    return response.isOk();
   }
 }

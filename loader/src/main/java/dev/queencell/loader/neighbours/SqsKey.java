@@ -20,9 +20,9 @@ public record SqsKey(String id, String secret) {
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'");
 
   /** The pair in an answer of {@link #PATH}. */
-  public static SqsKey of(JsonNode answer) {
+  public static SqsKey of(JsonNode response) {
     return new SqsKey(
-        answer.path("access_key_id").asString(), answer.path("secret_access_key").asString());
+        response.path("access_key_id").asString(), response.path("secret_access_key").asString());
   }
 
   /** The header fields of a call that is sent now, with Signature Version 4. */

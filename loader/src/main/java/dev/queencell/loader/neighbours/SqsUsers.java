@@ -48,7 +48,7 @@ final class SqsUsers {
       return proxy.with(key.headers(proxy.headers().get("Host"), action, body));
     }
 
-    Endpoint.Answer call(String action, String body) {
+    Endpoint.Response call(String action, String body) {
       return signed(action, body).post("/", body);
     }
 
@@ -141,12 +141,12 @@ final class SqsUsers {
 
   /** The sum of a field over a tenant's queues; the trial fails when the cell does not tell. */
   private static long sumOfQueues(Trial trial, TrialTenant tenant, String field) {
-    var answer = tenant.api.get("/api/v1/resources/queues");
-    if (!answer.isOk()) {
-      trial.fail("list of queues " + answer.outcome());
+    var response = tenant.api.get("/api/v1/resources/queues");
+    if (!response.isOk()) {
+      trial.fail("list of queues " + response.outcome());
       return 0;
     }
-    var queues = answer.json().path("queues").valueStream();
+    var queues = response.json().path("queues").valueStream();
     return queues.mapToLong(queue -> queue.path(field).asLong(0)).sum();
   }
 

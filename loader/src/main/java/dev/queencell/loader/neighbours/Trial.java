@@ -89,12 +89,12 @@ final class Trial implements AutoCloseable {
   }
 
   /** A load that repeats a call at a rate until the end, with at most so many calls under way. */
-  Runnable repeat(double perSecond, int atOnce, IntFunction<Endpoint.Answer> call) {
+  Runnable repeat(double perSecond, int atOnce, IntFunction<Endpoint.Response> call) {
     return paced(perSecond, Integer.MAX_VALUE, atOnce, n -> call.apply(n).outcome());
   }
 
   /** A load that makes so many calls together, once. */
-  Runnable together(int count, IntFunction<Endpoint.Answer> call) {
+  Runnable together(int count, IntFunction<Endpoint.Response> call) {
     return paced(Double.MAX_VALUE, count, count, n -> call.apply(n).outcome());
   }
 

@@ -83,7 +83,7 @@ final class TrialTenant implements AutoCloseable {
   }
 
   /** A move that the control plane refuses counts as undone. */
-  private static String stateOf(Endpoint.Answer move) {
+  private static String stateOf(Endpoint.Response move) {
     return move.isOk() ? move.json().path("state").asString() : "undone";
   }
 

@@ -85,7 +85,7 @@ public record PayloadReader(Filler filler, int run) {
       case 't' -> stamp.tenant = (int) value;
       case 'p' -> stamp.partition = (int) value;
       case 's' -> stamp.sequence = value;
-      case 'd' -> stamp.answered = value;
+      case 'd' -> stamp.confirmed = value;
       case 'b' -> stamp.base = value;
       case 'a' -> stamp.scheduledMicros = value;
       case 'x' -> stamp.sentMicros = value;

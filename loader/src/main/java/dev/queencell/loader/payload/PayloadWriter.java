@@ -37,7 +37,7 @@ public final class PayloadWriter {
     number(',', 't', stamp.tenant);
     number(',', 'p', stamp.partition);
     number(',', 's', stamp.sequence);
-    number(',', 'd', stamp.answered);
+    number(',', 'd', stamp.confirmed);
     number(',', 'b', stamp.base);
     number(',', 'a', stamp.scheduledMicros);
     number(',', 'x', stamp.sentMicros);

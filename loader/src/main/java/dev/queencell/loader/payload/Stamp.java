@@ -21,7 +21,7 @@ public final class Stamp {
    * Every push of the partition up to this sequence had been answered when this message was sent,
    * so these come before it; pushes that were underway at the same time have no order.
    */
-  public long answered;
+  public long confirmed;
 
   /** First sequence of the request that carried it; earlier ones of that request come before. */
   public long base;
@@ -35,7 +35,7 @@ public final class Stamp {
     tenant = other.tenant;
     partition = other.partition;
     sequence = other.sequence;
-    answered = other.answered;
+    confirmed = other.confirmed;
     base = other.base;
     scheduledMicros = other.scheduledMicros;
     sentMicros = other.sentMicros;

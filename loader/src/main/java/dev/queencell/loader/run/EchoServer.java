@@ -65,8 +65,8 @@ final class EchoServer implements AutoCloseable {
           }
         }
         var json = length == 0 ? pop() : rows(body.flip().toString());
-        var answer = "HTTP/1.1 200 OK\r\n" + LENGTH + json.length() + "\r\n\r\n" + json;
-        socket.getOutputStream().write(answer.getBytes(ISO_8859_1));
+        var response = "HTTP/1.1 200 OK\r\n" + LENGTH + json.length() + "\r\n\r\n" + json;
+        socket.getOutputStream().write(response.getBytes(ISO_8859_1));
         length = 0;
       }
     }

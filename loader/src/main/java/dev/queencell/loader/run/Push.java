@@ -31,7 +31,7 @@ record Push(Bench bench, int tenant, int partition, long base, long dueNanos, lo
   }
 
   /** Times an answer; returns its instant. */
-  long answered() {
+  long confirmed() {
     long now = bench.now();
     bench.meter.time(Series.PUSH, now - dueNanos, dueNanos);
     bench.meter.time(Series.PUSH_FROM_SEND, now - sentNanos, dueNanos);

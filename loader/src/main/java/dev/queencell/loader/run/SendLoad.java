@@ -78,7 +78,7 @@ final class SendLoad extends PacedLoad {
         partitionNames[partition] = member.partitionName(partition);
       }
       for (stamp.sequence = base; stamp.sequence < base + bench.batch; stamp.sequence++) {
-        stamp.answered = stamp.sequence - 1;
+        stamp.confirmed = stamp.sequence - 1;
         var payload = writer.writeWhole(stamp);
         bench.meter.count(Counter.PAYLOAD_BYTES_PUSHED, payload.length, dueNanos);
         var sent = producer.send(member.queue(), partitionNames[partition], payload);
@@ -86,14 +86,14 @@ final class SendLoad extends PacedLoad {
       }
     }
 
-    void answered(Push push, long sequence, Receipt receipt, Throwable failure) {
+    void confirmed(Push push, long sequence, Receipt receipt, Throwable failure) {
       if (failure instanceof SendException e) {
         bench.meter.error("send", e.reason().name().toLowerCase(Locale.ROOT));
         var first = e.getCause() instanceof SendException earlier ? earlier : e;
         push.failed(1, first.getCause());
         producer.resume(member.queue(), partitionNames[push.partition()]);
       } else {
-        push.accepted(sequence, receipt.status(), push.answered());
+        push.accepted(sequence, receipt.status(), push.confirmed());
       }
       if (sequence == push.base() + bench.batch - 1) {
         long counted = countedRequests.get();
@@ -111,7 +111,7 @@ final class SendLoad extends PacedLoad {
       implements BiConsumer<Receipt, Throwable> {
     @Override
     public void accept(Receipt receipt, Throwable failure) {
-      source.answered(push, sequence, receipt, failure);
+      source.confirmed(push, sequence, receipt, failure);
     }
   }
 }

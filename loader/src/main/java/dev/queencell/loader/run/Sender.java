@@ -21,7 +21,7 @@ final class Sender {
   /** What an item takes beside its payload, with short names and no transaction id. */
   private static final int ITEM_BYTES = 64;
 
-  private static final int ROOM_BYTES_MAX = 1024 * 1024;
+  private static final int CAPACITY_BYTES_MAX = 1024 * 1024;
 
   private final Bench bench;
   private final PayloadWriter writer;
@@ -32,13 +32,13 @@ final class Sender {
     this.bench = bench;
     int payloadBytes = bench.options.get(RunOptions.PAYLOAD, 1);
     writer = new PayloadWriter(bench.filler, payloadBytes);
-    body.withRoomFor(
-        Math.clamp((long) bench.batch * (payloadBytes + ITEM_BYTES), 0, ROOM_BYTES_MAX));
+    body.withCapacityFor(
+        Math.clamp((long) bench.batch * (payloadBytes + ITEM_BYTES), 0, CAPACITY_BYTES_MAX));
   }
 
   /** Blocks until the answer; true when the server took the whole batch. */
   boolean send(QueenClient client, Push push, long readyNanos, int retries) {
-    stamp.answered = bench.tracker.answeredThrough(push.tenant(), push.partition());
+    stamp.confirmed = bench.tracker.confirmedThrough(push.tenant(), push.partition());
     push.leave(readyNanos, stamp);
     long bytes = write(push.base(), bench.batch, "");
     bench.meter.count(Counter.PAYLOAD_BYTES_PUSHED, bytes, push.dueNanos());
@@ -87,7 +87,7 @@ final class Sender {
   }
 
   private boolean settle(Push push, PushResult result, boolean retrying) {
-    long now = push.answered();
+    long now = push.confirmed();
     boolean all = true;
     for (int i = 0; i < result.size(); i++) {
       var status = result.status(i);

@@ -25,7 +25,7 @@ class DeliveryTrackerTest {
   private static final class Reference {
     private record Id(int tenant, int partition, long sequence) {}
 
-    private record Sent(Id id, long answered, long base) {}
+    private record Sent(Id id, long confirmed, long base) {}
 
     final Set<Id> accepted = new HashSet<>();
     final Set<Id> seen = new HashSet<>();
@@ -42,14 +42,14 @@ class DeliveryTrackerTest {
         duplicate++;
       } else {
         outOfOrder += order.stream().anyMatch(earlier -> mustPrecede(id, earlier)) ? 1 : 0;
-        order.add(new Sent(id, s.answered, s.base));
+        order.add(new Sent(id, s.confirmed, s.base));
       }
     }
 
     private boolean mustPrecede(Id id, Sent later) {
       return later.id.tenant == id.tenant
           && later.id.partition == id.partition
-          && ((id.sequence <= later.answered && accepted.contains(id))
+          && ((id.sequence <= later.confirmed && accepted.contains(id))
               || (later.base <= id.sequence && id.sequence < later.id.sequence));
     }
 
@@ -95,9 +95,9 @@ class DeliveryTrackerTest {
     int tenant = random.nextInt(TENANTS);
     int partition = random.nextInt(PARTITIONS);
     long base = tracker.issue(tenant, partition, BATCH);
-    long answered = tracker.answeredThrough(tenant, partition);
+    long confirmed = tracker.confirmedThrough(tenant, partition);
     for (long sequence = base; sequence < base + BATCH; sequence++) {
-      var stamp = stamp(sequence, answered, base);
+      var stamp = stamp(sequence, confirmed, base);
       stamp.tenant = tenant;
       stamp.partition = partition;
       if (random.nextInt(8) > 0) {
@@ -111,10 +111,10 @@ class DeliveryTrackerTest {
     }
   }
 
-  private static Stamp stamp(long sequence, long answered, long base) {
+  private static Stamp stamp(long sequence, long confirmed, long base) {
     var stamp = new Stamp();
     stamp.sequence = sequence;
-    stamp.answered = answered;
+    stamp.confirmed = confirmed;
     stamp.base = base;
     return stamp;
   }

@@ -17,8 +17,8 @@ class LeasesTest {
     return new Leases(new Leases.Limits(concurrency, rate, WINDOW), () -> now);
   }
 
-  private Leases.Lease take(long offset, long sent, long answered) {
-    now = answered;
+  private Leases.Lease take(long offset, long sent, long confirmed) {
+    now = confirmed;
     return leases.take(0, 0, offset, sent, LEASE);
   }
 

@@ -15,7 +15,7 @@ class SequenceSetTest {
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 500) int spread) {
     var random = new Random(seed);
     var open = new ArrayList<Long>();
-    var answered = new HashSet<Long>();
+    var confirmed = new HashSet<Long>();
     var set = new SequenceSet();
     long next = 0;
     long expected = -1;
@@ -25,8 +25,8 @@ class SequenceSetTest {
       }
       long sequence = open.remove(random.nextInt(open.size()));
       set.add(sequence);
-      answered.add(sequence);
-      while (answered.contains(expected + 1)) {
+      confirmed.add(sequence);
+      while (confirmed.contains(expected + 1)) {
         expected++;
       }
       assertEquals(expected, set.through());

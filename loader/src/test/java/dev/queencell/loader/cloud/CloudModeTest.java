@@ -333,10 +333,10 @@ class CloudModeTest {
     server.leaseMs(300);
     server
         .faults()
-        .order(FixtureFaults.Kind.LOSE_POP_ANSWER, 2)
+        .order(FixtureFaults.Kind.LOSE_POP_RESPONSE, 2)
         .order(FixtureFaults.Kind.FAIL_ACK, 2)
-        .order(FixtureFaults.Kind.LOSE_ACK_ANSWER, 1)
-        .order(FixtureFaults.Kind.LOSE_PUSH_ANSWER, 1);
+        .order(FixtureFaults.Kind.LOSE_ACK_RESPONSE, 1)
+        .order(FixtureFaults.Kind.LOSE_PUSH_RESPONSE, 1);
     var record = run("");
 
     assertEquals(0, exit, this::report);
@@ -377,7 +377,7 @@ class CloudModeTest {
 
   @Test
   void whatIsStillQueuedAtTheCutoffIsBacklogAndNotLoss() throws Exception {
-    server.answerDelay(200);
+    server.responseDelay(200);
     var record = run("-drain 0 -consumers-per-tenant 1 -pop-batch 1 -partitions 1");
 
     assertEquals(0, exit, this::report);
@@ -387,7 +387,7 @@ class CloudModeTest {
 
   @Test
   void pushesDueAtTheCapAreShedAndCounted() throws Exception {
-    server.answerDelay(300);
+    server.responseDelay(300);
     var record = run("-max-inflight 2 -consumers-per-tenant 4");
 
     int shed = record.at("/totals/shed").asInt();

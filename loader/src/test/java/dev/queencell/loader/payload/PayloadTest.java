@@ -22,7 +22,7 @@ class PayloadTest {
     stamp.tenant = tenant;
     stamp.partition = partition;
     stamp.sequence = sequence;
-    stamp.answered = sequence - 1;
+    stamp.confirmed = sequence - 1;
     stamp.base = sequence;
     stamp.scheduledMicros = sequence * 1000;
     stamp.sentMicros = sequence * 1000 + 17;
@@ -47,7 +47,7 @@ class PayloadTest {
     var reader = new PayloadReader(FILLER, 77);
     assertEquals(PayloadReader.Finding.INTACT, reader.read(writer.buffer(), 0, length, read));
     assertEquals(written.toString(), read.toString());
-    assertEquals(written.answered, read.answered);
+    assertEquals(written.confirmed, read.confirmed);
     assertEquals(written.base, read.base);
     assertEquals(written.scheduledMicros, read.scheduledMicros);
     assertEquals(written.sentMicros, read.sentMicros);

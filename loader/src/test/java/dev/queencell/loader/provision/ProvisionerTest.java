@@ -60,9 +60,9 @@ class ProvisionerTest {
                     planByTenant.put(slug, request.path("plan").asString());
                     tenantByHash.put(sha256(key), slug);
                   }
-                  var answer = Json.object().put("tenant_id", "T" + slug).put("api_key", key);
-                  answer.put("cluster_id", "C" + slug).put("broker_tenant_uuid", "B" + slug);
-                  HttpServer.json(ctx, 200, Json.bytes(answer));
+                  var response = Json.object().put("tenant_id", "T" + slug).put("api_key", key);
+                  response.put("cluster_id", "C" + slug).put("broker_tenant_uuid", "B" + slug);
+                  HttpServer.json(ctx, 200, Json.bytes(response));
                 });
             routes.get("/api/cp/clusters", this::listClusters);
             routes.put("/api/cp/clusters/{id}/plan", this::setPlan);
@@ -78,8 +78,8 @@ class ProvisionerTest {
             routes.post(
                 "/api/cp/keys/check",
                 ctx -> {
-                  var answer = Json.object();
-                  var rows = answer.putArray("results");
+                  var response = Json.object();
+                  var rows = response.putArray("results");
                   for (var hash :
                       Json.readObject(HttpServer.body(ctx, 1 << 20)).path("key_hashes")) {
                     var tenant = tenantByHash.get(hash.asString());
@@ -88,7 +88,7 @@ class ProvisionerTest {
                         .put("valid", tenant != null)
                         .put("cluster_slug", tenant);
                   }
-                  HttpServer.json(ctx, 200, Json.bytes(answer));
+                  HttpServer.json(ctx, 200, Json.bytes(response));
                 });
           });
   private final ByteArrayOutputStream said = new ByteArrayOutputStream();
@@ -98,11 +98,11 @@ class ProvisionerTest {
   private void listClusters(Context ctx) throws IOException {
     var after = Objects.requireNonNullElse(ctx.queryParam("after"), "");
     var slug = planByTenant.keySet().stream().filter(one -> one.compareTo(after) > 0).findFirst();
-    var answer = Json.object().put("next_after", slug.orElse(null));
-    var rows = answer.putArray("clusters");
+    var response = Json.object().put("next_after", slug.orElse(null));
+    var rows = response.putArray("clusters");
     slug.ifPresent(
         one -> rows.addObject().put("slug", one).put("plan_code", planByTenant.get(one)));
-    HttpServer.json(ctx, 200, Json.bytes(answer));
+    HttpServer.json(ctx, 200, Json.bytes(response));
   }
 
   private void setPlan(Context ctx) throws IOException {

@@ -15,21 +15,21 @@ class PushThreadsTest {
   @ValueSource(ints = {1, 100, 10_000})
   void everyPushOfAFloodBeginsOnceThoughNoneIsAnsweredAndTheLoadHasStopped(int batch) {
     var threads = new PushThreads(batch);
-    var answers = new Semaphore(0);
+    var responses = new Semaphore(0);
     var begun = new AtomicInteger();
     var ended = new AtomicInteger();
     for (int i = 0; i < PUSHES; i++) {
       threads.execute(
           () -> {
             begun.incrementAndGet();
-            answers.acquireUninterruptibly();
+            responses.acquireUninterruptibly();
             ended.incrementAndGet();
           });
     }
     threads.shutdown();
 
     Await.until("all pushes are under way", () -> begun.get() >= PUSHES);
-    answers.release(PUSHES);
+    responses.release(PUSHES);
     Await.until("all pushes have ended", () -> ended.get() == PUSHES);
     assertEquals(PUSHES, begun.get());
   }

@@ -126,16 +126,16 @@ class ThroughputModeTest {
   @Test
   @Execution(ExecutionMode.CONCURRENT)
   void maxPushesAgainAsSoonAsItIsAnswered() throws Exception {
-    server.answerDelay(50);
+    server.responseDelay(50);
     long beganNanos = System.nanoTime();
     var run = max("-duration 4");
-    long answersEach = (System.nanoTime() - beganNanos) / 50_000_000;
+    long responsesEach = (System.nanoTime() - beganNanos) / 50_000_000;
 
     assertEquals(0, run.exit(), run::said);
     var record = run.record();
     int requests = record.at("/totals/pushRequests").asInt();
     assertTrue(
-        requests > 4 && requests <= 4 * answersEach, () -> requests + " requests\n" + run.said());
+        requests > 4 && requests <= 4 * responsesEach, () -> requests + " requests\n" + run.said());
     assertEquals(10 * requests, record.at("/totals/delivered").asInt(), run::said);
     assertEquals(List.of(), run.schemaProblems());
     assertEquals(List.of(), run.unread(), "options of the help that nothing reads");

@@ -1,7 +1,7 @@
 package dev.queencell.measure.chaos;
 
 import dev.queencell.cell.api.Api;
-import dev.queencell.cell.api.Api.Answer;
+import dev.queencell.cell.api.Api.Response;
 import dev.queencell.cell.home.CellHome;
 import dev.queencell.cell.output.Json;
 import java.io.IOException;
@@ -153,7 +153,7 @@ final class Witnesses implements AutoCloseable {
       return null;
     }
 
-    private Answer acknowledge(Answer popped) throws IOException, InterruptedException {
+    private Response acknowledge(Response popped) throws IOException, InterruptedException {
       var message = popped.json().at("/messages/0");
       var ack = JsonNodeFactory.instance.objectNode().put("status", "completed");
       for (var field : List.of("transactionId", "partitionId", "leaseId")) {

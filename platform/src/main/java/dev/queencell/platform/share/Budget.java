@@ -35,7 +35,7 @@ public final class Budget<K> {
   }
 
   /** How much more a tenant may take; negative when the tenant holds more than is free. */
-  public long room(K tenant) {
+  public long available(K tenant) {
     return (free() - held(tenant)) / 2;
   }
 
@@ -44,7 +44,7 @@ public final class Budget<K> {
    */
   public boolean allows(K tenant, long amount) {
     long held = held(tenant);
-    return amount <= (held == 0 ? free() : room(tenant));
+    return amount <= (held == 0 ? free() : available(tenant));
   }
 
   /** Takes an amount if the budget {@link #allows} it. */

@@ -43,12 +43,12 @@ class BudgetTest {
   void eachGreedyTenantGetsHalfOfWhatTheEarlierOnesLeft() {
     var budget = new Budget<String>(800);
     for (var tenant : List.of("a", "b", "c")) {
-      budget.take(tenant, budget.room(tenant));
+      budget.take(tenant, budget.available(tenant));
     }
 
     assertEquals(
         List.of(400L, 200L, 100L), List.of(budget.held("a"), budget.held("b"), budget.held("c")));
-    assertTrue(budget.room("a") < 0);
+    assertTrue(budget.available("a") < 0);
   }
 
   @Test

@@ -9,7 +9,7 @@ import dev.queencell.api.json.JsonGrammar;
  *
  * <p>Not thread-safe; one use.
  */
-abstract class ScalarScan implements AnswerCount {
+abstract class ScalarScan implements ResponseCount {
   /** The longest key or value that a subclass can match. */
   private static final int SHORT_MAX = 24;
 

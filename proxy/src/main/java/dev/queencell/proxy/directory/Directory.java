@@ -68,7 +68,7 @@ public final class Directory {
 
   private final Remembered<SessionView> sessions;
   private final StateClient service;
-  private final Absence absence;
+  private final StateOutage outage;
   private final Batcher<Question, Listing> questions;
 
   /** One cluster for each text of terms, whose limits, features and cell the others share. */
@@ -81,7 +81,7 @@ public final class Directory {
     this.service = service;
     this.times = times;
     freshness = new Freshness(times, clock);
-    absence = new Absence(clock, times.retryMs());
+    outage = new StateOutage(clock, times.retryMs());
     questions = new Batcher<>("first-contacts", QUESTIONS_MAX, this::lookUp);
     bySlug = clusters(Names::slugs, Listing::bySlug);
     byId = clusters(Names::ids, Listing::byId);
@@ -95,13 +95,14 @@ public final class Directory {
         new Replica<>(
             KEYS_MAX,
             freshness,
-            absence,
+            outage,
             id ->
                 CompletableFuture.supplyAsync(
                     () -> orRecall(() -> service.keyHash(id)), Thread::startVirtualThread),
             (_, _) -> {});
     // Apart: what a session asks, and how that fails, is up to whoever sent it.
-    sessions = new Remembered<>(times, SESSIONS_MAX, clock, new Absence(clock, times.retryMs()));
+    sessions =
+        new Remembered<>(times, SESSIONS_MAX, clock, new StateOutage(clock, times.retryMs()));
   }
 
   /** Clusters and keys that were looked up after this call hold while it gives the same number. */
@@ -256,7 +257,7 @@ public final class Directory {
 
   /** Doubts everything until {@link #renewed}: the feed has a gap, or something touched all. */
   void doubtAll() {
-    absence.ended();
+    outage.ended();
     freshness.gap();
     sessions.doubtAll();
   }
@@ -299,7 +300,7 @@ public final class Directory {
     return new Replica<>(
         entriesMax,
         freshness,
-        absence,
+        outage,
         name -> questions.ask(new Question(kind, name)).thenApply(found -> pick.apply(found, name)),
         (name, before) -> {
           if (snapshot != null) {
@@ -333,6 +334,6 @@ public final class Directory {
 
   /** Whether questions fail at present. They also do while the feed answers without a database. */
   public boolean isStateFailing() {
-    return absence.isRecent();
+    return outage.isRecent();
   }
 }

@@ -17,7 +17,7 @@ import java.util.function.Predicate;
  * Answers of the tenant-state service about sessions, kept for a while. An answer, also "there is
  * none", is good for its time to live. After that it is asked for again, by one caller while the
  * others wait for that one. When the service is away the old answer stands in for a grace time, and
- * the service is left alone as {@link Absence} says.
+ * the service is left alone as {@link StateOutage} says.
  *
  * <p>{@link #forget} drops an answer at once, whether yes or no, and outruns a question that is
  * under way: its answer reaches only those who asked before, and is not kept. {@link #doubtAll} has
@@ -33,7 +33,7 @@ final class Remembered<V> {
 
   private final Directory.Times times;
   private final Ticker clock;
-  private final Absence absence;
+  private final StateOutage outage;
   private final Cache<String, Entry<V>> entries;
   private final ConcurrentMap<String, CompletableFuture<Optional<V>>> running =
       new ConcurrentHashMap<>();
@@ -41,10 +41,10 @@ final class Remembered<V> {
   /** Entries from before are doubted. */
   private volatile long trustedSinceNs;
 
-  Remembered(Directory.Times times, long entriesMax, Ticker clock, Absence absence) {
+  Remembered(Directory.Times times, long entriesMax, Ticker clock, StateOutage outage) {
     this.times = times;
     this.clock = clock;
-    this.absence = absence;
+    this.outage = outage;
     this.trustedSinceNs = clock.read();
     this.entries =
         Caffeine.newBuilder()
@@ -63,7 +63,7 @@ final class Remembered<V> {
    */
   Optional<V> get(String key, Function<String, Optional<V>> source) {
     var entry = entries.getIfPresent(key);
-    if (entry != null && (isFresh(entry) || (isInGrace(ageMs(entry)) && absence.leaveAlone()))) {
+    if (entry != null && (isFresh(entry) || (isInGrace(ageMs(entry)) && outage.leaveAlone()))) {
       return entry.value;
     }
     return ask(key, source);
@@ -131,13 +131,13 @@ final class Remembered<V> {
     long askedAtNs = clock.read();
     try {
       var value = source.apply(key);
-      absence.ended();
+      outage.ended();
       var loaded = new Entry<>(value, askedAtNs);
       // One step, so that nobody sees the answer of a question that was outrun.
       entries.asMap().compute(key, (_, old) -> isCurrent.getAsBoolean() ? loaded : old);
       return value;
     } catch (StateAwayException e) {
-      absence.began();
+      outage.began();
       // The old answer stands in, unless it was forgotten meanwhile.
       var old = entries.getIfPresent(key);
       if (old == null || !isInGrace(ageMs(old))) {

@@ -33,10 +33,10 @@ final class Replica<V> {
   private static final int ABSENT_MAX = 10_000;
 
   /** A question may first wait for the calls before it. */
-  private static final long ANSWER_WAIT_MS = StateClient.PATIENT_MS + 2_000;
+  private static final long RESPONSE_WAIT_MS = StateClient.PATIENT_MS + 2_000;
 
   private final Freshness freshness;
-  private final Absence absence;
+  private final StateOutage outage;
   private final Function<String, CompletableFuture<Optional<V>>> source;
   private final BiConsumer<String, V> listener;
   private final Cache<String, Entry<V>> entries;
@@ -53,11 +53,11 @@ final class Replica<V> {
   Replica(
       long entriesMax,
       Freshness freshness,
-      Absence absence,
+      StateOutage outage,
       Function<String, CompletableFuture<Optional<V>>> source,
       BiConsumer<String, V> listener) {
     this.freshness = freshness;
-    this.absence = absence;
+    this.outage = outage;
     this.source = source;
     this.listener =
         (name, before) -> {
@@ -85,14 +85,14 @@ final class Replica<V> {
     }
     if (entry != null && freshness.isUsable(entry.stamp())) {
       freshness.revise();
-      if (!absence.leaveAlone()) {
+      if (!outage.leaveAlone()) {
         var _ = ask(name);
       }
       return Optional.of(entry.value());
     }
     var none = absent.getIfPresent(name);
     boolean noneStandsIn = none != null && freshness.isUsable(none);
-    if ((none != null && freshness.isFresh(none)) || (noneStandsIn && absence.isLeftAlone())) {
+    if ((none != null && freshness.isFresh(none)) || (noneStandsIn && outage.isLeftAlone())) {
       return Optional.empty();
     }
     if (!mayAsk) {
@@ -191,11 +191,11 @@ final class Replica<V> {
     var question = source.apply(name);
     var kept = new CompletableFuture<Optional<V>>();
     running.put(name, kept);
-    var _ = question.whenComplete((value, failure) -> answered(name, stamp, kept, value, failure));
+    var _ = question.whenComplete((value, failure) -> responded(name, stamp, kept, value, failure));
     return kept;
   }
 
-  private synchronized void answered(
+  private synchronized void responded(
       String name,
       Freshness.Stamp stamp,
       CompletableFuture<Optional<V>> question,
@@ -203,11 +203,11 @@ final class Replica<V> {
       Throwable failure) {
     boolean isLatest = running.remove(name, question);
     if (failure != null) {
-      absence.began();
+      outage.began();
       question.completeExceptionally(failure);
       return;
     }
-    absence.ended();
+    outage.ended();
     if (isLatest) {
       put(name, value.orElse(null), stamp);
     }
@@ -216,7 +216,7 @@ final class Replica<V> {
 
   private Optional<V> await(CompletableFuture<Optional<V>> question) {
     try {
-      return question.get(ANSWER_WAIT_MS, TimeUnit.MILLISECONDS);
+      return question.get(RESPONSE_WAIT_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
       throw new StateAwayException(
           "the tenant-state service is unavailable: a lookup got no response", e);

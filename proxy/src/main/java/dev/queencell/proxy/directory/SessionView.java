@@ -36,10 +36,12 @@ public record SessionView(
         null);
   }
 
-  static SessionView refused(int status, JsonNode answer) {
+  static SessionView refused(int status, JsonNode response) {
     var problem =
         new HttpProblem(
-            status, answer.path("error").asString("refused"), answer.path("code").asString(null));
+            status,
+            response.path("error").asString("refused"),
+            response.path("code").asString(null));
     return new SessionView("", "", Set.of(), false, Instant.MAX, null, problem);
   }
 

@@ -30,7 +30,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class StateClient {
   /** How the service answered, whatever that was. */
-  public record Answer(int status, List<Header> headers, byte[] body) {
+  public record Response(int status, List<Header> headers, byte[] body) {
     public StateAwayException unexpected() {
       return new StateAwayException(
           "the tenant-state service is unavailable: it returned " + status, null);
@@ -82,14 +82,14 @@ public final class StateClient {
   private static final List<Header> JSON =
       List.of(new BasicHeader("Content-Type", ContentType.APPLICATION_JSON));
   private static final long TIMEOUT_MS = 2_000;
-  private static final int ANSWER_BYTES_MAX = 4 * 1024 * 1024;
+  private static final int RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
 
   final String base;
   private final String token;
   private final HttpCalls calls;
   private final AtomicLong requests;
   private final AtomicLong requestsFailed;
-  private final AtomicBoolean feedAnswers;
+  private final AtomicBoolean feedResponds;
   private final AtomicLong feedLostNanos;
 
   /**
@@ -101,7 +101,7 @@ public final class StateClient {
     this.token = edgeToken;
     this.requests = new AtomicLong();
     this.requestsFailed = new AtomicLong();
-    this.feedAnswers = new AtomicBoolean();
+    this.feedResponds = new AtomicBoolean();
     this.feedLostNanos = new AtomicLong(System.nanoTime());
   }
 
@@ -112,7 +112,7 @@ public final class StateClient {
     this.token = same.token;
     this.requests = same.requests;
     this.requestsFailed = same.requestsFailed;
-    this.feedAnswers = same.feedAnswers;
+    this.feedResponds = same.feedResponds;
     this.feedLostNanos = same.feedLostNanos;
   }
 
@@ -169,14 +169,14 @@ public final class StateClient {
   Listing lookUp(Names names) {
     if (names.size() > 1) {
       var body = Json.object().putPOJO("slugs", names.slugs()).putPOJO("ids", names.ids());
-      var answer =
+      var response =
           send("POST", "/api/edge/directory", body.putPOJO("key_hashes", names.keyHashes()));
-      if (answer.status() == 200) {
-        return Listing.of(answer.json());
+      if (response.status() == 200) {
+        return Listing.of(response.json());
       }
       // An older service takes one name at a time.
-      if (answer.status() != 404) {
-        throw answer.unexpected();
+      if (response.status() != 404) {
+        throw response.unexpected();
       }
     }
     var found = new Listing();
@@ -201,13 +201,13 @@ public final class StateClient {
 
   /** What a session may do. */
   SessionView session(SessionQuestion question) {
-    var answer = send("POST", "/api/edge/sessions/verify", question.body());
-    return switch (answer.status()) {
-      case 200 -> SessionView.of(answer.json());
-      case 401, 403 -> SessionView.refused(answer.status(), answer.json());
+    var response = send("POST", "/api/edge/sessions/verify", question.body());
+    return switch (response.status()) {
+      case 200 -> SessionView.of(response.json());
+      case 401, 403 -> SessionView.refused(response.status(), response.json());
       // A tenant state that keeps no sessions knows none.
-      case 404 -> SessionView.refused(401, answer.json().put("code", "unauthorized"));
-      default -> throw answer.unexpected();
+      case 404 -> SessionView.refused(401, response.json().put("code", "unauthorized"));
+      default -> throw response.unexpected();
     };
   }
 
@@ -229,7 +229,7 @@ public final class StateClient {
               .orElseThrow(
                   () ->
                       new StateAwayException("the tenant-state service has no change feed", null));
-      feedAnswers.set(true);
+      feedResponds.set(true);
       return new Feed(
           Position.of(page),
           page.get("reset").booleanValue(),
@@ -239,17 +239,17 @@ public final class StateClient {
           page.path("mail"),
           page.path("purge_age_seconds").asLong(0));
     } catch (StateAwayException e) {
-      if (feedAnswers.get()) {
+      if (feedResponds.get()) {
         feedLostNanos.set(System.nanoTime());
       }
-      feedAnswers.set(false);
+      feedResponds.set(false);
       throw e;
     }
   }
 
   /** For how long the change feed has been unavailable; 0 while it responds. */
   public long outageNanos() {
-    return feedAnswers.get() ? 0 : System.nanoTime() - feedLostNanos.get();
+    return feedResponds.get() ? 0 : System.nanoTime() - feedLostNanos.get();
   }
 
   /** Says that a follower stops, so that no change waits for it. */
@@ -262,7 +262,7 @@ public final class StateClient {
   }
 
   /** Sends a document; the answer may be any. */
-  public Answer send(String method, String path, ObjectNode body) {
+  public Response send(String method, String path, ObjectNode body) {
     return carry(method, path, JSON, Json.bytes(body), timeoutMs());
   }
 
@@ -272,16 +272,16 @@ public final class StateClient {
   }
 
   /** The same for a caller that needs the answer and can't wait long. */
-  public Answer require(String method, String path, ObjectNode body, long timeoutMs) {
-    var answer = carry(method, path, JSON, Json.bytes(body), timeoutMs);
-    if (answer.status() != 200) {
-      throw answer.unexpected();
+  public Response require(String method, String path, ObjectNode body, long timeoutMs) {
+    var response = carry(method, path, JSON, Json.bytes(body), timeoutMs);
+    if (response.status() != 200) {
+      throw response.unexpected();
     }
-    return answer;
+    return response;
   }
 
   /** Sends any request, also somebody else's. */
-  public Answer carry(
+  public Response carry(
       String method, String pathAndQuery, List<Header> headers, byte[] body, long timeoutMs) {
     var request = new HttpUriRequestBase(method, uri(pathAndQuery));
     headers.forEach(request::addHeader);
@@ -291,8 +291,8 @@ public final class StateClient {
     request.setHeader("x-queen-edge-token", token);
     requests.incrementAndGet();
     try {
-      var answer = calls.send(request, timeoutMs, ANSWER_BYTES_MAX);
-      return new Answer(answer.status(), answer.headers(), answer.body());
+      var response = calls.send(request, timeoutMs, RESPONSE_BYTES_MAX);
+      return new Response(response.status(), response.headers(), response.body());
     } catch (IOException e) {
       requestsFailed.incrementAndGet();
       throw new StateAwayException("the tenant-state service is unavailable: " + e.getMessage(), e);
@@ -323,16 +323,16 @@ public final class StateClient {
   }
 
   private Optional<ObjectNode> ask(String pathAndQuery, long timeoutMs) {
-    var answer = carry("GET", pathAndQuery, List.of(), new byte[0], timeoutMs);
-    return switch (answer.status()) {
-      case 200 -> Optional.of(answer.json());
+    var response = carry("GET", pathAndQuery, List.of(), new byte[0], timeoutMs);
+    return switch (response.status()) {
+      case 200 -> Optional.of(response.json());
       case 404 -> Optional.empty();
-      default -> throw answer.unexpected();
+      default -> throw response.unexpected();
     };
   }
 
   private long timeoutMs() {
-    return feedAnswers.get() ? PATIENT_MS : TIMEOUT_MS;
+    return feedResponds.get() ? PATIENT_MS : TIMEOUT_MS;
   }
 
   private static String encode(String text) {

@@ -19,7 +19,7 @@ final class AckAndPop {
   private AckAndPop() {}
 
   /** Takes the request's token; returns the milliseconds for which the request is to pause. */
-  static long takeRequest(Exchange exchange) {
+  static long takeRequest(ProxyExchange exchange) {
     try {
       return exchange.limits.takeRequest(Purpose.CONSUME);
     } catch (Denial denial) {
@@ -29,7 +29,7 @@ final class AckAndPop {
   }
 
   /** Counts the body, and drops a pop that would have to pause for the cluster's byte rate. */
-  static void admitBytes(Exchange exchange, byte[] body) {
+  static void admitBytes(ProxyExchange exchange, byte[] body) {
     exchange.bytesIn = body.length;
     if (exchange.edge.enforcement.isOn() && exchange.limits.use().bytesPauseMs() > 0) {
       dropPop(exchange);
@@ -37,13 +37,13 @@ final class AckAndPop {
   }
 
   /** Drops a pop that a limit has denied, and counts the refusal in the cluster's usage. */
-  static void refusePop(Exchange exchange, Denial denial) {
+  static void refusePop(ProxyExchange exchange, Denial denial) {
     exchange.edge.meter.add(
         exchange.limits.use().clusterUuid(), Refusals.usageClass(denial), 1, 0, 0, 0);
     dropPop(exchange);
   }
 
-  private static void dropPop(Exchange exchange) {
+  private static void dropPop(ProxyExchange exchange) {
     exchange.route = ACKS_ALONE;
     exchange.query = RATE_LIMITED;
     exchange.waiting = PopQuery.AT_ONCE;

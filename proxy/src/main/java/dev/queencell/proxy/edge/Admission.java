@@ -3,7 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
@@ -36,21 +36,21 @@ public final class Admission {
   private static final String SETTLING = "settling ";
 
   private final Edge edge;
-  private final HttpExchange http;
-  private final Exchange exchange;
+  private final ConnectionExchange http;
+  private final ProxyExchange exchange;
   private final Reply reply;
 
   /** The body that the request's own thread has read, until it is forwarded; else null. */
   private byte[] bodyRead;
 
-  public Admission(Edge edge, HttpExchange http, Route route) {
-    this(new Exchange(edge, http, route), null);
+  public Admission(Edge edge, ConnectionExchange http, Route route) {
+    this(new ProxyExchange(edge, http, route), null);
   }
 
   /**
    * @param body null unless it has been read, as that of an SQS call is for its signature
    */
-  public Admission(Exchange exchange, byte[] body) {
+  public Admission(ProxyExchange exchange, byte[] body) {
     this.edge = exchange.edge;
     this.http = exchange.http;
     this.exchange = exchange;
@@ -94,7 +94,7 @@ public final class Admission {
           } else if (bodyRead != null) {
             forward(inspected());
           } else if (exchange.bodyLength == 0 && purpose == Purpose.CONSUME) {
-            forward(Exchange.NO_BODY);
+            forward(ProxyExchange.NO_BODY);
           } else {
             readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
           }
@@ -114,12 +114,12 @@ public final class Admission {
   }
 
   /** Serves a request that the proxy answers itself, on a thread of its own. */
-  public void answer(Function<Credential, byte[]> answering) {
+  public void respond(Function<Credential, byte[]> responding) {
     try {
       enter(admitted());
       claimConnection();
       takeRequest();
-      reply.own(answering.apply(exchange.credential));
+      reply.own(responding.apply(exchange.credential));
     } catch (RuntimeException | Error e) {
       http.execute(() -> reply.refuse(e));
     }
@@ -179,7 +179,7 @@ public final class Admission {
     boolean applies = limit != ClusterLimits.UNLIMITED && edge.enforcement.isOn();
     if (!edge.connections.claim(http, cluster.id(), applies ? limit : Long.MAX_VALUE)) {
       edge.notes.blocked(cluster, "connections");
-      http.answerHeader("Connection", "close");
+      http.responseHeader("Connection", "close");
     }
   }
 
@@ -330,7 +330,7 @@ public final class Admission {
       // A large body that passes in pieces holds a piece, a thread and a connection to the broker.
       exchange.share.waitAtMost(exchange.leftMs());
       exchange.share.take(
-          exchange.hasSmallBody() ? exchange.bodyLength : Exchange.ONE_PIECE_BYTES_MAX);
+          exchange.hasSmallBody() ? exchange.bodyLength : ProxyExchange.ONE_PIECE_BYTES_MAX);
     }
     return bodyRead;
   }

@@ -5,15 +5,15 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Repeat;
 import dev.queencell.api.route.Route;
 import dev.queencell.http.Status;
-import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
 import dev.queencell.http.link.RequestBytes;
+import dev.queencell.http.link.ResponseReceiver;
 import dev.queencell.http.link.Upload;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.BrokerAddress;
 import dev.queencell.proxy.upstream.CellBrokers;
-import dev.queencell.proxy.upstream.WaitingRoom;
+import dev.queencell.proxy.upstream.OutageQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -43,7 +43,7 @@ final class Attempts {
 
   private final Edge edge;
   private final EdgePolicy policy;
-  private final Exchange exchange;
+  private final ProxyExchange exchange;
   private final PopQuery query;
   private final String leaseId;
 
@@ -64,7 +64,7 @@ final class Attempts {
   /**
    * @param body null when the client still sends it
    */
-  Attempts(Exchange exchange, byte[] body) {
+  Attempts(ProxyExchange exchange, byte[] body) {
     this.edge = exchange.edge;
     this.policy = edge.policy;
     this.exchange = exchange;
@@ -77,7 +77,7 @@ final class Attempts {
             || (exchange.route.repeat() == Repeat.WITH_IDS
                 && !PopQuery.has(exchange.query, "again"));
     this.pushName = isNamed ? LeaseIds.nextWithTime() : null;
-    this.body = body == null ? Exchange.NO_BODY : body;
+    this.body = body == null ? ProxyExchange.NO_BODY : body;
     this.upload =
         body == null
             ? new Upload(exchange.http.body(), exchange.bodyLength).onSent(exchange.place::uploaded)
@@ -102,7 +102,7 @@ final class Attempts {
 
   /** Drops such a body. Only {@link #returnLease} may follow, which needs the pop alone. */
   void releaseBody() {
-    body = Exchange.NO_BODY;
+    body = ProxyExchange.NO_BODY;
     isBodyReleased = true;
     exchange.share.close();
   }
@@ -152,7 +152,7 @@ final class Attempts {
   }
 
   /** The next try, to the broker that owns the cell now; the caller sends it. */
-  Call call(long timeoutMs, AnswerReceiver receiver) {
+  Call call(long timeoutMs, ResponseReceiver receiver) {
     owner = edge.owners.of(cell());
     tryHasBroken = false;
     // In SQS a GET may send a message.
@@ -174,7 +174,7 @@ final class Attempts {
       call.forHead();
     }
     boolean fitsLink =
-        exchange.route.operation().isFrequent() && body.length <= Exchange.ONE_PIECE_BYTES_MAX;
+        exchange.route.operation().isFrequent() && body.length <= ProxyExchange.ONE_PIECE_BYTES_MAX;
     return fitsLink ? call : call.overHttp();
   }
 
@@ -253,14 +253,14 @@ final class Attempts {
    * half-closed: the broker releases the lease that a pop names again, and takes nothing new.
    */
   void returnLease() {
-    call(policy.brokerTimeoutMs(), AnswerReceiver.NOBODY)
+    call(policy.brokerTimeoutMs(), ResponseReceiver.NOBODY)
         .halfClose()
         .send(exchange.http.selector());
   }
 
   /** How long the broker may take for the next try: the rest of the request's time. */
   long timeoutMs() {
-    long restMs = exchange.leftMs() + EdgePolicy.ANSWER_MS_MIN;
+    long restMs = exchange.leftMs() + EdgePolicy.RESPONSE_MS_MIN;
     if (query.waits()) {
       return (hasShorterWait() ? Math.max(0, popLeftMs()) : query.timeoutMs(policy))
           + Math.min(policy.longPollMarginMs(), restMs);
@@ -289,7 +289,7 @@ final class Attempts {
   }
 
   /** Lets the request wait for its broker; null when it may not, or when there is no room. */
-  WaitingRoom.Ticket awaitBroker(Trouble trouble, Runnable back, Runnable late) {
+  OutageQueue.Ticket awaitBroker(Trouble trouble, Runnable back, Runnable late) {
     // A begun upload can't be replayed.
     if ((uploads() && upload.isBegun()) || !mayRepeat(trouble)) {
       return null;
@@ -301,8 +301,8 @@ final class Attempts {
         !exchange.route.is(Operation.PUSH) || trouble != Trouble.UNREACHABLE || inDoubt;
     long waitMs = sharesItsWait() ? popMs() : exchange.wire.brokerWaitMs(policy);
     long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(waitMs);
-    return edge.room.enter(
-        new WaitingRoom.Guest(
+    return edge.outageQueue.enter(
+        new OutageQueue.Guest(
             cell(), cluster.id(), !query.waits(), body.length, needsOwner, deadlineNs, back, late));
   }
 

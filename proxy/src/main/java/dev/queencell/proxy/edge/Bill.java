@@ -7,7 +7,7 @@ import dev.queencell.api.route.Route;
 import dev.queencell.http.Headers;
 import dev.queencell.http.Status;
 import dev.queencell.platform.Numbers;
-import dev.queencell.proxy.body.AnswerCount;
+import dev.queencell.proxy.body.ResponseCount;
 import dev.queencell.proxy.meter.UsageClass;
 import java.nio.ByteBuffer;
 
@@ -23,19 +23,19 @@ final class Bill {
   private static final String SCANNED_HEADER = InternalHeader.SCANNED_BYTES.field;
 
   private final Edge edge;
-  private final Exchange exchange;
+  private final ProxyExchange exchange;
   private final UsageClass usageClass;
-  private AnswerCount counter;
+  private ResponseCount counter;
   private boolean requestMetered;
   private boolean settled;
   private long messagesMetered;
   private long bytesUnmetered;
-  private long answerBytes;
+  private long responseBytes;
 
   /**
    * @param counter null for an answer without messages
    */
-  private Bill(Exchange exchange, AnswerCount counter) {
+  private Bill(ProxyExchange exchange, ResponseCount counter) {
     this.edge = exchange.edge;
     this.exchange = exchange;
     this.usageClass = usageClass(exchange.route);
@@ -47,28 +47,28 @@ final class Bill {
    * has searched, a cap that was exceeded in shadow mode, and a pop that the bound of open messages
    * has left empty.
    */
-  static Bill of(Exchange exchange, int status, Headers answer) {
+  static Bill of(ProxyExchange exchange, int status, Headers response) {
     var meter = exchange.edge.meter;
     var cluster = exchange.limits.use().clusterUuid();
-    var scanned = exchange.route.operation().isFrequent() ? null : answer.get(SCANNED_HEADER);
+    var scanned = exchange.route.operation().isFrequent() ? null : response.get(SCANNED_HEADER);
     long bytes = scanned == null ? 0 : Numbers.parse(scanned, 0, Long.MAX_VALUE).orElse(0);
     if (bytes > 0) {
       meter.add(cluster, UsageClass.SCANNED, 0, 0, 0, bytes);
     }
-    if (exchange.route.pops() && answer.contains(PlanHeaders.LIMITED)) {
+    if (exchange.route.pops() && response.contains(PlanHeaders.LIMITED)) {
       meter.add(cluster, UsageClass.REFUSED_OPEN_MESSAGES, 1, 0, 0, 0);
     }
     boolean mayBeNoted = Status.isSuccess(status) && !exchange.edge.enforcement.isOn();
-    var cap = mayBeNoted ? BrokerRefusal.exceededCap(answer) : null;
+    var cap = mayBeNoted ? BrokerRefusal.exceededCap(response) : null;
     if (cap != null) {
       exchange.limits.notedByBroker(cap);
     }
-    var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, answer) : null;
+    var counter = Status.isSuccess(status) ? exchange.wire.counter(exchange, response) : null;
     return new Bill(exchange, counter);
   }
 
   /** Meters a request that the broker never answered: one request, and no messages. */
-  static void unanswered(Exchange exchange) {
+  static void unanswered(ProxyExchange exchange) {
     new Bill(exchange, null).settle();
   }
 
@@ -80,7 +80,7 @@ final class Bill {
   /** Takes the broker's own count up to the end of the next piece, which is then not scanned. */
   void stated(int messages, int spooled) {
     if (counter != null) {
-      counter = new AnswerCount.Stated(messages, spooled);
+      counter = new ResponseCount.Stated(messages, spooled);
     }
   }
 
@@ -102,8 +102,8 @@ final class Bill {
     if (counter != null && 2 * counter.buffered() > exchange.limits.pushItems()) {
       edge.notes.spooling(exchange.cluster());
     }
-    if (answerBytes > Exchange.ONE_PIECE_BYTES_MAX) {
-      exchange.limits.use().noteLargeAnswer(answerBytes);
+    if (responseBytes > ProxyExchange.ONE_PIECE_BYTES_MAX) {
+      exchange.limits.use().noteLargeResponse(responseBytes);
     }
   }
 
@@ -124,7 +124,7 @@ final class Bill {
         requestMetered ? 0 : exchange.bytesIn,
         bytesUnmetered);
     requestMetered = true;
-    answerBytes += bytesUnmetered;
+    responseBytes += bytesUnmetered;
     exchange.limits.moved(bytesUnmetered);
     bytesUnmetered = 0;
     if (messages != 0 && exchange.route.pops()) {

@@ -36,8 +36,8 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
   /**
    * The limit on queues, partitions or storage that a response names as exceeded; null for none.
    */
-  static Denial.Reason exceededCap(Headers answer) {
-    var limit = answer.get(PlanHeaders.LIMITED);
+  static Denial.Reason exceededCap(Headers response) {
+    var limit = response.get(PlanHeaders.LIMITED);
     if (PlanLimit.MAX_QUEUES.column().equals(limit)) {
       return Denial.Reason.QUEUES;
     }

@@ -2,7 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
 import dev.queencell.http.server.BrowserHeaders;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.SessionCookie;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.route.RouteClassifier;
@@ -23,7 +23,7 @@ public record Credential(String keyHash, String session) {
   private static final int SESSION_CHARS_MAX = 4096;
 
   /** The credential of a request; a key that its connection has sent before is not hashed again. */
-  static Credential of(HttpExchange http, boolean reads, boolean pops) {
+  static Credential of(ConnectionExchange http, boolean reads, boolean pops) {
     var authorization = http.header("Authorization");
     if (authorization != null
         && http.remembered() instanceof LastKey last

@@ -7,8 +7,8 @@ import dev.queencell.api.header.InternalHeader.Use;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.http.link.AsyncClient;
 import dev.queencell.http.link.RequestBytes;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.ConnectionShares;
-import dev.queencell.http.server.HttpExchange;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ChangeFollower;
@@ -26,8 +26,8 @@ import dev.queencell.proxy.limit.TenantHeaders;
 import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.meter.Meter;
 import dev.queencell.proxy.metrics.EdgeMetrics;
+import dev.queencell.proxy.upstream.OutageQueue;
 import dev.queencell.proxy.upstream.Owners;
-import dev.queencell.proxy.upstream.WaitingRoom;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
@@ -50,7 +50,7 @@ public final class Edge implements ChangeFollower.Listener {
   final Allowance.Rules rules;
   final Gatekeeper gatekeeper;
   public final ParkedPops parkedPops;
-  final WaitingRoom room;
+  final OutageQueue outageQueue;
   final ConnectionShares connections;
   final Visitors visitors = new Visitors(System::nanoTime);
   final LongAdder heldRefusals = new LongAdder();
@@ -89,7 +89,7 @@ public final class Edge implements ChangeFollower.Listener {
     connections = new ConnectionShares(policy.connectionsMax());
     parkedPops = new ParkedPops(gatekeeper);
     // Half of the bodies may wait for a broker, so that those for other brokers are still read.
-    room = new WaitingRoom(owners, OWN.bodyBytes() / 2);
+    outageQueue = new OutageQueue(owners, OWN.bodyBytes() / 2);
     showGauges();
     showBudgets();
     showLoad("requests", "Requests per second", Load::requests);
@@ -109,7 +109,7 @@ public final class Edge implements ChangeFollower.Listener {
   }
 
   /** The address of a request's client, behind the trusted proxies. */
-  InetAddress client(HttpExchange http) {
+  InetAddress client(ConnectionExchange http) {
     return policy.trustedProxies().client(http.peer(), http.headers());
   }
 
@@ -187,8 +187,8 @@ public final class Edge implements ChangeFollower.Listener {
     metrics.budget("connections", connections::use);
     metrics.budget("parked_pops", () -> new BudgetUse(cell.parked(), policy.cellParkedMax()));
     metrics.budget("broker_calls", window::callUse);
-    metrics.budget("broker_waits", room::requestUse);
-    metrics.budget("broker_wait_bytes", room::byteUse);
+    metrics.budget("broker_waits", outageQueue::requestUse);
+    metrics.budget("broker_wait_bytes", outageQueue::byteUse);
     metrics.budget("known_clusters", directory::clusterUse);
     metrics.budget("known_keys", directory::keyUse);
     metrics.budget("usage_batches", meter::spoolUse);
@@ -212,19 +212,20 @@ public final class Edge implements ChangeFollower.Listener {
         "late_acknowledgements",
         "Acknowledgements carried out after their clients had given up",
         lateAcknowledgements::sum);
-    metrics.gauge("broker_waits", "Requests waiting for an unavailable broker", room::waiting);
+    metrics.gauge(
+        "broker_waits", "Requests waiting for an unavailable broker", outageQueue::waiting);
     metrics.gauge(
         "broker_wait_bytes",
         "Memory held by requests waiting for a broker",
-        () -> room.byteUse().used());
+        () -> outageQueue.byteUse().used());
     metrics.gauge(
-        "broker_waits_ended", "Requests forwarded after waiting for a broker", room::wentOn);
+        "broker_waits_ended", "Requests forwarded after waiting for a broker", outageQueue::wentOn);
     metrics.gauge(
-        "broker_waits_late", "Requests that timed out waiting for a broker", room::gaveUp);
+        "broker_waits_late", "Requests that timed out waiting for a broker", outageQueue::gaveUp);
     metrics.gauge(
         "broker_waits_refused",
         "Requests refused because too many were waiting for a broker",
-        room::refused);
+        outageQueue::refused);
     metrics.gauge("parked_pops", "Long polls waiting at a broker", cell::parked);
     metrics.gauge("clusters_in_use", "Clusters with limits in memory", cell::clusters);
     metrics.gauge("clusters_known", "Clusters cached", directory::clusters);

@@ -4,7 +4,7 @@ import dev.queencell.api.route.NamedPaths;
 import dev.queencell.console.ConsolePage;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.selector.ClientProbes;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
 import dev.queencell.http.server.SessionCookie;
@@ -29,7 +29,7 @@ import java.util.function.BooleanSupplier;
  * The tenants' listener: {@code /healthz}, sign-in and console, and everything else for the
  * brokers.
  */
-public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
+public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoCloseable {
   /** For running requests, also those that wait for a broker. Long polls end at once. */
   private static final long DRAIN_MS = 5_000;
 
@@ -46,7 +46,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
                       "hasSession",
                       SessionCookie.token(HttpServer.headers(ctx).all("Cookie")).isPresent()));
   private final Edge edge;
-  private final AsyncRoutes<HttpExchange> sqs;
+  private final AsyncRoutes<ConnectionExchange> sqs;
   private final FrontDoor frontDoor;
   private final BooleanSupplier knowsTenants;
   private final HttpServer server;
@@ -63,7 +63,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
       Queue<SocketChannel> accepted,
       Tls tls,
       Edge edge,
-      AsyncRoutes<HttpExchange> sqs,
+      AsyncRoutes<ConnectionExchange> sqs,
       BooleanSupplier knowsTenants) {
     this.edge = edge;
     this.sqs = sqs;
@@ -94,12 +94,12 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
     server.handOver();
     edge.parkedPops.stop();
     server.drain(DRAIN_MS);
-    edge.room.close();
+    edge.outageQueue.close();
     server.close();
   }
 
   @Override
-  public boolean begin(HttpExchange http) {
+  public boolean begin(ConnectionExchange http) {
     var path = http.path();
     if (path == null || !path.startsWith("/api/v1/")) {
       return sqs.begin(http);
@@ -109,7 +109,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   }
 
   @Override
-  public boolean serve(HttpExchange http) {
+  public boolean serve(ConnectionExchange http) {
     if (isOwn(http.path()) || isBrowserAtRoot(http)) {
       if (!PROBES.contains(http.path())) {
         pace(http);
@@ -123,12 +123,12 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   }
 
   @Override
-  public void refuse(HttpExchange http, HttpProblem problem) {
+  public void refuse(ConnectionExchange http, HttpProblem problem) {
     sqs.refuse(http, problem);
   }
 
   /** Slows down a person's calls and attempts to sign in; refuses those beyond any pause. */
-  private void pace(HttpExchange http) {
+  private void pace(ConnectionExchange http) {
     var client = edge.client(http);
     long pauseMs;
     if (http.path().equals("/auth/login") && http.method().equals("POST")) {
@@ -150,7 +150,7 @@ public final class EdgeApi implements AsyncRoutes<HttpExchange>, AutoCloseable {
   }
 
   /** A call of SQS at the same path has an action in its query or body. */
-  private static boolean isBrowserAtRoot(HttpExchange http) {
+  private static boolean isBrowserAtRoot(ConnectionExchange http) {
     return http.path().equals("/")
         && http.method().equals("GET")
         && Objects.toString(http.header("Accept"), "").contains("text/html")

@@ -48,12 +48,12 @@ public record EdgePolicy(
   public static final long BROKER_TIMEOUT_MS_DEFAULT = 35_000;
 
   /** The end of a request's time that no wait may use, since the broker needs it. */
-  static final long ANSWER_MS_MIN = 1_000;
+  static final long RESPONSE_MS_MIN = 1_000;
 
   /** How long after its arrival a request is answered. A raised time-out or wait raises it. */
   long deadlineMs() {
     long usualMs =
         brokerTimeoutMs > BROKER_TIMEOUT_MS_DEFAULT ? brokerTimeoutMs : DEADLINE_MS_DEFAULT;
-    return Math.max(usualMs, brokerWaitMs + ANSWER_MS_MIN);
+    return Math.max(usualMs, brokerWaitMs + RESPONSE_MS_MIN);
   }
 }

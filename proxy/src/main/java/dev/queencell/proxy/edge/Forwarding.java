@@ -2,25 +2,25 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
-import dev.queencell.http.link.AnswerReceiver;
 import dev.queencell.http.link.Call;
+import dev.queencell.http.link.ResponseReceiver;
 import dev.queencell.http.selector.ClientWatch;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.edge.Window.Step;
-import dev.queencell.proxy.upstream.WaitingRoom;
+import dev.queencell.proxy.upstream.OutageQueue;
 import java.nio.ByteBuffer;
 
 /**
  * Gets a broker's answer for one admitted request: decides when the next of its {@link Attempts}
  * goes out, and hands the end to its {@link Reply}. While the broker is away the request waits in
- * the {@link WaitingRoom}. A client that leaves takes its call with it, at the next write. The end
+ * the {@link OutageQueue}. A client that leaves takes its call with it, at the next write. The end
  * of a pop's client is passed on to the broker at once, as a half-close: the broker then takes no
  * message for the pop, and still sends those that it has acknowledged itself.
  *
  * <p>Serves one request, one step at a time, on the selector's thread.
  */
-final class Forwarding implements AnswerReceiver {
+final class Forwarding implements ResponseReceiver {
   /** Where the request stands, and what it holds there. Only {@link #enter} changes it. */
   private sealed interface State {}
 
@@ -31,16 +31,16 @@ final class Forwarding implements AnswerReceiver {
     OVER
   }
 
-  private record AwaitsBroker(WaitingRoom.Ticket ticket) implements State {}
+  private record AwaitsBroker(OutageQueue.Ticket ticket) implements State {}
 
   private record Sent(Call call) implements State {}
 
-  private record Answering(Call call, Relay answer) implements State {}
+  private record Responding(Call call, Relay response) implements State {}
 
   private static final ClientWatch NO_WATCH = () -> {};
 
   /** How long a stopping proxy waits for the broker's response to a long poll that it has ended. */
-  private static final long LAST_ANSWER_MS = 3_000;
+  private static final long LAST_RESPONSE_MS = 3_000;
 
   /**
    * How long a long poll keeps a large body in any case, for a retry after a broker's prompt
@@ -49,7 +49,7 @@ final class Forwarding implements AnswerReceiver {
   private static final long BODY_KEPT_MS = 250;
 
   private final Edge edge;
-  private final Exchange exchange;
+  private final ProxyExchange exchange;
   private final Reply reply;
   private final Attempts attempts;
 
@@ -62,7 +62,7 @@ final class Forwarding implements AnswerReceiver {
   /** The proxy is stopping, so this long poll is to wait no more. */
   private boolean isWaitEnded;
 
-  Forwarding(Exchange exchange, Reply reply, byte[] body) {
+  Forwarding(ProxyExchange exchange, Reply reply, byte[] body) {
     this.edge = exchange.edge;
     this.exchange = exchange;
     this.reply = reply;
@@ -83,7 +83,7 @@ final class Forwarding implements AnswerReceiver {
     boolean isAllowed =
         switch (next) {
           case Sent _ -> isBetweenTries || state == Phase.AWAITS_PLACE;
-          case Answering _ -> state instanceof Sent;
+          case Responding _ -> state instanceof Sent;
           case AwaitsBroker _ -> state != Phase.OVER;
           case Phase _ -> next == Phase.OVER || (next == Phase.AWAITS_PLACE && isBetweenTries);
         };
@@ -92,18 +92,18 @@ final class Forwarding implements AnswerReceiver {
     }
     var before = state;
     state = next;
-    var answer = next instanceof Answering answering ? answering.answer : null;
+    var response = next instanceof Responding responding ? responding.response : null;
     if (before instanceof AwaitsBroker waiting) {
       waiting.ticket.leave();
-    } else if (before instanceof Answering answered) {
-      exchange.place.leave(bodyBytes(), answered.answer.receivedBytes());
+    } else if (before instanceof Responding responded) {
+      exchange.place.leave(bodyBytes(), responded.response.receivedBytes());
     } else if (next instanceof AwaitsBroker) {
       exchange.place.leave();
-    } else if (answer != null && !answer.isInOnePiece()) {
-      exchange.place.streams(answer.announcedBytes());
+    } else if (response != null && !response.isInOnePiece()) {
+      exchange.place.streams(response.announcedBytes());
     }
     // An answer in one piece may turn out to be a refusal, after which another try follows.
-    if (next == Phase.OVER || (answer != null && !answer.isInOnePiece())) {
+    if (next == Phase.OVER || (response != null && !response.isInOnePiece())) {
       watch.close();
       if (exchange.limits.unpark()) {
         edge.parkedPops.remove(exchange);
@@ -126,7 +126,7 @@ final class Forwarding implements AnswerReceiver {
       // From here on a push is carried out even if its client disconnects.
       watch.close();
     }
-    if (edge.room.isGone(attempts.cell())) {
+    if (edge.outageQueue.isGone(attempts.cell())) {
       failed(Trouble.UNREACHABLE, Refusals.brokerUnreachable());
     } else if (attempts.mayDouble()) {
       giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
@@ -255,7 +255,7 @@ final class Forwarding implements AnswerReceiver {
   private void endWait() {
     if (isParked()) {
       isWaitEnded = true;
-      exchange.after(LAST_ANSWER_MS, () -> guarded(() -> cut(null)));
+      exchange.after(LAST_RESPONSE_MS, () -> guarded(() -> cut(null)));
       passOnClientEnd();
     }
   }
@@ -291,7 +291,7 @@ final class Forwarding implements AnswerReceiver {
   private Call openCall() {
     return switch (state) {
       case Sent sent -> sent.call;
-      case Answering answering -> answering.call;
+      case Responding responding -> responding.call;
       case AwaitsBroker _, Phase _ -> null;
     };
   }
@@ -300,53 +300,53 @@ final class Forwarding implements AnswerReceiver {
   public void begins(int status, Headers headers, long lengthBytes) {
     if (state instanceof Sent sent) {
       var bill = Bill.of(exchange, status, headers);
-      enter(new Answering(sent.call, new Relay(exchange, status, headers, lengthBytes, bill)));
+      enter(new Responding(sent.call, new Relay(exchange, status, headers, lengthBytes, bill)));
     }
   }
 
   @Override
   public void counted(int messages, int spooled) {
-    if (state instanceof Answering answering) {
-      answering.answer.bill.stated(messages, spooled);
+    if (state instanceof Responding responding) {
+      responding.response.bill.stated(messages, spooled);
     }
   }
 
   @Override
   public void body(ByteBuffer bytes) {
-    if (state instanceof Answering answering) {
-      answering.answer.take(bytes);
+    if (state instanceof Responding responding) {
+      responding.response.take(bytes);
     }
   }
 
   @Override
   public void piece(ByteBuffer bytes) {
-    if (state instanceof Answering answering) {
-      answering.answer.borrow(bytes);
+    if (state instanceof Responding responding) {
+      responding.response.borrow(bytes);
     }
   }
 
   @Override
   public boolean more() {
-    if (!(state instanceof Answering(var call, var answer))) {
+    if (!(state instanceof Responding(var call, var response))) {
       return false;
     }
-    if (answer.isInOnePiece()) {
+    if (response.isInOnePiece()) {
       return true;
     }
-    if (crossesClientEnd(answer)) {
+    if (crossesClientEnd(response)) {
       call.cancel();
       withhold();
       return false;
     }
-    return answer.pass(call::resume, () -> clientLeft(call, answer));
+    return response.pass(call::resume, () -> clientLeft(call, response));
   }
 
   /** Whether the broker leased the messages before it heard that the client has left. */
-  private boolean crossesClientEnd(Relay answer) {
+  private boolean crossesClientEnd(Relay response) {
     return clientEnded
-        && attempts.mayLease(answer.status())
-        && !answer.isBegun()
-        && !(exchange.route.acksAndPops() && answer.isInOnePiece() && !answer.hasMessages());
+        && attempts.mayLease(response.status())
+        && !response.isBegun()
+        && !(exchange.route.acksAndPops() && response.isInOnePiece() && !response.hasMessages());
   }
 
   /** Gives the lease back, and answers without its messages. */
@@ -359,36 +359,36 @@ final class Forwarding implements AnswerReceiver {
 
   @Override
   public void ends() {
-    if (!(state instanceof Answering(_, var answer))) {
+    if (!(state instanceof Responding(_, var response))) {
       return;
     }
-    var denial = answer.denial();
-    if (answer.isRefusal()) {
-      var refusal = answer.refusal();
+    var denial = response.denial();
+    if (response.isRefusal()) {
+      var refusal = response.refusal();
       guarded(() -> failed(refusal.trouble(), refusal.problem()));
-    } else if (answer.isInOnePiece() && answer.status() >= 400 && attempts.mayHaveStored()) {
+    } else if (response.isInOnePiece() && response.status() >= 400 && attempts.mayHaveStored()) {
       guarded(() -> giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff()));
     } else if (denial != null) {
       enter(Phase.OVER);
       exchange.limits.refusedByBroker(denial.reason());
       new Inspection(exchange).hintAtCancelling();
       reply.refuse(denial);
-    } else if (crossesClientEnd(answer)) {
+    } else if (crossesClientEnd(response)) {
       withhold();
     } else {
       if (clientEnded) {
         edge.metrics.clientGone();
       }
       enter(Phase.OVER);
-      reply.complete(answer, () -> giveBack(answer));
+      reply.complete(response, () -> giveBack(response));
     }
   }
 
   @Override
-  public void fails(AnswerReceiver.Failure failure) {
-    if (state instanceof Answering(_, var answer) && !answer.isInOnePiece()) {
+  public void fails(ResponseReceiver.Failure failure) {
+    if (state instanceof Responding(_, var response) && !response.isInOnePiece()) {
       enter(Phase.OVER);
-      reply.breakOff(answer);
+      reply.breakOff(response);
       return;
     }
     guarded(
@@ -416,16 +416,16 @@ final class Forwarding implements AnswerReceiver {
     }
   }
 
-  private void clientLeft(Call call, Relay answer) {
+  private void clientLeft(Call call, Relay response) {
     enter(Phase.OVER);
-    reply.clientLeft(answer);
+    reply.clientLeft(response);
     call.cancel();
-    giveBack(answer);
+    giveBack(response);
   }
 
   /** Gives back the lease of an answer that could not be written. */
-  private void giveBack(Relay answer) {
-    if (attempts.mayLease(answer.status())) {
+  private void giveBack(Relay response) {
+    if (attempts.mayLease(response.status())) {
       exchange.http.execute(attempts::returnLease);
     }
   }

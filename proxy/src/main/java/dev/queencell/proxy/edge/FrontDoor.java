@@ -109,13 +109,13 @@ record FrontDoor(
     }
   }
 
-  private static void send(Context ctx, StateClient.Answer answer) throws IOException {
+  private static void send(Context ctx, StateClient.Response response) throws IOException {
     var returned =
-        answer.headers().stream()
+        response.headers().stream()
             .filter(header -> RETURNED.contains(header.getName().toLowerCase(Locale.ROOT)))
             .map(header -> Map.entry(header.getName(), header.getValue()))
             .toList();
-    HttpServer.relay(ctx, answer.status(), returned, answer.body());
+    HttpServer.relay(ctx, response.status(), returned, response.body());
   }
 
   private List<Header> headers(Context ctx) {

@@ -41,7 +41,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
    * @throws HttpProblem the refusal
    * @throws NotRememberedException when the caller would have to wait; nothing has come of it
    */
-  ClusterView admit(Exchange exchange, boolean mayAsk) {
+  ClusterView admit(ProxyExchange exchange, boolean mayAsk) {
     try {
       return exchange.wire.authorize(this, exchange, mayAsk);
     } catch (HttpProblem e) {
@@ -56,7 +56,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
    * Like {@link #admit} on the selector's thread, where a connection remembers its key's tenant
    * until the directory changes. Refusals come in any order, so none may reach the client.
    */
-  ClusterView admitAtOnce(Exchange exchange) {
+  ClusterView admitAtOnce(ProxyExchange exchange) {
     if (!(exchange.wire == NativeWire.INSTANCE
         && exchange.http.remembered() instanceof LastKey last
         && last.credential.equals(exchange.credential)
@@ -94,7 +94,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     }
   }
 
-  private void noteKey(Exchange exchange, KeyView key) {
+  private void noteKey(ProxyExchange exchange, KeyView key) {
     exchange.callerName = key.encodedName();
     exchange.key = key;
     usedKeys.note(key.id());
@@ -132,14 +132,14 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
    * The id of the cluster of a refused request's key; null without a live key. The key counts as
    * used, so that a blocked tenant is not taken for dormant. May ask the tenant state.
    */
-  String clusterOfKey(Exchange exchange) {
+  String clusterOfKey(ProxyExchange exchange) {
     var key = keyUnlessAway(exchange);
     key.map(KeyView::id).ifPresent(usedKeys::note);
     return key.map(KeyView::clusterId).orElse(null);
   }
 
   /** The checks of {@link #admit} for a request that carries its key or session. */
-  public ClusterView check(Exchange exchange, boolean mayAsk) {
+  public ClusterView check(ProxyExchange exchange, boolean mayAsk) {
     boolean sharing = !policy.sharedHosts().isEmpty();
     var host = HostName.whole(exchange.headers.get("Host"));
     Principal principal = null;
@@ -207,7 +207,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /** The cluster of a key that its wire has authenticated. Its checks are still to come. */
-  public ClusterView clusterOf(Exchange exchange, KeyView key, boolean mayAsk) {
+  public ClusterView clusterOf(ProxyExchange exchange, KeyView key, boolean mayAsk) {
     noteKey(exchange, key);
     return clusterOf(new Principal(key, null), mayAsk);
   }
@@ -222,27 +222,27 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   /**
    * A browser that follows a link names no cluster, and the API's description is the same in all.
    */
-  private boolean readsApiDocumentAnywhere(Exchange exchange, String host, boolean mayAsk) {
+  private boolean readsApiDocumentAnywhere(ProxyExchange exchange, String host, boolean mayAsk) {
     return exchange.credential.session() != null
         && (exchange.http.path().equals("/docs") || exchange.http.path().equals("/openapi.json"))
         && (policy.sharedHosts().contains(host) || clusterAt(host, mayAsk) == null);
   }
 
   /** The address is not looked up: a cluster called {@code 127} must not catch others' keys. */
-  private boolean isKeyAtAddress(Exchange exchange, String host) {
+  private boolean isKeyAtAddress(ProxyExchange exchange, String host) {
     return exchange.credential.keyHash() != null
         && policy.defaultCluster() == null
         && HostName.isAddress(host);
   }
 
   /** The live key that a request carries. */
-  private Optional<KeyView> keyOf(Exchange exchange, boolean mayAsk) {
+  private Optional<KeyView> keyOf(ProxyExchange exchange, boolean mayAsk) {
     var hash = exchange.credential.keyHash();
     return hash == null ? Optional.empty() : directory.keyByHash(hash, mayAsk);
   }
 
   /** The same for a request that is refused anyway: nothing while the tenant state is away. */
-  private Optional<KeyView> keyUnlessAway(Exchange exchange) {
+  private Optional<KeyView> keyUnlessAway(ProxyExchange exchange) {
     try {
       return keyOf(exchange, true);
     } catch (StateAwayException e) {
@@ -260,7 +260,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   private Principal authenticate(
-      Exchange exchange, boolean mayAsk, String clusterId, boolean shared) {
+      ProxyExchange exchange, boolean mayAsk, String clusterId, boolean shared) {
     var credential = exchange.credential;
     if (credential.keyHash() != null) {
       var key = keyOf(exchange, mayAsk).orElseThrow(Refusals::unauthorized);
@@ -283,7 +283,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /** Requires a valid key or session of any cluster. */
-  private void authenticateAnywhere(Exchange exchange, boolean mayAsk) {
+  private void authenticateAnywhere(ProxyExchange exchange, boolean mayAsk) {
     try {
       authenticate(exchange, mayAsk, null, false);
     } catch (HttpProblem e) {

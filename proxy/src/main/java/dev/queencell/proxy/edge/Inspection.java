@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * Reads from the JSON body of a request what the request would store, and asks the cluster's
  * allowance for that. Serves one request.
  */
-record Inspection(Exchange exchange) {
+record Inspection(ProxyExchange exchange) {
   /** Whether a request of this operation may do nothing but settle, as its body says. */
   static boolean maySettle(Operation operation) {
     return operation == Operation.TRANSACTION || operation == Operation.KV_BATCH;
@@ -104,7 +104,7 @@ record Inspection(Exchange exchange) {
   /** Tells the client of a blocked batch of timers how to cancel one. */
   void hintAtCancelling() {
     if (exchange.route.is(Operation.TIMERS_BATCH)) {
-      exchange.http.answerHeader(
+      exchange.http.responseHeader(
           "x-queen-timers-hint", "DELETE /api/v1/timers/:queue/:timerKey cancels a timer");
     }
   }

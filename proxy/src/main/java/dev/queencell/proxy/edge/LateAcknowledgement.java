@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.Headers;
-import dev.queencell.http.link.AnswerReceiver;
-import dev.queencell.proxy.upstream.WaitingRoom;
+import dev.queencell.http.link.ResponseReceiver;
+import dev.queencell.proxy.upstream.OutageQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
  * the broker is back, so that no partition stands still until a lease ends. Waits in the same room
  * as everybody, and gives up after some minutes, when most leases have ended anyway.
  */
-final class LateAcknowledgement implements AnswerReceiver {
+final class LateAcknowledgement implements ResponseReceiver {
   private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
   /** Late acknowledgements share one tenant's part of the waiting room, so they can't fill it. */
@@ -33,8 +33,8 @@ final class LateAcknowledgement implements AnswerReceiver {
   void await() {
     if (System.nanoTime() - deadlineNanos < 0) {
       long bytes = REQUEST_BYTES + attempts.bytesInMemory();
-      edge.room.enter(
-          new WaitingRoom.Guest(
+      edge.outageQueue.enter(
+          new OutageQueue.Guest(
               attempts.cell(), TENANT, true, bytes, true, deadlineNanos, this::send, () -> {}));
     }
   }
@@ -59,8 +59,8 @@ final class LateAcknowledgement implements AnswerReceiver {
   }
 
   @Override
-  public void fails(AnswerReceiver.Failure failure) {
-    if (failure == AnswerReceiver.Failure.BROKEN) {
+  public void fails(ResponseReceiver.Failure failure) {
+    if (failure == ResponseReceiver.Failure.BROKEN) {
       attempts.noteBreak();
     }
     if (!attempts.hasBrokenTooOften()) {

@@ -5,8 +5,8 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
 import dev.queencell.http.link.RequestBytes;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.MemberCount;
+import dev.queencell.proxy.body.ResponseCount;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.function.Supplier;
 
@@ -15,17 +15,17 @@ enum NativeWire implements Wire {
   INSTANCE;
 
   @Override
-  public ClusterView authorize(Gatekeeper gatekeeper, Exchange exchange, boolean mayAsk) {
+  public ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayAsk) {
     return gatekeeper.check(exchange, mayAsk);
   }
 
   @Override
-  public void inspect(Exchange exchange, Supplier<byte[]> body) {
+  public void inspect(ProxyExchange exchange, Supplier<byte[]> body) {
     new Inspection(exchange).check(body);
   }
 
   @Override
-  public void limitBatch(Exchange exchange) {
+  public void limitBatch(ProxyExchange exchange) {
     long wanted = PopQuery.batch(exchange.query, exchange.route.is(Operation.EPHEMERAL_POP));
     long allowed = exchange.limits.takeBatch(wanted);
     if (allowed < wanted) {
@@ -34,7 +34,7 @@ enum NativeWire implements Wire {
   }
 
   @Override
-  public void toBroker(Exchange exchange, RequestBytes head) {
+  public void toBroker(ProxyExchange exchange, RequestBytes head) {
     exchange.headers.forward(ForwardedHeaders::isForBroker, head::header);
   }
 
@@ -44,12 +44,12 @@ enum NativeWire implements Wire {
   }
 
   @Override
-  public boolean isRefusal(int status, Headers answer) {
+  public boolean isRefusal(int status, Headers response) {
     return BrokerRefusal.isOne(status);
   }
 
   @Override
-  public AnswerCount counter(Exchange exchange, Headers answer) {
+  public ResponseCount counter(ProxyExchange exchange, Headers response) {
     var operation = exchange.route.operation();
     return switch (operation) {
       case PUSH,
@@ -67,23 +67,23 @@ enum NativeWire implements Wire {
   }
 
   @Override
-  public void toClient(Exchange exchange, Headers answer) {
+  public void toClient(ProxyExchange exchange, Headers response) {
     // Shadow mode changes nothing that a client sees.
     boolean hidesLimit = exchange.limits.isShadowDenied() && !exchange.route.pops();
-    exchange.http.answerHeaders(
-        answer,
+    exchange.http.responseHeaders(
+        response,
         hidesLimit
             ? name -> ForwardedHeaders.isForClient(name) && !name.equals(PlanHeaders.LIMITED)
             : ForwardedHeaders::isForClient);
   }
 
   @Override
-  public void sendRefusal(Exchange exchange, HttpProblem problem) {
+  public void sendRefusal(ProxyExchange exchange, HttpProblem problem) {
     exchange.http.send(problem);
   }
 
   @Override
-  public void sendNothing(Exchange exchange) {
-    exchange.http.answerHeader("Cache-Control", "no-store").sendNothing();
+  public void sendNothing(ProxyExchange exchange) {
+    exchange.http.responseHeader("Cache-Control", "no-store").sendNothing();
   }
 }

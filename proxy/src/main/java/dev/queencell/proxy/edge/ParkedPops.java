@@ -19,7 +19,7 @@ public final class ParkedPops {
   private static final long GATHER_MS = 50;
 
   private final Gatekeeper gatekeeper;
-  private final Map<Exchange, Consumer<HttpProblem>> pops = new ConcurrentHashMap<>();
+  private final Map<ProxyExchange, Consumer<HttpProblem>> pops = new ConcurrentHashMap<>();
   private volatile boolean stopping;
 
   // Guarded by the monitor: the clusters whose pops are yet to be judged again.
@@ -34,14 +34,14 @@ public final class ParkedPops {
    *
    * @param cut ends its call to the broker, from any thread; takes the refusal, or null at a stop
    */
-  public void add(Exchange exchange, Consumer<HttpProblem> cut) {
+  public void add(ProxyExchange exchange, Consumer<HttpProblem> cut) {
     pops.put(exchange, cut);
     if (stopping) {
       cut.accept(null);
     }
   }
 
-  public void remove(Exchange exchange) {
+  public void remove(ProxyExchange exchange) {
     pops.remove(exchange);
   }
 

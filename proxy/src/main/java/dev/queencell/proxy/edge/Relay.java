@@ -4,7 +4,7 @@ import dev.queencell.api.json.Members;
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.Headers;
 import dev.queencell.http.Status;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.MemberCount;
 import dev.queencell.proxy.limit.Denial;
@@ -28,8 +28,8 @@ final class Relay {
   /** Never read from or written to. */
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  private final Exchange exchange;
-  private final HttpExchange http;
+  private final ProxyExchange exchange;
+  private final ConnectionExchange http;
   private final int status;
   private final Headers headers;
   final Bill bill;
@@ -51,13 +51,13 @@ final class Relay {
   /**
    * @param lengthBytes -1 when it is not announced
    */
-  Relay(Exchange exchange, int status, Headers headers, long lengthBytes, Bill bill) {
+  Relay(ProxyExchange exchange, int status, Headers headers, long lengthBytes, Bill bill) {
     this.exchange = exchange;
     this.http = exchange.http;
     this.status = status;
     this.headers = headers;
     this.bill = bill;
-    this.inOnePiece = lengthBytes >= 0 && lengthBytes <= Exchange.ONE_PIECE_BYTES_MAX;
+    this.inOnePiece = lengthBytes >= 0 && lengthBytes <= ProxyExchange.ONE_PIECE_BYTES_MAX;
     this.lengthBytes = lengthBytes;
   }
 
@@ -217,7 +217,7 @@ final class Relay {
       if (!inOnePiece) {
         http.shortenIdleTimeout(UNREAD_MS_MAX);
       }
-      http.answerStatus(status);
+      http.responseStatus(status);
       exchange.wire.toClient(exchange, headers);
     }
   }

@@ -2,7 +2,7 @@ package dev.queencell.proxy.edge;
 
 import dev.queencell.api.route.Operation;
 import dev.queencell.http.Status;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
@@ -30,11 +30,11 @@ public final class Reply {
   private static final long REFUSED_BYTES_MAX = 8 * 1024 * 1024;
 
   private final Edge edge;
-  private final Exchange exchange;
-  private final HttpExchange http;
+  private final ProxyExchange exchange;
+  private final ConnectionExchange http;
   private boolean limitsShown;
 
-  public Reply(Exchange exchange) {
+  public Reply(ProxyExchange exchange) {
     this.edge = exchange.edge;
     this.exchange = exchange;
     this.http = exchange.http;
@@ -45,10 +45,10 @@ public final class Reply {
     var left = limitsShown || exchange.limits == null ? null : exchange.limits.use().rateLeft();
     limitsShown = true;
     if (left != null) {
-      http.answerHeader("RateLimit-Policy", exchange.limits.use().ratePolicy());
-      http.answerHeader("RateLimit", left);
+      http.responseHeader("RateLimit-Policy", exchange.limits.use().ratePolicy());
+      http.responseHeader("RateLimit", left);
       if (!exchange.limits.isEnforced()) {
-        http.answerHeader("RateLimit-Enforced", "false");
+        http.responseHeader("RateLimit-Enforced", "false");
       }
     }
   }
@@ -57,10 +57,10 @@ public final class Reply {
    * Bills the broker's whole answer and sends the rest of it; runs {@code onUnwritten} if that
    * fails.
    */
-  void complete(Relay answer, Runnable onUnwritten) {
+  void complete(Relay response, Runnable onUnwritten) {
     finish();
     try {
-      answer.settle();
+      response.settle();
     } catch (RuntimeException e) {
       // The answer could not be metered, so the client must not get it.
       LOG.error("{} {} failed", http.method(), http.path(), e);
@@ -68,8 +68,8 @@ public final class Reply {
       return;
     }
 
-    count(answer.status());
-    answer.end(
+    count(response.status());
+    response.end(
         () -> {
           edge.metrics.clientGone();
           onUnwritten.run();
@@ -82,7 +82,7 @@ public final class Reply {
     showLimits();
     finish();
     count(Status.OK);
-    http.answerHeader("Cache-Control", "no-store").send(Status.OK, json, json.length, () -> {});
+    http.responseHeader("Cache-Control", "no-store").send(Status.OK, json, json.length, () -> {});
   }
 
   /** Answers a long poll that got no messages. */
@@ -100,7 +100,7 @@ public final class Reply {
     finish();
     count(Status.NO_CONTENT);
     if (edge.parkedPops.isStopping()) {
-      http.answerHeader("Connection", "close");
+      http.responseHeader("Connection", "close");
     }
     exchange.wire.sendNothing(exchange);
   }
@@ -146,9 +146,9 @@ public final class Reply {
   }
 
   /** The broker's answer broke off, and must not look complete. */
-  void breakOff(Relay answer) {
-    answer.bill.settle();
-    if (answer.isBegun()) {
+  void breakOff(Relay response) {
+    response.bill.settle();
+    if (response.isBegun()) {
       abandon();
     } else {
       refuse(Refusals.brokerBrokeOff());
@@ -156,9 +156,9 @@ public final class Reply {
   }
 
   /** The client's connection broke amid the answer. */
-  void clientLeft(Relay answer) {
+  void clientLeft(Relay response) {
     finish();
-    answer.bill.settle();
+    response.bill.settle();
     edge.metrics.clientGone();
   }
 
@@ -170,7 +170,7 @@ public final class Reply {
   }
 
   private void count(int status) {
-    edge.metrics.answered(exchange.route.routeClass().label(), status, exchange.startedNs);
+    edge.metrics.responded(exchange.route.routeClass().label(), status, exchange.startedNs);
   }
 
   private void finish() {

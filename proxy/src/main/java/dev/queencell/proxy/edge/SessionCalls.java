@@ -20,13 +20,13 @@ record SessionCalls(Edge edge) {
   private static final int RETRY_SECONDS = 3600;
 
   /** Whether an admitted request belongs in the audit trail. */
-  static boolean isAudited(Exchange exchange) {
+  static boolean isAudited(ProxyExchange exchange) {
     boolean byPerson = exchange.credential.session() != null;
     return (exchange.manages() && !exchange.reads() && byPerson)
         || exchange.route.is(Operation.INTERVENTION);
   }
 
-  void note(Exchange exchange, byte[] body) {
+  void note(ProxyExchange exchange, byte[] body) {
     boolean cellWide = exchange.route.routeClass() == RouteClass.OPERATOR;
     var query = exchange.http.query() == null ? "" : "?" + exchange.http.query();
     var call = printable(exchange.http.method() + " " + exchange.http.path() + query);
@@ -39,12 +39,13 @@ record SessionCalls(Edge edge) {
             .put("call", call)
             .put("body", start.isBlank() ? null : printable(start));
     try {
-      var answer = exchange.await(() -> edge.state.send("POST", "/api/edge/sessions/calls", note));
-      if (answer.status() == 429) {
-        throw Refusals.rateLimited(answer.json().path("error").asString(""), RETRY_SECONDS);
+      var response =
+          exchange.await(() -> edge.state.send("POST", "/api/edge/sessions/calls", note));
+      if (response.status() == 429) {
+        throw Refusals.rateLimited(response.json().path("error").asString(""), RETRY_SECONDS);
       }
-      if (answer.status() != 200) {
-        throw answer.unexpected();
+      if (response.status() != 200) {
+        throw response.unexpected();
       }
     } catch (StateAwayException e) {
       LOG.warn(

@@ -25,7 +25,7 @@ final class StateRestart {
   }
 
   /** The response to the request's last attempt, or that attempt's exception. */
-  StateClient.Answer retry(Supplier<StateClient.Answer> request) {
+  StateClient.Response retry(Supplier<StateClient.Response> request) {
     long deadlineNanos = System.nanoTime() + RESTART_NANOS_MAX - state.outageNanos();
     while (true) {
       try {
@@ -58,7 +58,7 @@ final class StateRestart {
     }
   }
 
-  private static boolean isStopping(StateClient.Answer response) {
+  private static boolean isStopping(StateClient.Response response) {
     return response.status() == 503 && response.json().path("code").asString("").equals("stopping");
   }
 

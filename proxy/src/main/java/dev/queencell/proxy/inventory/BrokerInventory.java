@@ -58,7 +58,7 @@ public final class BrokerInventory implements Inventory {
   private static final String ONLY_OPTIONS = "?partitionLimit=1";
 
   private static final String MANY = "/internal/api/inventory";
-  private static final int ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+  private static final int RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
   private static final long TIMEOUT_MS = 5_000;
 
   private final HttpCalls calls;
@@ -86,13 +86,13 @@ public final class BrokerInventory implements Inventory {
    */
   Optional<Changes> changes(Cell cell, String cursor) throws IOException {
     var query = cursor == null ? "" : "?since=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8);
-    var answer =
+    var response =
         askCell(cell, new HttpGet(owners.of(cell.brokers()).url(MANY + "/changes" + query)));
-    var tenants = texts(answer.path("tenants"));
-    return answer
+    var tenants = texts(response.path("tenants"));
+    return response
         .path("next")
         .stringValueOpt()
-        .map(next -> new Changes(next, answer.path("reset").asBoolean(true), tenants));
+        .map(next -> new Changes(next, response.path("reset").asBoolean(true), tenants));
   }
 
   /** Whether a cluster's schedules must skip their runs for a reason that the broker can't see. */
@@ -140,11 +140,11 @@ public final class BrokerInventory implements Inventory {
     if (cell.authorization() != null) {
       request.addHeader("Authorization", cell.authorization());
     }
-    var answer = calls.send(request, TIMEOUT_MS, ANSWER_BYTES_MAX);
-    if (answer.status() >= 500) {
-      throw new IOException("the broker returned " + answer.status());
+    var response = calls.send(request, TIMEOUT_MS, RESPONSE_BYTES_MAX);
+    if (response.status() >= 500) {
+      throw new IOException("the broker returned " + response.status());
     }
-    return answer.status() == 200 ? Json.readObjectOrEmpty(answer.body()) : Json.object();
+    return response.status() == 200 ? Json.readObjectOrEmpty(response.body()) : Json.object();
   }
 
   @Override
@@ -195,9 +195,9 @@ public final class BrokerInventory implements Inventory {
     var request = new HttpGet(broker.url(pathAndQuery));
     cluster.identify(tenantHeader, request::addHeader);
     try {
-      var answer = calls.send(request, TIMEOUT_MS, ANSWER_BYTES_MAX);
-      return switch (answer.status()) {
-        case 200 -> Optional.of(Json.mapper().readTree(answer.body()));
+      var response = calls.send(request, TIMEOUT_MS, RESPONSE_BYTES_MAX);
+      return switch (response.status()) {
+        case 200 -> Optional.of(Json.mapper().readTree(response.body()));
         case 404 -> Optional.of(Json.object().path("none"));
         default -> Optional.empty();
       };

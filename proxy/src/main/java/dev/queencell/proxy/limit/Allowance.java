@@ -177,7 +177,7 @@ public final class Allowance {
       deny(new Denial(Reason.BYTES, "byte rate limit exceeded", seconds));
     } else if (rules.enforced.getAsBoolean()) {
       // Booked ahead, or all requests that pause now would go on at the same instant.
-      advanceBytes = use.largeAnswerBytes();
+      advanceBytes = use.largeResponseBytes();
       use.bookBytes(advanceBytes);
       return pauseMs;
     }

@@ -70,7 +70,7 @@ public final class ClusterUse {
   private volatile String policy;
   private volatile long lastUsedNs;
   private volatile LocalLimit bytes;
-  private volatile long largeAnswerBytes;
+  private volatile long largeResponseBytes;
 
   // Made when first needed, which is never for most clusters.
   private Throttle excess;
@@ -257,12 +257,12 @@ public final class ClusterUse {
   }
 
   /** Remembers the size of a large answer as the guess for the next one. */
-  public void noteLargeAnswer(long answerBytes) {
-    largeAnswerBytes = answerBytes;
+  public void noteLargeResponse(long responseBytes) {
+    largeResponseBytes = responseBytes;
   }
 
-  long largeAnswerBytes() {
-    return largeAnswerBytes;
+  long largeResponseBytes() {
+    return largeResponseBytes;
   }
 
   /** Counts a request beyond the cluster's limits, and answers its pause in milliseconds. */

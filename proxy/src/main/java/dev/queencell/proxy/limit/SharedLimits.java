@@ -51,7 +51,7 @@ public final class SharedLimits implements AutoCloseable {
   private static final int ASKS_MAX = 500;
 
   /** The timeout of a reservation; after it the proxy decides by its own share. */
-  private static final long ANSWER_MS = 500;
+  private static final long RESPONSE_MS = 500;
 
   private final StateClient client;
   private final int proxies;
@@ -118,8 +118,8 @@ public final class SharedLimits implements AutoCloseable {
     var body = Json.object().set("asks", Json.snakeCase().valueToTree(asks));
     roundTrips.incrementAndGet();
     try {
-      var answer = client.require("POST", "/api/edge/reservations", body, ANSWER_MS);
-      var grants = grants(answer, asks.size());
+      var response = client.require("POST", "/api/edge/reservations", body, RESPONSE_MS);
+      var grants = grants(response, asks.size());
       away = false;
       return grants;
     } catch (StateAwayException e) {
@@ -128,9 +128,9 @@ public final class SharedLimits implements AutoCloseable {
     }
   }
 
-  private static List<Grant> grants(StateClient.Answer answer, int expected) {
+  private static List<Grant> grants(StateClient.Response response, int expected) {
     var grants = new ArrayList<Grant>();
-    for (var grant : answer.json().path("grants")) {
+    for (var grant : response.json().path("grants")) {
       long granted = grant.path("granted").longValue(Grant.NO_LIMIT);
       grants.add(new Grant(granted, grant.path("retry_after_ms").asLong(0)));
     }

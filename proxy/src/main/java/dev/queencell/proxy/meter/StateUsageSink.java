@@ -11,11 +11,11 @@ public record StateUsageSink(StateClient client) implements UsageSink {
   @Override
   public Outcome send(UsageBatch batch) {
     try {
-      var answer = client.send("POST", "/api/edge/usage", batch.json());
-      return switch (answer.status()) {
+      var response = client.send("POST", "/api/edge/usage", batch.json());
+      return switch (response.status()) {
         case 200 -> Outcome.TAKEN;
-        case 400, 413, 422 -> Outcome.refused(reason(answer));
-        case 409, 500 -> Outcome.failed(reason(answer));
+        case 400, 413, 422 -> Outcome.refused(reason(response));
+        case 409, 500 -> Outcome.failed(reason(response));
         // A wrong token, a service that is starting: no word about this batch.
         default -> Outcome.AWAY;
       };
@@ -24,10 +24,11 @@ public record StateUsageSink(StateClient client) implements UsageSink {
     }
   }
 
-  private static String reason(StateClient.Answer answer) {
-    int length = Math.min(answer.body().length, REASON_BYTES_MAX);
+  private static String reason(StateClient.Response response) {
+    int length = Math.min(response.body().length, REASON_BYTES_MAX);
     return "%d %s"
         .formatted(
-            answer.status(), new String(answer.body(), 0, length, StandardCharsets.UTF_8).strip());
+            response.status(),
+            new String(response.body(), 0, length, StandardCharsets.UTF_8).strip());
   }
 }

@@ -59,7 +59,7 @@ public final class EdgeMetrics implements AutoCloseable {
   }
 
   /** A request that was answered, here or by the broker. */
-  public void answered(String routeClass, int status, long startedNs) {
+  public void responded(String routeClass, int status, long startedNs) {
     requests
         .computeIfAbsent(new Outcome(routeClass, status / STATUS_GROUP), this::timer)
         .record(System.nanoTime() - startedNs, TimeUnit.NANOSECONDS);

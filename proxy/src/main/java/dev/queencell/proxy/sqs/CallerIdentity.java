@@ -33,7 +33,7 @@ final class CallerIdentity {
   }
 
   /** The answer in XML. The id is that of a live pair, and so needs no escapes. */
-  static byte[] answer(String accessKeyId, String requestId) {
+  static byte[] response(String accessKeyId, String requestId) {
     return """
         <GetCallerIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">\
         <GetCallerIdentityResult><Arn>arn:aws:iam::000000000000:user/%s</Arn><UserId>%s</UserId>\

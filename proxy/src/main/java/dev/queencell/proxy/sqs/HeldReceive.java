@@ -6,7 +6,7 @@ import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.Status;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.edge.Edge;
-import dev.queencell.proxy.edge.Exchange;
+import dev.queencell.proxy.edge.ProxyExchange;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,12 +25,12 @@ final class HeldReceive {
   static final int CONNECTION_PARTS = 4;
 
   private final Edge edge;
-  private final Exchange exchange;
+  private final ProxyExchange exchange;
   private final AtomicInteger all;
   private final SqsProtocol protocol;
   private boolean ended;
 
-  HeldReceive(Exchange exchange, AtomicInteger all, SqsProtocol protocol) {
+  HeldReceive(ProxyExchange exchange, AtomicInteger all, SqsProtocol protocol) {
     this.edge = exchange.edge;
     this.all = all;
     this.exchange = exchange;
@@ -45,8 +45,8 @@ final class HeldReceive {
   void hold(SqsCall receive) {
     int held = all.incrementAndGet();
     boolean isAdmitted = exchange.limits != null;
-    boolean hasRoom = isAdmitted && held <= edge.policy.connectionsMax() / CONNECTION_PARTS;
-    long leftMs = (hasRoom ? holdMs(receive) : HOLD_MS_MIN) - exchange.elapsedMs();
+    boolean hasCapacity = isAdmitted && held <= edge.policy.connectionsMax() / CONNECTION_PARTS;
+    long leftMs = (hasCapacity ? holdMs(receive) : HOLD_MS_MIN) - exchange.elapsedMs();
     if (leftMs <= 0 || edge.parkedPops.isStopping()) {
       end(null);
       return;
@@ -72,13 +72,13 @@ final class HeldReceive {
     var requestId = SqsProtocol.requestId();
     var empty = protocol == SqsProtocol.JSON ? "{}" : emptyXml(requestId);
     if (edge.parkedPops.isStopping()) {
-      exchange.http.answerHeader("Connection", "close");
+      exchange.http.responseHeader("Connection", "close");
     }
     exchange
         .http
-        .answerHeader("Content-Type", protocol.contentType())
-        .answerHeader("Cache-Control", "no-store")
-        .answerHeader(SqsHeaders.REQUEST_ID, requestId)
+        .responseHeader("Content-Type", protocol.contentType())
+        .responseHeader("Cache-Control", "no-store")
+        .responseHeader(SqsHeaders.REQUEST_ID, requestId)
         .refuse(Status.OK, empty.getBytes(StandardCharsets.UTF_8));
   }
 

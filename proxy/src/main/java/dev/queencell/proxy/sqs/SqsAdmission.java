@@ -5,7 +5,7 @@ import dev.queencell.api.sqs.SqsException;
 import dev.queencell.api.sqs.SqsHeaders;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.server.AsSent;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
@@ -15,7 +15,7 @@ import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.edge.Admission;
 import dev.queencell.proxy.edge.Credential;
 import dev.queencell.proxy.edge.Edge;
-import dev.queencell.proxy.edge.Exchange;
+import dev.queencell.proxy.edge.ProxyExchange;
 import dev.queencell.proxy.edge.Refusals;
 import dev.queencell.proxy.edge.Reply;
 import java.time.Instant;
@@ -32,20 +32,21 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class SqsAdmission {
   private final Edge edge;
-  private final HttpExchange http;
+  private final ConnectionExchange http;
   private final SqsWire wire;
-  private final Exchange exchange;
+  private final ProxyExchange exchange;
   private final SigningKeys signingKeys;
 
   private Signature signature;
   private String keyHash;
   private KeyView key;
 
-  SqsAdmission(Edge edge, SigningKeys signingKeys, AtomicInteger heldReceives, HttpExchange http) {
+  SqsAdmission(
+      Edge edge, SigningKeys signingKeys, AtomicInteger heldReceives, ConnectionExchange http) {
     this.edge = edge;
     this.http = http;
     this.wire = new SqsWire(edge, heldReceives, SqsProtocol.of(http::header));
-    this.exchange = new Exchange(edge, http, SqsRoutes.UNREAD, wire);
+    this.exchange = new ProxyExchange(edge, http, SqsRoutes.UNREAD, wire);
     this.signingKeys = signingKeys;
   }
 
@@ -91,7 +92,7 @@ final class SqsAdmission {
       return;
     }
     if (callsSts()) {
-      admission.answer(_ -> callerIdentity());
+      admission.respond(_ -> callerIdentity());
     } else {
       admission.serve();
     }
@@ -103,9 +104,9 @@ final class SqsAdmission {
 
   private byte[] callerIdentity() {
     var requestId = SqsProtocol.requestId();
-    http.answerHeader("Content-Type", SqsProtocol.QUERY.contentType());
-    http.answerHeader(SqsHeaders.REQUEST_ID, requestId);
-    return CallerIdentity.answer(signature.accessKeyId(), requestId);
+    http.responseHeader("Content-Type", SqsProtocol.QUERY.contentType());
+    http.responseHeader(SqsHeaders.REQUEST_ID, requestId);
+    return CallerIdentity.response(signature.accessKeyId(), requestId);
   }
 
   /** Refuses a call unchecked, because the proxy stops. */

@@ -3,7 +3,7 @@ package dev.queencell.proxy.sqs;
 import dev.queencell.api.sqs.AccessKeyId;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.selector.AsyncRoutes;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BudgetUse;
@@ -16,7 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** The calls of SQS on the tenants' listener, and the route for a key's SQS pair. Thread-safe. */
-public final class SqsFront implements AsyncRoutes<HttpExchange> {
+public final class SqsFront implements AsyncRoutes<ConnectionExchange> {
   private static final String PAIR_PATH = "/api/v1/sqs/credentials";
 
   private final Edge edge;
@@ -32,16 +32,16 @@ public final class SqsFront implements AsyncRoutes<HttpExchange> {
   }
 
   @Override
-  public boolean begin(HttpExchange http) {
+  public boolean begin(ConnectionExchange http) {
     return isCall(http) && admission(http).begin();
   }
 
   @Override
-  public boolean serve(HttpExchange http) {
+  public boolean serve(ConnectionExchange http) {
     if (isCall(http)) {
       admission(http).serve();
     } else if (http.path().equals(PAIR_PATH) && http.method().equals("POST")) {
-      new Admission(edge, http, SqsRoutes.UNREAD).answer(this::pair);
+      new Admission(edge, http, SqsRoutes.UNREAD).respond(this::pair);
     } else {
       return false;
     }
@@ -49,7 +49,7 @@ public final class SqsFront implements AsyncRoutes<HttpExchange> {
   }
 
   @Override
-  public void refuse(HttpExchange http, HttpProblem problem) {
+  public void refuse(ConnectionExchange http, HttpProblem problem) {
     if (isCall(http)) {
       admission(http).refuse(problem);
     } else {
@@ -57,11 +57,11 @@ public final class SqsFront implements AsyncRoutes<HttpExchange> {
     }
   }
 
-  private static boolean isCall(HttpExchange http) {
+  private static boolean isCall(ConnectionExchange http) {
     return SqsProtocol.claims(http.method(), http.path(), http.query());
   }
 
-  private SqsAdmission admission(HttpExchange http) {
+  private SqsAdmission admission(ConnectionExchange http) {
     return new SqsAdmission(edge, signingKeys, held, http);
   }
 

@@ -9,19 +9,19 @@ import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.http.Headers;
 import dev.queencell.http.Status;
 import dev.queencell.http.link.RequestBytes;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Numbers;
-import dev.queencell.proxy.body.AnswerCount;
 import dev.queencell.proxy.body.Messages;
+import dev.queencell.proxy.body.ResponseCount;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.KeyView;
 import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.EdgePolicy;
-import dev.queencell.proxy.edge.Exchange;
 import dev.queencell.proxy.edge.Gatekeeper;
 import dev.queencell.proxy.edge.HostName;
 import dev.queencell.proxy.edge.PopQuery;
+import dev.queencell.proxy.edge.ProxyExchange;
 import dev.queencell.proxy.edge.Refusals;
 import dev.queencell.proxy.edge.Wire;
 import dev.queencell.proxy.limit.Denial;
@@ -78,20 +78,20 @@ final class SqsWire implements Wire {
     this.protocol = protocol;
   }
 
-  void signed(HttpExchange http, Signature matched, KeyView signer) {
+  void signed(ConnectionExchange http, Signature matched, KeyView signer) {
     unsigned(http);
     signature = matched;
     key = signer;
   }
 
   /** Takes a call that a session makes. */
-  void unsigned(HttpExchange http) {
+  void unsigned(ConnectionExchange http) {
     origin = edge.policy.trustedProxies().schemeOf(http) + "://" + http.header("Host");
   }
 
   /** The cluster of a signed call is always its key's. The key must still have the same secret. */
   @Override
-  public ClusterView authorize(Gatekeeper gatekeeper, Exchange exchange, boolean mayAsk) {
+  public ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayAsk) {
     if (signature == null) {
       return gatekeeper.check(exchange, mayAsk);
     }
@@ -129,7 +129,7 @@ final class SqsWire implements Wire {
    *
    * @throws SqsException when the request names no action of SQS
    */
-  void read(Exchange exchange, byte[] body) {
+  void read(ProxyExchange exchange, byte[] body) {
     call =
         protocol == SqsProtocol.JSON
             ? SqsCall.ofJson(exchange.headers.get(SqsHeaders.TARGET), body)
@@ -145,7 +145,7 @@ final class SqsWire implements Wire {
   }
 
   @Override
-  public boolean lacksTokens(Exchange exchange) {
+  public boolean lacksTokens(ProxyExchange exchange) {
     var use = exchange.limits.use();
     return edge.enforcement.isOn()
         && !action().settles()
@@ -154,7 +154,7 @@ final class SqsWire implements Wire {
 
   /** Deletes pass without any token. */
   @Override
-  public boolean waitForTokens(Exchange exchange) {
+  public boolean waitForTokens(ProxyExchange exchange) {
     if (call == null || !action().settles()) {
       long waitMs = receives() ? HeldReceive.holdMs(call) : TOKEN_WAIT_MS_MAX;
       exchange.limits.waitForTokens(
@@ -165,7 +165,7 @@ final class SqsWire implements Wire {
 
   /** Takes tokens for the messages of a send, and decides whether a receive may wait. */
   @Override
-  public void inspect(Exchange exchange, Supplier<byte[]> body) {
+  public void inspect(ProxyExchange exchange, Supplier<byte[]> body) {
     var limits = exchange.limits;
     if (call.action().sends()) {
       // The broker checks the size of each message.
@@ -182,12 +182,12 @@ final class SqsWire implements Wire {
   }
 
   @Override
-  public void limitBatch(Exchange exchange) {
+  public void limitBatch(ProxyExchange exchange) {
     batchMax = exchange.limits.takeBatch(call.messages());
   }
 
   @Override
-  public void toBroker(Exchange exchange, RequestBytes head) {
+  public void toBroker(ProxyExchange exchange, RequestBytes head) {
     for (var name : CLIENT_HEADERS) {
       var value = exchange.headers.get(name);
       if (value != null) {
@@ -219,24 +219,26 @@ final class SqsWire implements Wire {
 
   /** True for an error in the native format, and for a receive's server error. */
   @Override
-  public boolean isRefusal(int status, Headers answer) {
+  public boolean isRefusal(int status, Headers response) {
     return !Status.isSuccess(status)
-        && (!answer.contains(SqsHeaders.REQUEST_ID)
-            || answer.contains(HttpProblem.DONE_HEADER)
+        && (!response.contains(SqsHeaders.REQUEST_ID)
+            || response.contains(HttpProblem.DONE_HEADER)
             || (receives() && !Status.isClientError(status)));
   }
 
   @Override
-  public AnswerCount counter(Exchange exchange, Headers answer) {
-    return call.action().sends() || receives() ? new AnswerCount.Stated(messages(answer)) : null;
+  public ResponseCount counter(ProxyExchange exchange, Headers response) {
+    return call.action().sends() || receives()
+        ? new ResponseCount.Stated(messages(response))
+        : null;
   }
 
   @Override
-  public void toClient(Exchange exchange, Headers answer) {
-    if (call.action() == SqsAction.START_MESSAGE_MOVE_TASK && messages(answer) > 0) {
-      meter(exchange, UsageClass.PUSH, 0, messages(answer));
+  public void toClient(ProxyExchange exchange, Headers response) {
+    if (call.action() == SqsAction.START_MESSAGE_MOVE_TASK && messages(response) > 0) {
+      meter(exchange, UsageClass.PUSH, 0, messages(response));
     }
-    var limit = answer.get(SqsHeaders.LIMIT);
+    var limit = response.get(SqsHeaders.LIMIT);
     if (limit != null) {
       var refused =
           switch (limit) {
@@ -252,16 +254,16 @@ final class SqsWire implements Wire {
       }
       meter(exchange, refused, 1, 0);
     }
-    exchange.http.answerHeaders(
-        answer, name -> name.startsWith("x-amzn-") || name.equals("content-length"));
-    exchange.http.answerHeader("Content-Type", protocol.contentType());
+    exchange.http.responseHeaders(
+        response, name -> name.startsWith("x-amzn-") || name.equals("content-length"));
+    exchange.http.responseHeader("Content-Type", protocol.contentType());
     if (exchange.reads()) {
-      exchange.http.answerHeader("Cache-Control", "no-store");
+      exchange.http.responseHeader("Cache-Control", "no-store");
     }
   }
 
   @Override
-  public void sendRefusal(Exchange exchange, HttpProblem problem) {
+  public void sendRefusal(ProxyExchange exchange, HttpProblem problem) {
     var refusal = SqsErrors.of(problem, action());
     if (receives() && !refusal.error().isSenderFault()) {
       sendNothing(exchange);
@@ -271,7 +273,7 @@ final class SqsWire implements Wire {
   }
 
   @Override
-  public void sendNothing(Exchange exchange) {
+  public void sendNothing(ProxyExchange exchange) {
     new HeldReceive(exchange, heldReceives, protocol).hold(call);
   }
 
@@ -279,12 +281,12 @@ final class SqsWire implements Wire {
     return action() == SqsAction.RECEIVE_MESSAGE;
   }
 
-  private void meter(Exchange exchange, UsageClass usage, long requests, long messages) {
+  private void meter(ProxyExchange exchange, UsageClass usage, long requests, long messages) {
     edge.meter.add(exchange.limits.use().clusterUuid(), usage, requests, messages, 0, 0);
   }
 
-  private static long messages(Headers answer) {
-    var said = answer.get(SqsHeaders.MESSAGES);
+  private static long messages(Headers response) {
+    var said = response.get(SqsHeaders.MESSAGES);
     return said == null ? 0 : Numbers.parse(said, 0, Long.MAX_VALUE).orElse(0);
   }
 }

@@ -18,7 +18,7 @@ import java.util.function.Function;
  * <p>Thread-safe. Has no thread while nobody asks.
  */
 public final class Batcher<Q, A> {
-  private record Waiting<Q, A>(Q question, CompletableFuture<A> answer) {}
+  private record Waiting<Q, A>(Q question, CompletableFuture<A> response) {}
 
   private static final long SPACING_MS = 10;
   private static final int CALLS_MAX = 4;
@@ -50,20 +50,20 @@ public final class Batcher<Q, A> {
       return CompletableFuture.failedFuture(
           new RejectedExecutionException("too many lookups are waiting"));
     }
-    var answer = new CompletableFuture<A>();
-    waiting.add(new Waiting<>(question, answer));
+    var response = new CompletableFuture<A>();
+    waiting.add(new Waiting<>(question, response));
     if (!dispatching) {
       dispatching = true;
       Thread.ofVirtual().name(name).start(this::dispatch);
     }
-    return answer;
+    return response;
   }
 
   private void dispatch() {
     do {
       calls.acquireUninterruptibly();
       var batch = take();
-      Thread.ofVirtual().name(name).start(() -> answer(batch));
+      Thread.ofVirtual().name(name).start(() -> respond(batch));
       Interrupts.sleep(SPACING_MS);
     } while (goesOn());
   }
@@ -81,12 +81,12 @@ public final class Batcher<Q, A> {
     return dispatching;
   }
 
-  private void answer(List<Waiting<Q, A>> batch) {
+  private void respond(List<Waiting<Q, A>> batch) {
     try {
-      var answers = call.apply(batch.stream().map(Waiting::question).toList());
-      batch.forEach(one -> one.answer().complete(answers.apply(one.question())));
+      var responses = call.apply(batch.stream().map(Waiting::question).toList());
+      batch.forEach(one -> one.response().complete(responses.apply(one.question())));
     } catch (RuntimeException | Error e) {
-      batch.forEach(one -> one.answer().completeExceptionally(e));
+      batch.forEach(one -> one.response().completeExceptionally(e));
     } finally {
       calls.release();
     }

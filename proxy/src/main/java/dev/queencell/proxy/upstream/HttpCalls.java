@@ -27,7 +27,7 @@ import org.apache.hc.core5.util.Timeout;
  */
 public final class HttpCalls implements AutoCloseable {
   /** A complete answer, of any status. */
-  public record Answer(int status, List<Header> headers, byte[] body) {}
+  public record Response(int status, List<Header> headers, byte[] body) {}
 
   private static final int CONNECTIONS_PER_SERVER_MAX = 32;
   private static final int CONNECTIONS_MAX = 256;
@@ -64,7 +64,7 @@ public final class HttpCalls implements AutoCloseable {
    *
    * @throws IOException when there was none in time
    */
-  public Answer send(HttpUriRequestBase request, long timeoutMs, int answerBytesMax)
+  public Response send(HttpUriRequestBase request, long timeoutMs, int responseBytesMax)
       throws IOException {
     request.setConfig(
         RequestConfig.custom()
@@ -77,8 +77,8 @@ public final class HttpCalls implements AutoCloseable {
           response -> {
             var entity = response.getEntity();
             var body =
-                entity == null ? new byte[0] : EntityUtils.toByteArray(entity, answerBytesMax);
-            return new Answer(response.getCode(), List.of(response.getHeaders()), body);
+                entity == null ? new byte[0] : EntityUtils.toByteArray(entity, responseBytesMax);
+            return new Response(response.getCode(), List.of(response.getHeaders()), body);
           });
     } catch (IllegalStateException e) {
       throw new IOException("the HTTP client was closed during the request", e);

@@ -39,7 +39,7 @@ public final class Owners implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Owners.class);
   private static final long PROBE_MS = 500;
   private static final long TIMEOUT_MS = 2_000;
-  private static final int ANSWER_BYTES_MAX = 64 * 1024;
+  private static final int RESPONSE_BYTES_MAX = 64 * 1024;
 
   /** A cell that got no request during so many probes is no longer probed. */
   private static final int UNUSED_PROBES_MAX = 600;
@@ -111,11 +111,11 @@ public final class Owners implements AutoCloseable {
   }
 
   private State health(BrokerAddress broker) {
-    return get(broker, "/health").map(answer -> state(broker, answer)).orElse(State.AWAY);
+    return get(broker, "/health").map(response -> state(broker, response)).orElse(State.AWAY);
   }
 
-  private State state(BrokerAddress broker, HttpCalls.Answer answer) {
-    var health = Json.readObjectOrEmpty(answer.body());
+  private State state(BrokerAddress broker, HttpCalls.Response response) {
+    var health = Json.readObjectOrEmpty(response.body());
     findsRepeats.put(broker, health.path("findsRepeatedPushes").asBoolean(false));
     if (health.path("code").asString("").equals("stopping")) {
       return State.AWAY;
@@ -123,18 +123,18 @@ public final class Owners implements AutoCloseable {
     if (health.path("role").asString("").equals("standby")) {
       return State.STANDS_BY;
     }
-    return answer.status() < 500 ? State.SERVES : State.ANSWERS;
+    return response.status() < 500 ? State.SERVES : State.ANSWERS;
   }
 
   private Optional<BrokerAddress> ownerNamedBy(BrokerAddress standby) {
     return get(standby, "/status")
-        .map(answer -> Json.readObjectOrEmpty(answer.body()).path("ownerUrl").asString(""))
+        .map(response -> Json.readObjectOrEmpty(response.body()).path("ownerUrl").asString(""))
         .map(BrokerAddress::ofUrl);
   }
 
-  private Optional<HttpCalls.Answer> get(BrokerAddress broker, String path) {
+  private Optional<HttpCalls.Response> get(BrokerAddress broker, String path) {
     try {
-      return Optional.of(calls.send(new HttpGet(broker.url(path)), TIMEOUT_MS, ANSWER_BYTES_MAX));
+      return Optional.of(calls.send(new HttpGet(broker.url(path)), TIMEOUT_MS, RESPONSE_BYTES_MAX));
     } catch (IOException | IllegalArgumentException e) {
       // IllegalArgumentException: a broker may announce an invalid address.
       return Optional.empty();

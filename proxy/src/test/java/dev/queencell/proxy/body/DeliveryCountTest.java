@@ -31,26 +31,26 @@ class DeliveryCountTest {
         "nonsense | 0",
         "'' | 0",
       })
-  void itCountsWhatIsInTheTopLevelList(String answer, long expected) {
-    assertEquals(expected, countInPieces(answer, 1));
-    assertEquals(expected, countInPieces(answer, 1000));
+  void itCountsWhatIsInTheTopLevelList(String response, long expected) {
+    assertEquals(expected, countInPieces(response, 1));
+    assertEquals(expected, countInPieces(response, 1000));
   }
 
   @Property
   void anyAnswerInAnyPiecesIsCountedLikeItsTree(
       @ForAll @Size(max = 20) List<String> payloads,
       @ForAll @IntRange(min = 1, max = 64) int piece) {
-    var answer = Json.object().put("success", true).put("queue", "q\"messages\":[1]");
-    var messages = answer.putArray("messages");
+    var response = Json.object().put("success", true).put("queue", "q\"messages\":[1]");
+    var messages = response.putArray("messages");
     payloads.forEach(
         payload -> messages.addObject().put("data", payload).putArray("messages").add(payload));
-    answer.put("partitionsClaimed", 1);
-    assertEquals(payloads.size(), countInPieces(answer.toString(), piece));
-    assertEquals(payloads.size(), countInPieces(answer.toPrettyString(), piece));
+    response.put("partitionsClaimed", 1);
+    assertEquals(payloads.size(), countInPieces(response.toString(), piece));
+    assertEquals(payloads.size(), countInPieces(response.toPrettyString(), piece));
   }
 
-  private static long countInPieces(String answer, int pieceBytes) {
-    var bytes = answer.getBytes(StandardCharsets.UTF_8);
+  private static long countInPieces(String response, int pieceBytes) {
+    var bytes = response.getBytes(StandardCharsets.UTF_8);
     var count = new MemberCount(Operation.POP);
     for (int i = 0; i < bytes.length; i += pieceBytes) {
       count.feed(bytes, i, Math.min(pieceBytes, bytes.length - i));

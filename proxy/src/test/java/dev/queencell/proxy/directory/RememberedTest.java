@@ -29,8 +29,8 @@ class RememberedTest {
   private volatile CountDownLatch hold = new CountDownLatch(0);
 
   private final AtomicLong nowNs = new AtomicLong(5_000_000_000L);
-  private final Absence absence = new Absence(nowNs::get, 2_000);
-  private final Remembered<String> remembered = new Remembered<>(TIMES, 100, nowNs::get, absence);
+  private final StateOutage outage = new StateOutage(nowNs::get, 2_000);
+  private final Remembered<String> remembered = new Remembered<>(TIMES, 100, nowNs::get, outage);
 
   @Test
   void anAnswerIsGoodForItsTimeToLive() {
@@ -273,7 +273,7 @@ class RememberedTest {
   }
 
   private Optional<String> ask(String key) {
-    var answer = Optional.ofNullable(truth.get(key));
+    var response = Optional.ofNullable(truth.get(key));
     // Counted after the read: a test changes the truth as soon as it sees the count.
     questions.incrementAndGet();
     try {
@@ -284,7 +284,7 @@ class RememberedTest {
     if (away) {
       throw new StateAwayException("away", null);
     }
-    return answer;
+    return response;
   }
 
   private void pass(long ms) {

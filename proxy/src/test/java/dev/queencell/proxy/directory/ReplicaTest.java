@@ -22,7 +22,8 @@ class ReplicaTest {
       new Freshness(new Directory.Times(30_000, 600_000, 2_000), nowNs::get);
   private final List<CompletableFuture<Optional<String>>> questions = new ArrayList<>();
   private final Replica<String> replica =
-      new Replica<>(100, freshness, new Absence(nowNs::get, 2_000), _ -> question(), (_, _) -> {});
+      new Replica<>(
+          100, freshness, new StateOutage(nowNs::get, 2_000), _ -> question(), (_, _) -> {});
 
   @BeforeEach
   void follow() {

@@ -203,7 +203,7 @@ class AllowanceTest implements Allowance.Notes {
     assertEquals(0, request().bytesPauseMs());
 
     request().moved(3 * MIB);
-    cell.of(FREE).noteLargeAnswer(MIB);
+    cell.of(FREE).noteLargeResponse(MIB);
     assertEquals(3_000, (double) request().bytesPauseMs(), 1);
     assertEquals(4_000, (double) request().bytesPauseMs(), 1);
 

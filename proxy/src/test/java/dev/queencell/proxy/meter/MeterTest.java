@@ -35,7 +35,7 @@ class MeterTest {
   /** Adds up what it is sent, once per batch, like the tenant state. */
   private static final class Ledger implements UsageSink {
     final Map<UUID, UsageBatch> batches = new HashMap<>();
-    final List<Outcome> answers = new ArrayList<>();
+    final List<Outcome> responses = new ArrayList<>();
     int sendings;
     boolean there = true;
     Function<UsageBatch, Outcome> verdicts = batch -> null;
@@ -43,13 +43,13 @@ class MeterTest {
     @Override
     public synchronized Outcome send(UsageBatch batch) {
       sendings++;
-      if (!answers.isEmpty()) {
-        var answer = answers.removeFirst();
-        if (answer.equals(Outcome.AWAY)) {
+      if (!responses.isEmpty()) {
+        var response = responses.removeFirst();
+        if (response.equals(Outcome.AWAY)) {
           // It was added; only the answer got lost.
           batches.put(batch.id(), batch);
         }
-        return answer;
+        return response;
       }
       var verdict = there ? verdicts.apply(batch) : Outcome.AWAY;
       if (verdict != null) {
@@ -132,8 +132,8 @@ class MeterTest {
   @Test
   void aLostAnswerCountsOnce() {
     var ledger = new Ledger();
-    ledger.answers.add(UsageSink.Outcome.AWAY);
-    ledger.answers.add(UsageSink.Outcome.AWAY);
+    ledger.responses.add(UsageSink.Outcome.AWAY);
+    ledger.responses.add(UsageSink.Outcome.AWAY);
     try (var meter = meter(ledger, 10)) {
       push(meter, 3);
       Await.until("the batch is taken", () -> meter.taken() == 1);

@@ -24,10 +24,10 @@ class BatcherTest {
               slow.join();
               return number -> 2 * number;
             });
-    var answers = IntStream.range(0, 2_000).mapToObj(batcher::ask).toList();
+    var responses = IntStream.range(0, 2_000).mapToObj(batcher::ask).toList();
     slow.complete(null);
-    for (int i = 0; i < answers.size(); i++) {
-      assertEquals(2 * i, answers.get(i).join());
+    for (int i = 0; i < responses.size(); i++) {
+      assertEquals(2 * i, responses.get(i).join());
     }
     assertTrue(calls.get() <= 4 + 2, calls + " calls");
   }

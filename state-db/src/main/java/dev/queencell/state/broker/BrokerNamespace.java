@@ -17,13 +17,13 @@ public final class BrokerNamespace implements AutoCloseable {
   public record Deleted(long queues, long partitions, boolean complete) {}
 
   /** The broker's status and body. */
-  public record Answer(int status, byte[] body) {}
+  public record Response(int status, byte[] body) {}
 
   static final String QUEUES = "/api/v1/resources/queues";
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(20);
-  private static final int SMALL_ANSWER_BYTES_MAX = 64 * 1024;
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(20);
+  private static final int SMALL_RESPONSE_BYTES_MAX = 64 * 1024;
   private static final int OK = 200;
   private static final int SERVER_ERROR = 500;
 
@@ -46,16 +46,16 @@ public final class BrokerNamespace implements AutoCloseable {
 
   /** Deletes as much of the tenant as the broker can within some seconds. */
   public Deleted deleteAll() throws IOException {
-    var answer = call("DELETE", "/api/v1/system/state?all=true", null, SMALL_ANSWER_BYTES_MAX);
-    var body = Json.readObjectOrEmpty(answer.body());
+    var response = call("DELETE", "/api/v1/system/state?all=true", null, SMALL_RESPONSE_BYTES_MAX);
+    var body = Json.readObjectOrEmpty(response.body());
     // An older broker refuses the parameter, or ignores it and keeps the queues.
-    if (answer.status() != OK || !body.has("queues")) {
+    if (response.status() != OK || !body.has("queues")) {
       throw new IOException(
           "the broker responded with %d: %s%s"
               .formatted(
-                  answer.status(),
+                  response.status(),
                   body.path("error").asString("no reason given"),
-                  answer.status() < SERVER_ERROR
+                  response.status() < SERVER_ERROR
                       ? " (a purge needs a broker of release 0.5 or later)"
                       : ""));
     }
@@ -74,18 +74,18 @@ public final class BrokerNamespace implements AutoCloseable {
    * Calls the broker.
    *
    * @param body JSON, or null for none
-   * @param answerBytesMax a larger answer is a failure
+   * @param responseBytesMax a larger answer is a failure
    */
-  Answer call(String method, String path, byte[] body, int answerBytesMax) throws IOException {
-    var request = BlockingClient.request(brokerUrl() + path, ANSWER_TIMEOUT, secret);
+  Response call(String method, String path, byte[] body, int responseBytesMax) throws IOException {
+    var request = BlockingClient.request(brokerUrl() + path, RESPONSE_TIMEOUT, secret);
     request.header("x-queen-tenant", tenant.toString());
     if (body != null) {
       request.header("Content-Type", "application/json");
     }
     var publisher = body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(body);
     try {
-      var response = http.fetch(request.method(method, publisher), answerBytesMax);
-      return new Answer(response.statusCode(), response.body());
+      var response = http.fetch(request.method(method, publisher), responseBytesMax);
+      return new Response(response.statusCode(), response.body());
     } catch (InterruptedIOException e) {
       // Only the stop of the service interrupts a call.
       throw Refusal.unavailable("the service is stopping");
@@ -105,7 +105,7 @@ public final class BrokerNamespace implements AutoCloseable {
   private boolean isWell(String url) {
     var health = BlockingClient.request(url + "/health", CONNECT_TIMEOUT, null);
     try {
-      return http.fetch(health, SMALL_ANSWER_BYTES_MAX).statusCode() == OK;
+      return http.fetch(health, SMALL_RESPONSE_BYTES_MAX).statusCode() == OK;
     } catch (IOException e) {
       return false;
     }

@@ -2,7 +2,7 @@ package dev.queencell.state.broker;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
-import dev.queencell.state.broker.BrokerNamespace.Answer;
+import dev.queencell.state.broker.BrokerNamespace.Response;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.Clusters.Cluster;
@@ -46,7 +46,7 @@ public final class CellBroker {
 
   private static final Logger LOG = LoggerFactory.getLogger(CellBroker.class);
   private static final int QUEUES_BYTES_MAX = 16 * 1024 * 1024;
-  private static final int ANSWER_BYTES_MAX = 2 * 1024 * 1024;
+  private static final int RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
   private final TransactionRunner transactions;
 
@@ -55,7 +55,7 @@ public final class CellBroker {
   }
 
   /** Asks about the whole cell. */
-  public Answer get(String cell, String path) {
+  public Response get(String cell, String path) {
     var found = find(cell);
     return call(found, found.brokerUrls(), "GET", path, null);
   }
@@ -77,11 +77,11 @@ public final class CellBroker {
 
   private byte[] read(String cell, UUID tenant, String path) throws IOException {
     try (var broker = namespace(cell, tenant)) {
-      var answer = broker.call("GET", path, null, QUEUES_BYTES_MAX);
-      if (answer.status() != 200) {
-        throw new IOException("the broker responded with " + answer.status());
+      var response = broker.call("GET", path, null, QUEUES_BYTES_MAX);
+      if (response.status() != 200) {
+        throw new IOException("the broker responded with " + response.status());
       }
-      return answer.body();
+      return response.body();
     }
   }
 
@@ -104,7 +104,7 @@ public final class CellBroker {
   }
 
   /** Sets a switch. The audit row comes first, so that no switch changes without one. */
-  public Answer set(String cell, String path, ObjectNode body) {
+  public Response set(String cell, String path, ObjectNode body) {
     var found = find(cell);
     var meta = Json.object().put("cell", found.slug()).put("body", body.toString());
     transactions.change(tx -> tx.audit(Target.inCell("POST " + path), "broker_called", meta));
@@ -112,7 +112,7 @@ public final class CellBroker {
   }
 
   /** The cluster's queues, as the broker lists them. */
-  public Answer queues(Cluster cluster) {
+  public Response queues(Cluster cluster) {
     return callIn(cluster, "GET", BrokerNamespace.QUEUES, null);
   }
 
@@ -120,14 +120,14 @@ public final class CellBroker {
    * Configures a queue. What the broker took is audited under the queue's name; doing it again is
    * audited again, because only the broker knows whether it changed anything.
    */
-  public Answer configure(Cluster cluster, String queue, byte[] body) {
+  public Response configure(Cluster cluster, String queue, byte[] body) {
     cluster.requireStaying();
-    var answer = callIn(cluster, "POST", "/api/v1/configure", body);
-    if (answer.status() / 100 == 2) {
+    var response = callIn(cluster, "POST", "/api/v1/configure", body);
+    if (response.status() / 100 == 2) {
       transactions.change(
           tx -> tx.audit(Target.in(cluster, queue), "queue_configured", Json.object()));
     }
-    return answer;
+    return response;
   }
 
   /** Opens a namespace at the brokers of a cell. */
@@ -140,13 +140,13 @@ public final class CellBroker {
     return transactions.read(tx -> Cells.resolve(tx, cell));
   }
 
-  private Answer callIn(Cluster cluster, String method, String path, byte[] body) {
+  private Response callIn(Cluster cluster, String method, String path, byte[] body) {
     try (var broker = namespace(cluster.cell(), cluster.brokerTenantUuid())) {
-      var answer = broker.call(method, path, body, QUEUES_BYTES_MAX);
-      if (answer.status() >= 500) {
-        throw new IOException("it responded with " + answer.status());
+      var response = broker.call(method, path, body, QUEUES_BYTES_MAX);
+      if (response.status() >= 500) {
+        throw new IOException("it responded with " + response.status());
       }
-      return answer;
+      return response;
     } catch (IOException e) {
       LOG.warn("the broker of cluster {}: {}", cluster.slug(), e.toString());
       throw Refusal.unavailable(
@@ -154,15 +154,15 @@ public final class CellBroker {
     }
   }
 
-  private static Answer call(
+  private static Response call(
       Cells.Cell cell, List<String> urls, String method, String path, byte[] body) {
     try (var broker = new BrokerNamespace(urls, cell.cellSecret(), Clusters.DEFAULT_NAMESPACE)) {
-      var answer = broker.call(method, path, body, ANSWER_BYTES_MAX);
+      var response = broker.call(method, path, body, RESPONSE_BYTES_MAX);
       // The console would take the broker's 401 for the end of its own session.
-      if (answer.status() == 401) {
+      if (response.status() == 401) {
         throw unavailable(cell, "refuses the cell's secret");
       }
-      return answer;
+      return response;
     } catch (IOException e) {
       throw unavailable(cell, "does not respond");
     }

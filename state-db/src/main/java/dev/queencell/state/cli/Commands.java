@@ -81,44 +81,49 @@ final class Commands {
             .put("cell", cell)
             .put("admin_email", email)
             .put("password", Secrets.readOrNull(passwordFile));
-    var answer = plane.post("/bootstrap", body);
-    warn(answer);
-    boolean made = answer.at("/created/cluster").asBoolean();
+    var response = plane.post("/bootstrap", body);
+    warn(response);
+    boolean made = response.at("/created/cluster").asBoolean();
     print(
-        answer,
+        response,
         "%s  plan %s\ncluster  %s\nkey id   %s\nkey      %s"
                 .formatted(
                     made ? "made" : "there already",
-                    text(answer, "plan_code"),
-                    text(answer, "cluster_id"),
-                    text(answer, "key_id"),
-                    keyText(answer))
+                    text(response, "plan_code"),
+                    text(response, "cluster_id"),
+                    text(response, "key_id"),
+                    keyText(response))
             + "\nurl      "
             + sqs.url(plane)
-            + sqs.firstPush(plane, answer)
-            + sqs.text(plane, answer));
+            + sqs.firstPush(plane, response)
+            + sqs.text(plane, response));
   }
 
   @Command
   void show(@Parameters(paramLabel = "SLUG") String slug) {
-    var answer = plane.get("/tenants/" + part(slug));
+    var response = plane.get("/tenants/" + part(slug));
     var clusters =
-        Table.of(answer.get("clusters"), "slug", "status", "plan_code", "cell", "overrides", "id");
-    var dormant = answer.hasNonNull("dormant") ? "\ndormant " + answer.get("dormant") : "";
-    var closing = answer.hasNonNull("closing") ? "\nclosing " + answer.get("closing") : "";
+        Table.of(
+            response.get("clusters"), "slug", "status", "plan_code", "cell", "overrides", "id");
+    var dormant = response.hasNonNull("dormant") ? "\ndormant " + response.get("dormant") : "";
+    var closing = response.hasNonNull("closing") ? "\nclosing " + response.get("closing") : "";
     print(
-        answer,
+        response,
         "%s  %s  (%s)%s\n\n%s"
             .formatted(
-                slug, text(answer, "status"), text(answer, "name"), dormant + closing, clusters));
+                slug,
+                text(response, "status"),
+                text(response, "name"),
+                dormant + closing,
+                clusters));
   }
 
   @Command
   void plan(
       @Parameters(paramLabel = "CLUSTER") String cluster,
       @Parameters(paramLabel = "CODE") String code) {
-    var answer = plane.put(path(cluster(cluster), "/plan"), Json.object().put("plan", code));
-    print(answer, "plan %s".formatted(text(answer, "plan_code")));
+    var response = plane.put(path(cluster(cluster), "/plan"), Json.object().put("plan", code));
+    print(response, "plan %s".formatted(text(response, "plan_code")));
   }
 
   /** Changes the named limits and leaves the others. */
@@ -133,8 +138,8 @@ final class Commands {
     var cluster = cluster(slug);
     var overrides = clear ? Json.object() : (ObjectNode) cluster.get("overrides");
     putTerms(overrides, changes);
-    var answer = plane.put(path(cluster, "/overrides"), overrides);
-    print(answer, "overrides %s".formatted(answer.get("overrides")));
+    var response = plane.put(path(cluster, "/overrides"), overrides);
+    print(response, "overrides %s".formatted(response.get("overrides")));
   }
 
   /** Applies words of the form LIMIT=VALUE; null for none. */
@@ -184,22 +189,22 @@ final class Commands {
 
   @Command
   void reopen(@Parameters(paramLabel = "SLUG") String slug) {
-    var answer = plane.post("/tenants/" + part(slug) + "/reopen", Json.object());
-    var done = answer.get("reopened").asBoolean() ? "is reopened" : "was not closed";
-    print(answer, "%s %s; its status is %s".formatted(slug, done, text(answer, "status")));
+    var response = plane.post("/tenants/" + part(slug) + "/reopen", Json.object());
+    var done = response.get("reopened").asBoolean() ? "is reopened" : "was not closed";
+    print(response, "%s %s; its status is %s".formatted(slug, done, text(response, "status")));
   }
 
   private void setTenantStatus(String slug, String status, String reason) {
-    var answer =
+    var response =
         plane.put(
             "/tenants/" + part(slug) + "/status",
             Json.object().put("status", status).put("reason", reason));
-    print(answer, "%s is %s, with %s".formatted(slug, status, clusters(answer)));
+    print(response, "%s is %s, with %s".formatted(slug, status, clusters(response)));
   }
 
   /** The number of clusters in an answer, with its noun. */
-  static String clusters(JsonNode answer) {
-    int number = answer.get("clusters").size();
+  static String clusters(JsonNode response) {
+    int number = response.get("clusters").size();
     return number == 1 ? "1 cluster" : number + " clusters";
   }
 
@@ -216,11 +221,11 @@ final class Commands {
   }
 
   private void setClusterStatus(String slug, String status, String reason) {
-    var answer =
+    var response =
         plane.put(
             path(cluster(slug), "/status"),
             Json.object().put("status", status).put("reason", reason));
-    print(answer, "%s is %s".formatted(text(answer, "slug"), status));
+    print(response, "%s is %s".formatted(text(response, "slug"), status));
   }
 
   @Command
@@ -234,18 +239,18 @@ final class Commands {
             .put("cluster_id", text(cluster(cluster), "id"))
             .put("name", name)
             .putPOJO("scopes", scopes);
-    var answer = plane.post("/keys", body);
+    var response = plane.post("/keys", body);
     print(
-        answer,
-        "key id  %s\nkey     %s".formatted(text(answer, "id"), keyText(answer))
-            + sqs.text(plane, answer));
+        response,
+        "key id  %s\nkey     %s".formatted(text(response, "id"), keyText(response))
+            + sqs.text(plane, response));
   }
 
   @Command
   void keys(@Parameters(paramLabel = "CLUSTER") String cluster) {
-    var answer = plane.get(path(cluster(cluster), "/keys"));
+    var response = plane.get(path(cluster(cluster), "/keys"));
     printTable(
-        answer,
+        response,
         "keys",
         "id",
         "name",
@@ -260,19 +265,20 @@ final class Commands {
   void rotate(
       @Parameters(paramLabel = "KEY-ID") String id, @Option(names = "--overlap") Long seconds) {
     var body = Json.object().put("overlap_seconds", seconds);
-    var answer = plane.post("/keys/" + part(id) + "/rotate", body);
+    var response = plane.post("/keys/" + part(id) + "/rotate", body);
     print(
-        answer,
+        response,
         "key id  %s\nkey     %s\nthe old one works until %s"
-                .formatted(text(answer, "id"), keyText(answer), text(answer, "old_expires_at"))
-            + sqs.text(plane, answer));
+                .formatted(
+                    text(response, "id"), keyText(response), text(response, "old_expires_at"))
+            + sqs.text(plane, response));
   }
 
   @Command
   void revoke(@Parameters(paramLabel = "KEY-ID") String id) {
-    var answer = plane.delete("/keys/" + part(id), null);
-    boolean already = answer.get("already_revoked").asBoolean();
-    print(answer, already ? "was revoked already" : "revoked");
+    var response = plane.delete("/keys/" + part(id), null);
+    boolean already = response.get("already_revoked").asBoolean();
+    print(response, already ? "was revoked already" : "revoked");
   }
 
   @Command
@@ -285,18 +291,18 @@ final class Commands {
             .put("tenant_slug", slug)
             .put("email", email)
             .put("password", Secrets.readOrNull(passwordFile));
-    var answer = plane.post("/users", body);
-    warn(answer);
+    var response = plane.post("/users", body);
+    warn(response);
     // The call above has refused another tenant's account, and leaves a known account's password.
     boolean replaced =
         passwordFile != null && plane.put("/users/password", body).get("changed").asBoolean();
     var note = replaced ? " has a new password; its sessions have ended" : "";
-    print(answer, "user " + text(answer, "user_id") + note);
+    print(response, "user " + text(response, "user_id") + note);
   }
 
-  private void warn(JsonNode answer) {
-    if (answer.has("warning")) {
-      progress.println("warning: " + text(answer, "warning"));
+  private void warn(JsonNode response) {
+    if (response.has("warning")) {
+      progress.println("warning: " + text(response, "warning"));
     }
   }
 
@@ -311,8 +317,8 @@ final class Commands {
     var body = Json.object().put("email", email);
     boolean none = role.equals("none");
     try {
-      var answer = none ? plane.delete(path, body) : plane.put(path, body.put("role", role));
-      print(answer, "%s: %s".formatted(email, role) + PeopleCommands.describeRemoval(answer));
+      var response = none ? plane.delete(path, body) : plane.put(path, body.put("role", role));
+      print(response, "%s: %s".formatted(email, role) + PeopleCommands.describeRemoval(response));
     } catch (CommandException e) {
       if (e.code().equals("not_found") && !none) {
         throw new CommandException(
@@ -327,8 +333,8 @@ final class Commands {
 
   @Command
   void members(@Parameters(paramLabel = "CLUSTER") String cluster) {
-    var answer = plane.get(path(cluster(cluster), "/members"));
-    printTable(answer, "members", "email", "role", "user_id", "verified_by", "link_seen_by");
+    var response = plane.get(path(cluster(cluster), "/members"));
+    printTable(response, "members", "email", "role", "user_id", "verified_by", "link_seen_by");
   }
 
   /** A month of a tenant: the numbers of its invoice. */
@@ -336,9 +342,9 @@ final class Commands {
   void usage(
       @Parameters(paramLabel = "SLUG") String slug, @Option(names = "--month") String month) {
     var query = month == null ? "" : "?month=" + part(month);
-    var answer = plane.get("/tenants/" + part(slug) + "/usage" + query);
-    var text = new StringBuilder("%s  %s".formatted(slug, text(answer, "month")));
-    for (var cluster : answer.get("clusters")) {
+    var response = plane.get("/tenants/" + part(slug) + "/usage" + query);
+    var text = new StringBuilder("%s  %s".formatted(slug, text(response, "month")));
+    for (var cluster : response.get("clusters")) {
       var counts =
           Table.of(cluster.get("classes"), "op_class", "reqs", "msgs", "bytes_in", "bytes_out");
       text.append(
@@ -350,14 +356,14 @@ final class Commands {
               .map(name -> name + " " + cluster.get(name))
               .collect(Collectors.joining("  ", "\n", "")));
     }
-    print(answer, text.toString());
+    print(response, text.toString());
   }
 
   @Command
   void audit(@Parameters(paramLabel = "SLUG") String slug, @Option(names = "--rows") Long rows) {
     var query = rows == null ? "" : "?rows=" + rows;
-    var answer = plane.get("/tenants/" + part(slug) + "/audit" + query);
-    printTable(answer, "operations", "at", "actor", "action", "target", "meta", "actor_email");
+    var response = plane.get("/tenants/" + part(slug) + "/audit" + query);
+    printTable(response, "operations", "at", "actor", "action", "target", "meta", "actor_email");
   }
 
   @Command
@@ -376,8 +382,8 @@ final class Commands {
   void purge(@Parameters(paramLabel = "SLUG") String slug, @Option(names = "--yes") boolean sure)
       throws InterruptedException {
     requireSure(slug, sure);
-    var answer = new Removal(plane, slug).purge();
-    printTable(answer, "clusters", "slug", "done", "queues_deleted", "partitions_deleted");
+    var response = new Removal(plane, slug).purge();
+    printTable(response, "clusters", "slug", "done", "queues_deleted", "partitions_deleted");
   }
 
   @Command
@@ -387,11 +393,11 @@ final class Commands {
       @Option(names = "--force") boolean force)
       throws InterruptedException {
     requireSure(slug, sure);
-    var answer = new Removal(plane, slug).delete(force);
+    var response = new Removal(plane, slug).delete(force);
     print(
-        answer,
-        answer.get("existed").asBoolean()
-            ? "%s is deleted, with %s".formatted(slug, clusters(answer))
+        response,
+        response.get("existed").asBoolean()
+            ? "%s is deleted, with %s".formatted(slug, clusters(response))
             : "there is no tenant '%s': already deleted, or never created".formatted(slug));
   }
 
@@ -403,9 +409,9 @@ final class Commands {
 
   @Command
   void cells() {
-    var answer = plane.get("/cells");
+    var response = plane.get("/cells");
     printTable(
-        answer, "cells", "slug", "class", "clusters", "capacity", "base_url", "standby_urls");
+        response, "cells", "slug", "class", "clusters", "capacity", "base_url", "standby_urls");
   }
 
   /** Registers a cell, or replaces its brokers. */
@@ -451,21 +457,21 @@ final class Commands {
     return "/clusters/" + part(text(cluster, "id")) + rest;
   }
 
-  private void printTable(JsonNode answer, String list, String... columns) {
-    print(answer, Table.of(answer.get(list), columns));
+  private void printTable(JsonNode response, String list, String... columns) {
+    print(response, Table.of(response.get(list), columns));
   }
 
-  void print(JsonNode answer, String text) {
+  void print(JsonNode response, String text) {
     out.println(
-        json ? Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(answer) : text);
+        json ? Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsString(response) : text);
   }
 
   ParameterException wrongUse(String text) {
     return new ParameterException(spec.commandLine(), text);
   }
 
-  private static String keyText(JsonNode answer) {
-    return answer.path("api_key").asString("(shown once, when it was created)");
+  private static String keyText(JsonNode response) {
+    return response.path("api_key").asString("(shown once, when it was created)");
   }
 
   private static String text(JsonNode node, String name) {

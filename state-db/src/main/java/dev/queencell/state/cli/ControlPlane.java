@@ -14,7 +14,7 @@ import tools.jackson.databind.JsonNode;
 /** Calls to the control plane. What it refuses, and its silence, are {@link CommandException}s. */
 final class ControlPlane {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
-  private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
   @Option(names = "--state-url", defaultValue = "http://127.0.0.1:6720")
   private String base;
@@ -55,7 +55,7 @@ final class ControlPlane {
     var publisher =
         body == null ? BodyPublishers.noBody() : BodyPublishers.ofByteArray(Json.bytes(body));
     var request =
-        BlockingClient.request(base + "/api/cp" + path, ANSWER_TIMEOUT, null)
+        BlockingClient.request(base + "/api/cp" + path, RESPONSE_TIMEOUT, null)
             .header("x-queen-cp-token", token)
             .header("Content-Type", "application/json")
             .method(method, publisher);

@@ -27,12 +27,13 @@ final class LinkCommand implements Runnable {
   public void run() {
     var path = "/clusters/" + ControlPlane.part(cluster) + "/members/";
     var body = Json.object().put("email", email).put("role", role).put("copy", copy);
-    var answer = commands.plane.post(path + (role == null ? "reset" : "invitations"), body);
+    var response = commands.plane.post(path + (role == null ? "reset" : "invitations"), body);
     var done =
-        answer.get("mailed").asBoolean()
+        response.get("mailed").asBoolean()
             ? "a link is on its way"
             : "has an account, and is now " + role;
     commands.print(
-        answer, answer.get("link").isNull() ? email + ": " + done : answer.get("link").asString());
+        response,
+        response.get("link").isNull() ? email + ": " + done : response.get("link").asString());
   }
 }

@@ -135,14 +135,14 @@ final class ListCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.get("/records?of=" + part(wanted));
-      var rows = answer.get("records").deepCopy();
+      var response = commands.plane.get("/records?of=" + part(wanted));
+      var rows = response.get("records").deepCopy();
       rows.forEach(
           row ->
               ((ObjectNode) row)
                   .put("terms_accepted_at", row.at("/accepted_terms/at").asString(null)));
       commands.print(
-          answer,
+          response,
           Table.of(
               rows,
               "slug",

@@ -21,10 +21,10 @@ final class NoticeCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.get("/mail");
+      var response = commands.plane.get("/mail");
       commands.print(
-          answer,
-          answer
+          response,
+          response
               .propertyStream()
               .filter(field -> !field.getValue().isNull())
               .map(field -> "%-21s %s".formatted(field.getKey(), field.getValue().asString()))
@@ -49,18 +49,18 @@ final class NoticeCommands {
         throw commands.wrongUse("--mail takes on or off");
       }
       var path = "/clusters/" + part(cluster) + "/incidents";
-      var answer =
+      var response =
           mail == null
               ? commands.plane.get(path)
               : commands.plane.put(path, Json.object().put("mail_enabled", mail.equals("on")));
       var table =
-          Table.of(answer.get("incidents"), "kind", "queue", "name", "count", "since", "reason");
-      var muted = answer.path("muted_queues");
+          Table.of(response.get("incidents"), "kind", "queue", "name", "count", "since", "reason");
+      var muted = response.path("muted_queues");
       commands.print(
-          answer,
+          response,
           "email notifications are %s%s\n\n%s"
               .formatted(
-                  answer.get("mail_enabled").asBoolean() ? "on" : "off",
+                  response.get("mail_enabled").asBoolean() ? "on" : "off",
                   muted.isEmpty() ? "" : "; muted queues: " + muted,
                   table));
     }

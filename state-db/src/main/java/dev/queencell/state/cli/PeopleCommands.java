@@ -21,16 +21,16 @@ final class PeopleCommands {
   private PeopleCommands() {}
 
   /** The lines that tell what the removal of an admin has ended, and which keys still work. */
-  static String describeRemoval(JsonNode answer) {
+  static String describeRemoval(JsonNode response) {
     var text = new StringBuilder();
-    for (var email : answer.path("revoked_passwords")) {
+    for (var email : response.path("revoked_passwords")) {
       text.append(
           "\n%s needs a reset link: the former admin may know its password"
               .formatted(email.asString()));
     }
-    if (!answer.path("keys").isEmpty()) {
+    if (!response.path("keys").isEmpty()) {
       text.append("\nthe former admin may have these API keys; rotate or revoke them:\n")
-          .append(Table.of(answer.get("keys"), "id", "name", "scopes", "created_by"));
+          .append(Table.of(response.get("keys"), "id", "name", "scopes", "created_by"));
     }
     return text.toString();
   }
@@ -77,21 +77,21 @@ final class PeopleCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.get("/sign-up");
-      var wantedMode = mode == null ? answer.get("mode").stringValue() : mode;
+      var response = commands.plane.get("/sign-up");
+      var wantedMode = mode == null ? response.get("mode").stringValue() : mode;
       if (newCode && !wantedMode.equals("code")) {
         throw commands.wrongUse("--new-code is only valid with: sign-up code");
       }
       var changes = changes();
       if (newCode || changes.valueStream().anyMatch(value -> !value.isNull())) {
-        answer =
+        response =
             commands.plane.put(
                 "/sign-up", changes.put("mode", wantedMode).put("new_code", newCode));
       }
-      commands.print(answer, describe(answer));
+      commands.print(response, describe(response));
       if (!wantedMode.equals("off")) {
         warnOfUnboundedCells();
-        if (answer.path("default_operator_enabled").asBoolean(false)) {
+        if (response.path("default_operator_enabled").asBoolean(false)) {
           commands.progress.println(
               "the default account is still enabled; make your own account an operator, then run:"
                   + " tools/tenant.sh operator operator@localhost off --keep-passwords");
@@ -128,13 +128,13 @@ final class PeopleCommands {
       }
     }
 
-    private static String describe(JsonNode answer) {
+    private static String describe(JsonNode response) {
       var rules =
           Stream.of("mode", "code", "plan", "per_day", "contact", "service_name", "terms")
-              .filter(answer::hasNonNull)
-              .map(name -> "%-8s %s".formatted(name, answer.get(name).asString()))
+              .filter(response::hasNonNull)
+              .map(name -> "%-8s %s".formatted(name, response.get(name).asString()))
               .collect(Collectors.joining("\n"));
-      var waiting = answer.get("waiting");
+      var waiting = response.get("waiting");
       return waiting.isEmpty() ? rules : rules + "\n\n" + Table.of(waiting, "id", "email");
     }
   }
@@ -149,8 +149,8 @@ final class PeopleCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.post("/sign-up/" + part(id) + "/link", Json.object());
-      commands.print(answer, answer.get("link").stringValue());
+      var response = commands.plane.post("/sign-up/" + part(id) + "/link", Json.object());
+      commands.print(response, response.get("link").stringValue());
     }
   }
 
@@ -164,11 +164,11 @@ final class PeopleCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.get("/tenants/" + part(slug) + "/users");
+      var response = commands.plane.get("/tenants/" + part(slug) + "/users");
       commands.print(
-          answer,
+          response,
           Table.of(
-              answer.get("users"),
+              response.get("users"),
               "email",
               "roles",
               "operator",
@@ -217,9 +217,9 @@ final class PeopleCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.delete("/users", account.body());
-      var text = answer.get("existed").asBoolean() ? "%s is deleted" : "there is no account '%s'";
-      commands.print(answer, text.formatted(account.email) + describeRemoval(answer));
+      var response = commands.plane.delete("/users", account.body());
+      var text = response.get("existed").asBoolean() ? "%s is deleted" : "there is no account '%s'";
+      commands.print(response, text.formatted(account.email) + describeRemoval(response));
     }
   }
 
@@ -230,12 +230,12 @@ final class PeopleCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.delete("/users/second-factor", account.body());
+      var response = commands.plane.delete("/users/second-factor", account.body());
       var outcome =
-          answer.get("existed").asBoolean()
+          response.get("existed").asBoolean()
               ? " signs in with the password alone now; its sessions have ended"
               : " has no second factor";
-      commands.print(answer, account.email + outcome);
+      commands.print(response, account.email + outcome);
     }
   }
 }

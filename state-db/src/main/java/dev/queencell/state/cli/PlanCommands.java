@@ -23,10 +23,10 @@ final class PlanCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.get("/plans");
+      var response = commands.plane.get("/plans");
       if (code != null) {
         var plan =
-            answer
+            response
                 .get("plans")
                 .valueStream()
                 .filter(one -> one.get("code").asString().equals(code))
@@ -40,9 +40,9 @@ final class PlanCommands {
         return;
       }
       commands.print(
-          answer,
+          response,
           Table.of(
-              answer.get("plans"),
+              response.get("plans"),
               "code",
               "max_req_per_sec",
               "max_msgs_per_sec",
@@ -85,17 +85,19 @@ final class PlanCommands {
       }
       var body = Json.object().put("like", like).put("cell_class", cellClass);
       commands.putTerms(body, changes);
-      var answer = commands.plane.put("/plans/" + part(code), body);
+      var response = commands.plane.put("/plans/" + part(code), body);
       var changed = Json.mapper().createArrayNode();
-      for (var change : answer.get("changes").properties()) {
+      for (var change : response.get("changes").properties()) {
         var row = changed.addObject().put("term", change.getKey());
         row.set("before", change.getValue().get(0)).set("now", change.getValue().get(1));
       }
       var done =
-          answer.get("created").asBoolean() ? "made" : changed.isEmpty() ? "unchanged" : "changed";
+          response.get("created").asBoolean()
+              ? "made"
+              : changed.isEmpty() ? "unchanged" : "changed";
       var table = changed.isEmpty() ? "" : "\n" + Table.of(changed, "term", "before", "now");
-      var hint = answer.get("created").asBoolean() ? newPlanHint() : "";
-      commands.print(answer, "plan %s %s%s%s".formatted(code, done, table, hint));
+      var hint = response.get("created").asBoolean() ? newPlanHint() : "";
+      commands.print(response, "plan %s %s%s%s".formatted(code, done, table, hint));
     }
 
     private String newPlanHint() {
@@ -114,9 +116,9 @@ final class PlanCommands {
 
     @Override
     public void run() {
-      var answer = commands.plane.delete("/plans/" + part(code), null);
-      var text = answer.get("existed").asBoolean() ? "plan %s deleted" : "there is no plan '%s'";
-      commands.print(answer, text.formatted(code));
+      var response = commands.plane.delete("/plans/" + part(code), null);
+      var text = response.get("existed").asBoolean() ? "plan %s deleted" : "there is no plan '%s'";
+      commands.print(response, text.formatted(code));
     }
   }
 }

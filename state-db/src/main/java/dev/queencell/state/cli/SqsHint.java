@@ -27,8 +27,8 @@ final class SqsHint {
    * Empty for an answer without a key. Scripts search the output for the key, so the push does not
    * repeat it.
    */
-  String firstPush(ControlPlane plane, JsonNode answer) {
-    return !answer.hasNonNull("api_key")
+  String firstPush(ControlPlane plane, JsonNode response) {
+    return !response.hasNonNull("api_key")
         ? ""
         : """
 
@@ -41,8 +41,8 @@ final class SqsHint {
   }
 
   /** Empty for an answer without a pair. */
-  String text(ControlPlane plane, JsonNode answer) {
-    var pair = answer.get("sqs");
+  String text(ControlPlane plane, JsonNode response) {
+    var pair = response.get("sqs");
     return pair == null
         ? ""
         : """

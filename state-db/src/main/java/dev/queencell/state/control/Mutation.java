@@ -43,13 +43,13 @@ public final class Mutation extends Tx {
    * Notes what the caller did; {@code meta} never holds a secret. A change at the console is noted
    * once more, under its person.
    *
-   * @throws HttpProblem 429 for a change at the console, see {@link #requireAuditRoom}
+   * @throws HttpProblem 429 for a change at the console, see {@link #requireAuditCapacity}
    */
   public void audit(Target target, String action, ObjectNode meta) throws SQLException {
     note(actor(), operator, target, action, meta);
     if (consoleUser != null) {
       if (!WITHDRAWALS.contains(action)) {
-        requireAuditRoom(target);
+        requireAuditCapacity(target);
       }
       auditUser(consoleUser, target, "console_" + action, meta);
     }
@@ -101,7 +101,7 @@ public final class Mutation extends Tx {
    * Notes what a person may always do, unless the tenant's people have used up half of their day's
    * rows. So no viewer can use up the admins' rows.
    */
-  public void auditUserIfRoom(UUID userId, Target target, String action) throws SQLException {
+  public void auditUserIfCapacity(UUID userId, Target target, String action) throws SQLException {
     if (actsOfPeople(target) < ACTS_OF_PEOPLE_PER_DAY_MAX / 2) {
       auditUser(userId, target, action, Json.object());
     }
@@ -112,7 +112,7 @@ public final class Mutation extends Tx {
    *
    * @throws HttpProblem 429
    */
-  public void requireAuditRoom(Target target) throws SQLException {
+  public void requireAuditCapacity(Target target) throws SQLException {
     if (actsOfPeople(target) >= ACTS_OF_PEOPLE_PER_DAY_MAX) {
       throw new HttpProblem(
           429,

@@ -72,7 +72,7 @@ public final class Passwords {
    */
   public static Account change(Mutation tx, Account checked, String hash) throws SQLException {
     Accounts.lockUnchanged(tx, checked);
-    tx.auditUserIfRoom(checked.id(), checked.target(), "password_changed");
+    tx.auditUserIfCapacity(checked.id(), checked.target(), "password_changed");
     return replace(tx, checked, hash);
   }
 

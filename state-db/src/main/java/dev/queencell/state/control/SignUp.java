@@ -70,7 +70,7 @@ public final class SignUp {
   /** Notes a request, and answers alike for every address. */
   public static void request(Mutation tx, Links links, String client, String email, String code)
       throws SQLException {
-    var rules = requireRoom(tx);
+    var rules = requireCapacity(tx);
     if (rules.mode().equals("code") && !tx.holds("sign_up/is_code", Sha256.hex(code.strip()))) {
       throw Refusal.forbidden("the invitation code is wrong");
     }
@@ -83,7 +83,7 @@ public final class SignUp {
     var link = use.link();
     // Claims take turns, so that two sign-ups never count the same room.
     use.claim(tx, token);
-    var plan = requireRoom(tx).plan();
+    var plan = requireCapacity(tx).plan();
     var slug = slug(name);
     var wanted = new Clusters.Creation(slug, name, slug, plan, null);
     tx.actAsCell();
@@ -100,7 +100,7 @@ public final class SignUp {
     return new Confirmed(made, admin);
   }
 
-  private static Rules requireRoom(Tx tx) throws SQLException {
+  private static Rules requireCapacity(Tx tx) throws SQLException {
     var rules = rules(tx);
     if (rules.mode().equals("off")) {
       throw Refusal.forbidden("sign-up is closed");

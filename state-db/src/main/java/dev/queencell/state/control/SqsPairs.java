@@ -34,14 +34,14 @@ public final class SqsPairs {
   }
 
   /** Adds the pair as {@code sqs} to an answer that shows the text of a new key. */
-  public ObjectNode withPair(ObjectNode answer, Keys.Issued key) {
+  public ObjectNode withPair(ObjectNode response, Keys.Issued key) {
     if (serviceSecret != null && key.text() != null) {
-      answer
+      response
           .putObject("sqs")
           .put("access_key_id", AccessKeyId.of(key.id()))
           .put("secret_access_key", secret(key.id().toString(), Sha256.hex(key.text())));
     }
-    return answer;
+    return response;
   }
 
   /**

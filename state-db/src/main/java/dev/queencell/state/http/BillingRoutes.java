@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.control.EmailAddress;
@@ -75,7 +75,7 @@ record BillingRoutes(TransactionRunner transactions) {
       csv.append(
           line(COLUMNS.stream().map(name -> row.hasNonNull(name) ? row.get(name).asString() : "")));
     }
-    return Answers.of("csv", csv.toString())
+    return JsonResponses.of("csv", csv.toString())
         .set("next_after", clusters.size() == rows ? clusters.getLast().get("cluster_id") : null);
   }
 
@@ -104,7 +104,7 @@ record BillingRoutes(TransactionRunner transactions) {
             PAGE_ROWS);
     records.forEach(
         row -> row.putPOJO("billing_contacts", transactions.read(tx -> contacts(tx, row))));
-    return Answers.of("records", records);
+    return JsonResponses.of("records", records);
   }
 
   /** The present admins of a row's tenant, or those at its deletion. */

@@ -1,7 +1,7 @@
 package dev.queencell.state.http;
 
 import static dev.queencell.state.control.TransactionRunner.ROWS_MAX;
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
@@ -23,7 +23,8 @@ record CellRoutes(TransactionRunner transactions) {
   void addTo(RoutesConfig routes) {
     routes.post("/api/cp/cells", json(this::register));
     routes.get(
-        "/api/cp/cells", json(_ -> Answers.of("cells", transactions.rows("cells/list", ROWS_MAX))));
+        "/api/cp/cells",
+        json(_ -> JsonResponses.of("cells", transactions.rows("cells/list", ROWS_MAX))));
     routes.post("/api/cp/cells/{slug}/brokers", json(this::join));
     routes.post("/api/cp/clusters/{ref}/move", json(this::move));
     routes.get("/api/cp/clusters/{ref}/move", json(this::lastMove));
@@ -45,7 +46,7 @@ record CellRoutes(TransactionRunner transactions) {
             body.optional("region").label(),
             body.optional("class").choice(CLASSES),
             body.optional("cell_secret").headerSecret());
-    return Answers.made(transactions.write(tx -> Cells.register(tx, wanted)));
+    return JsonResponses.made(transactions.write(tx -> Cells.register(tx, wanted)));
   }
 
   private Object join(Context ctx) {

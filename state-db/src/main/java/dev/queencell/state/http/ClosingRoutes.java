@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
@@ -23,7 +23,7 @@ record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private Object show(Context ctx) {
     var clusterId = console.enterEvenIfSuspended(ctx).clusterId();
     var closing = transactions.read(tx -> Closings.of(tx, Clusters.get(tx, clusterId).tenantId()));
-    return Answers.of("closing", closing.orElse(null));
+    return JsonResponses.of("closing", closing.orElse(null));
   }
 
   /**
@@ -45,7 +45,7 @@ record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private Object reopen(String slug, String by) {
     return transactions.write(
         tx ->
-            Answers.ok()
+            JsonResponses.ok()
                 .put("reopened", Closings.reopen(tx, slug, by))
                 .put("status", Tenants.bySlug(tx, slug).status()));
   }

@@ -1,8 +1,8 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
-import static dev.queencell.state.http.Answers.ok;
-import static dev.queencell.state.http.Answers.tree;
+import static dev.queencell.state.http.JsonResponses.json;
+import static dev.queencell.state.http.JsonResponses.ok;
+import static dev.queencell.state.http.JsonResponses.tree;
 
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.Json;
@@ -88,14 +88,19 @@ record ClusterRoutes(
         Field.query(ctx, "rows").count(TransactionRunner.ROWS_MAX, TransactionRunner.ROWS_MAX);
     var page =
         transactions.list(
-            "clusters/page", Cluster.class, Answers.after(ctx), plan, rows, Answers.search(ctx));
-    return Answers.page("clusters", page, rows, Cluster::slug);
+            "clusters/page",
+            Cluster.class,
+            JsonResponses.after(ctx),
+            plan,
+            rows,
+            JsonResponses.search(ctx));
+    return JsonResponses.page("clusters", page, rows, Cluster::slug);
   }
 
   private Object createCluster(Context ctx) {
     var body = Field.body(ctx);
     var wanted = creation(body, body.required("tenant_slug").slug(), body.required("slug").slug());
-    return Answers.made(transactions.write(tx -> Clusters.create(tx, wanted)));
+    return JsonResponses.made(transactions.write(tx -> Clusters.create(tx, wanted)));
   }
 
   /** Reads the fields with which a cluster is created. */
@@ -115,7 +120,7 @@ record ClusterRoutes(
     var asked = Field.body(ctx).required("clusters");
     var _ = asked.list(ASKED_MAX, "slugs", Field::slug);
     var spelt = asked.value().valueStream().map(JsonNode::stringValue).toList();
-    return Answers.of("clusters", transactions.rows("usage/activity", spelt));
+    return JsonResponses.of("clusters", transactions.rows("usage/activity", spelt));
   }
 
   private Object showCluster(Context ctx) {
@@ -172,7 +177,7 @@ record ClusterRoutes(
   }
 
   static Object members(TransactionRunner transactions, UUID clusterId) {
-    return Answers.of(
+    return JsonResponses.of(
         "members", transactions.rows("members/list", clusterId, TransactionRunner.ROWS_MAX));
   }
 
@@ -192,13 +197,13 @@ record ClusterRoutes(
 
   /** The keys that a cluster has or had, oldest first, without their hashes. */
   static Object keys(TransactionRunner transactions, UUID clusterId) {
-    return Answers.of(
+    return JsonResponses.of(
         "keys", transactions.rows("keys/of_cluster", clusterId, TransactionRunner.ROWS_MAX));
   }
 
   private Object checkKeys(Context ctx) {
     var hashes = Field.body(ctx).required("key_hashes").list(ASKED_MAX, "hashes", Field::keyHash);
-    return Answers.of("results", transactions.rows("keys/check", hashes));
+    return JsonResponses.of("results", transactions.rows("keys/check", hashes));
   }
 
   private Object issueKey(Context ctx) {
@@ -223,8 +228,10 @@ record ClusterRoutes(
 
   private ObjectNode issued(Context ctx, Keys.Issued key) {
     ctx.status(key.existed() ? 200 : 201);
-    var answer = Json.object().put("id", key.id().toString()).put("existed", key.existed());
-    return key.text() == null ? answer : sqsPairs.withPair(answer.put("api_key", key.text()), key);
+    var response = Json.object().put("id", key.id().toString()).put("existed", key.existed());
+    return key.text() == null
+        ? response
+        : sqsPairs.withPair(response.put("api_key", key.text()), key);
   }
 
   private Object revokeKey(Context ctx) {

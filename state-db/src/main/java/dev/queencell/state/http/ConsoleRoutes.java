@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -125,32 +125,32 @@ record ConsoleRoutes(
     var month = YearMonth.now(ZoneOffset.UTC);
     boolean overQuota = cluster.at("/blocks/storage").booleanValue();
     boolean monthly = cluster.at("/blocks/monthly").booleanValue();
-    var answer = cluster.deepCopy().retain("slug", "status");
-    answer.put("role", visit.role());
-    answer
+    var response = cluster.deepCopy().retain("slug", "status");
+    response.put("role", visit.role());
+    response
         .putObject("plan")
         .put("code", cluster.get("plan_code").stringValue())
         .set("monthly_msgs_quota", quota);
     var use = transactions.read(tx -> UseRoutes.Use.of(tx, visit.clusterId()));
-    answer.put("status_reason", use.statusReason());
-    answer.putPOJO(
+    response.put("status_reason", use.statusReason());
+    response.putPOJO(
         "dormant", transactions.read(tx -> Dormancy.warning(tx, use.tenantId())).orElse(null));
-    answer.put("partitions_per_queue", use.partitions()).set("holdings", use.holdings());
-    answer.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
-    answer.putObject("usage").put("month", month.toString()).put("msgs", use.msgs());
-    answer.put("push_block", overQuota ? "storage" : monthly ? "monthly_quota" : null);
-    answer
+    response.put("partitions_per_queue", use.partitions()).set("holdings", use.holdings());
+    response.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
+    response.putObject("usage").put("month", month.toString()).put("msgs", use.msgs());
+    response.put("push_block", overQuota ? "storage" : monthly ? "monthly_quota" : null);
+    response
         .putObject("storage")
         .put("over_quota", overQuota)
         .set("max_retained_bytes", limits.get("max_retained_bytes"));
-    answer.set("limits", limits);
-    answer.set(
+    response.set("limits", limits);
+    response.set(
         "recent_refusals", transactions.read(tx -> Tallies.recentRefusals(tx, visit.clusterId())));
-    var features = answer.putObject("features");
+    var features = response.putObject("features");
     for (var feature : Features.NAMES) {
       features.put(feature, cluster.at("/features/" + feature).asBoolean(false));
     }
-    return answer;
+    return response;
   }
 
   private Object usage(Context ctx) {
@@ -170,11 +170,12 @@ record ConsoleRoutes(
     var name = body.required("name").label();
     var scopes = body.required("scopes").require("some of " + Keys.SCOPES).choices(Keys.SCOPES);
     var wanted = new Keys.Issue(name, null, scopes);
-    return shown(ctx, visit.transactions().write(tx -> issueIfRoom(tx, visit.clusterId(), wanted)));
+    return shown(
+        ctx, visit.transactions().write(tx -> issueIfCapacity(tx, visit.clusterId(), wanted)));
   }
 
   /** Counts after the issue, which holds the cluster's row; the refusal rolls the key back. */
-  private static Keys.Issued issueIfRoom(Mutation tx, UUID clusterId, Keys.Issue wanted)
+  private static Keys.Issued issueIfCapacity(Mutation tx, UUID clusterId, Keys.Issue wanted)
       throws SQLException {
     var issued = Keys.issue(tx, clusterId, wanted);
     if (tx.number("keys/live_count", clusterId) > LIVE_KEYS_MAX) {
@@ -190,7 +191,7 @@ record ConsoleRoutes(
     if (already) {
       throw Refusal.notFound("no such key");
     }
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   private Object rotateKey(Context ctx, Visit visit) {
@@ -212,8 +213,8 @@ record ConsoleRoutes(
 
   private ObjectNode shown(Context ctx, Keys.Issued key) {
     ctx.status(key.existed() ? 200 : 201).header("Cache-Control", "no-store");
-    var answer = Json.object().put("id", key.id().toString()).put("key", key.text());
-    return sqsPairs.withPair(answer, key);
+    var response = Json.object().put("id", key.id().toString()).put("key", key.text());
+    return sqsPairs.withPair(response, key);
   }
 
   /** {@code /api/edge/sessions/verify}: who a session is on a broker's route. */
@@ -256,7 +257,7 @@ record ConsoleRoutes(
                   : Target.in(Clusters.get(tx, clusterId), call);
           if (person != null) {
             if (!person.operator()) {
-              tx.requireAuditRoom(target);
+              tx.requireAuditCapacity(target);
             }
             tx.auditUser(person.id(), target, "broker_called", meta);
           } else if (tx.number("ledger/calls_of_keys", clusterId) < KEY_CALLS_PER_DAY_MAX) {
@@ -269,7 +270,7 @@ record ConsoleRoutes(
                 "rate_limited");
           }
         });
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   /** One of a person's clusters, for a page that is the same in all, at a host that names none. */

@@ -40,7 +40,7 @@ record ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) implem
     if (changesCell || ctx.path().startsWith("/api/cp/operators")) {
       throw Refusal.forbidden("this request needs the admin token, not a session");
     }
-    ctx.attribute(Answers.OPERATOR, person.id());
+    ctx.attribute(JsonResponses.OPERATOR, person.id());
     ctx.header("Cache-Control", "no-store");
   }
 

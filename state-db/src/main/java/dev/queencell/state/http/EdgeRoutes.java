@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.api.plan.Holdings;
 import dev.queencell.api.plan.ScheduledRuns;
@@ -82,9 +82,9 @@ record EdgeRoutes(
   }
 
   private Object clusters(Context ctx) {
-    var after = Answers.after(ctx);
+    var after = JsonResponses.after(ctx);
     var page = transactions.read(tx -> EdgeViews.page(tx, after));
-    return Answers.page(
+    return JsonResponses.page(
         "clusters", page, EdgeViews.PAGE_ROWS_MAX, row -> row.get("slug").asString());
   }
 
@@ -101,7 +101,7 @@ record EdgeRoutes(
   private Object markUsed(Context ctx) {
     var ids = Field.body(ctx).required("key_ids").list(KEYS_USED_MAX, "ids", Field::uuid);
     database.transaction(tx -> tx.change("keys/mark_used", ids));
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   /** Without {@code epoch} it answers at once where the feed stands. */
@@ -117,11 +117,11 @@ record EdgeRoutes(
 
   private Object leave(Context ctx) {
     feed.leave(Field.path(ctx, "id", "id").uuid());
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   private Object directoryPage(Context ctx) {
-    var afterSlug = Answers.after(ctx);
+    var afterSlug = JsonResponses.after(ctx);
     var afterHash = Objects.requireNonNullElse(Field.query(ctx, "after_key").keyHash(), "");
     return withSqsSecrets(transactions.read(tx -> Listings.page(tx, afterSlug, afterHash)));
   }
@@ -161,7 +161,7 @@ record EdgeRoutes(
         samples,
         row -> List.of(row.clusterId(), row.minute(), row.opClass()),
         "rows[%d] repeats the key of another row");
-    return Answers.of(
+    return JsonResponses.of(
         "applied", transactions.write(tx -> Metering.count(tx, batchId, samples, quotas)));
   }
 
@@ -181,7 +181,7 @@ record EdgeRoutes(
     refuseRepeats(reports, Map.Entry::getKey, "clusters[%d] repeats the id of another cluster");
     var seen = reports.stream().collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     take(seen);
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   /** In two transactions, so that none holds the turns of both storage and usage. */
@@ -207,7 +207,7 @@ record EdgeRoutes(
   }
 
   private Object fullestQuotas() {
-    return Answers.of("quotas", transactions.rows("storage/fullest_quotas", QUOTAS_MAX));
+    return JsonResponses.of("quotas", transactions.rows("storage/fullest_quotas", QUOTAS_MAX));
   }
 
   private static Storage.Queue queue(Field queue) {
@@ -217,7 +217,7 @@ record EdgeRoutes(
 
   private Object queues(Context ctx) {
     var id = Field.path(ctx, "id", "id").uuid();
-    return Answers.of("queues", transactions.rows("storage/queues", id, Storage.QUEUES_MAX));
+    return JsonResponses.of("queues", transactions.rows("storage/queues", id, Storage.QUEUES_MAX));
   }
 
   private Object reserve(Context ctx) {
@@ -226,7 +226,7 @@ record EdgeRoutes(
         asks,
         ask -> List.of(ask.clusterId(), ask.bucket()),
         "asks[%d] names the bucket of another ask");
-    return Answers.of("grants", database.transaction(tx -> Reservations.reserve(tx, asks)));
+    return JsonResponses.of("grants", database.transaction(tx -> Reservations.reserve(tx, asks)));
   }
 
   /** Refuses the first row whose key an earlier row has; the complaint takes the row's index. */

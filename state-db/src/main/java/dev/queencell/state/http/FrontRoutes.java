@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.SessionCookie;
@@ -46,7 +46,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     routes.get(Caller.FRONT + "/.well-known/jwks.json", json(ctx -> keySet()));
     routes.get(Caller.FRONT + "/auth/login", ctx -> send(ctx, "text/html", PAGE));
     routes.get(Caller.FRONT + "/auth/login.css", ctx -> send(ctx, "text/css", STYLE));
-    routes.post(Caller.FRONT + "/auth/login", Answers.worded(this::loginOrShowForm));
+    routes.post(Caller.FRONT + "/auth/login", JsonResponses.worded(this::loginOrShowForm));
     routes.post(Caller.FRONT + "/auth/logout", json(this::logout));
     routes.post(Caller.FRONT + "/auth/password", json(this::changePassword));
     routes.get(Caller.FRONT + "/auth/me", json(this::me));
@@ -57,7 +57,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     return sessions
         .tokens()
         .map(SessionTokens::keySet)
-        .orElseGet(() -> Answers.of("keys", List.of()));
+        .orElseGet(() -> JsonResponses.of("keys", List.of()));
   }
 
   private static void send(Context ctx, String type, String text) throws IOException {
@@ -113,7 +113,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
       ctx.res().setStatus(303);
       ctx.res().setHeader("Location", next);
     } else {
-      json(_ -> Answers.ok().put("next", next)).handle(ctx);
+      json(_ -> JsonResponses.ok().put("next", next)).handle(ctx);
     }
   }
 
@@ -121,7 +121,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     var caller = Caller.of(ctx);
     sessions.end(person(caller.token()));
     setCookie(ctx, caller, "", 0);
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   private Object changePassword(Context ctx) throws InterruptedException {
@@ -132,7 +132,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     var wanted = body.required("new_password").anyText();
     var token = sessions.changePassword(caller.client(), person, present, wanted);
     startSession(ctx, token);
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   /** By the cookie only: it tells a page who its session is. */
@@ -143,9 +143,10 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     int rows =
         Field.query(ctx, "operator_clusters")
             .count(TransactionRunner.ROWS_MAX, TransactionRunner.ROWS_MAX);
-    var answer = Answers.of("clusters", sessions.clusters(person, caller.hostCluster(), rows));
-    answer.putObject("user").put("id", person.id().toString()).put("email", account.email());
-    answer
+    var response =
+        JsonResponses.of("clusters", sessions.clusters(person, caller.hostCluster(), rows));
+    response.putObject("user").put("id", person.id().toString()).put("email", account.email());
+    response
         .putObject("tenant")
         .put("id", account.tenantId().toString())
         .put("slug", account.tenantSlug());
@@ -153,7 +154,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
         caller
             .actCluster()
             .map(act -> sessions.act(person, Optional.empty(), Optional.of(act), true));
-    return answer
+    return response
         .put("operator", person.operator())
         .putPOJO("host_cluster", caller.hostCluster().orElse(null))
         .putPOJO("acting_cluster", acting.map(Sessions.Acting::clusterId).orElse(null));

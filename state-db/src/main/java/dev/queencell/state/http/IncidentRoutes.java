@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.TransactionRunner;

@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.broker.CellBroker;
@@ -58,7 +58,7 @@ record LinkRoutes(
   private Asker operator(Context ctx) {
     var reference = Field.path(ctx, "cluster", "cluster").reference();
     var cluster = transactions.read(tx -> Clusters.find(tx, reference));
-    return new Asker(transactions, cluster.id(), ctx.attribute(Answers.OPERATOR), true, true);
+    return new Asker(transactions, cluster.id(), ctx.attribute(JsonResponses.OPERATOR), true, true);
   }
 
   private Asker admin(Context ctx) {
@@ -70,7 +70,7 @@ record LinkRoutes(
 
   private Object invitations(Asker asker) {
     var cluster = transactions.read(tx -> Clusters.get(tx, asker.clusterId()));
-    return Answers.of(
+    return JsonResponses.of(
         "invitations",
         transactions.rows(
             "links/invitations", cluster.tenantId(), cluster.id(), TransactionRunner.ROWS_MAX));
@@ -89,7 +89,7 @@ record LinkRoutes(
   private static Object withdraw(Context ctx, Asker asker) {
     var email = Field.body(ctx).required("email").email();
     asker.transactions().change(tx -> Links.withdraw(tx, asker.clusterId(), email));
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   private Object reset(Context ctx, Asker asker) {
@@ -105,7 +105,7 @@ record LinkRoutes(
     var client = admit(ctx);
     var email = Field.body(ctx).required("email").email();
     transactions.change(tx -> links.forgot(tx, client, email));
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   /** Refuses a sign-up whose cell has a full disk. A broker that does not answer refuses none. */
@@ -138,22 +138,24 @@ record LinkRoutes(
     var name = found.link().signsUp() ? body.required("name").label() : null;
     var hash = authenticate(caller.client(), found, password, body.optional("code").anyText());
     var use = found.withAccountsOf(transactions, password);
-    var answer = Answers.ok();
+    var response = JsonResponses.ok();
     Account account;
     if (use.link().signsUp()) {
       requireDiskSpace();
       var made = transactions.write(tx -> SignUp.confirm(tx, use, token, name, hash));
-      answer.put("cluster", made.tenant().cluster().slug()).put("key", made.tenant().key().text());
+      response
+          .put("cluster", made.tenant().cluster().slug())
+          .put("key", made.tenant().key().text());
       account = made.admin();
     } else {
       account = transactions.write(tx -> use.apply(tx, token, hash));
       if (use.link().invites()) {
-        answer.put(
+        response.put(
             "cluster", transactions.read(tx -> Clusters.get(tx, use.link().clusterId())).slug());
       }
     }
     front.startSession(ctx, sessions.open(caller.client(), account));
-    return answer;
+    return response;
   }
 
   /** Checks what the link asks for; returns the hash of a new password, or null after a sign-in. */

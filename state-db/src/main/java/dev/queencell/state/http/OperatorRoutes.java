@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.state.broker.CellBroker;
@@ -45,7 +45,8 @@ record OperatorRoutes(
     routes.get("/api/cp/processes", json(ctx -> processes.table()));
     routes.get("/api/cp/points", json(ctx -> points.list()));
     routes.get(
-        "/api/cp/points/summaries", json(ctx -> Answers.of("points", points.points(folder(ctx)))));
+        "/api/cp/points/summaries",
+        json(ctx -> JsonResponses.of("points", points.points(folder(ctx)))));
     routes.get(Caller.REPORT_PAGE, this::report);
     for (var path : CellBroker.VIEWS) {
       routes.get(BROKER + path, json(ctx -> broker.get(cell(ctx), BROKER_API + path)));
@@ -67,7 +68,7 @@ record OperatorRoutes(
     var password = body.required("password").require("8 to 72 bytes").anyText();
     var made = FirstOperator.ensure(transactions, email, password, body.optional("cell").slug());
     var account = transactions.read(tx -> Accounts.byId(tx, made.value()));
-    return Answers.warnIfCommon(Answers.of("user_id", made.value()), password)
+    return JsonResponses.warnIfCommon(JsonResponses.of("user_id", made.value()), password)
         .put("created", made.created())
         .put("can_login", account.filter(Account::hasPassword).isPresent());
   }

@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.state.control.Plans;
@@ -27,7 +27,7 @@ record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
 
   private Object list() {
     var plans = transactions.rows("plans/list", TransactionRunner.ROWS_MAX);
-    return Answers.of("plans", plans.stream().map(PlanRoutes::shown).toList());
+    return JsonResponses.of("plans", plans.stream().map(PlanRoutes::shown).toList());
   }
 
   private Object define(Context ctx) {
@@ -50,7 +50,7 @@ record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
 
   private Object delete(Context ctx) {
     var code = Field.path(ctx, "code", "plan code").slug();
-    return Answers.of("existed", transactions.write(tx -> Plans.delete(tx, code)));
+    return JsonResponses.of("existed", transactions.write(tx -> Plans.delete(tx, code)));
   }
 
   /** Adds how many messages a second the plan carries when each is sent by itself. */

@@ -31,7 +31,7 @@ final class Reports {
   static ObjectNode minutes(
       TransactionRunner transactions, Context ctx, UUID clusterId, int hoursDefault) {
     int hours = Field.query(ctx, "hours").count(hoursDefault, HOURS_MAX);
-    return Answers.of(
+    return JsonResponses.of(
             "rows", transactions.rows("usage/minutes_of_cluster", clusterId, hours, MINUTES_MAX))
         .putPOJO(
             "refusals",
@@ -51,14 +51,16 @@ final class Reports {
       sums.remove(isDay ? "op_class" : "day");
       (isDay ? days : classes).add(sums);
     }
-    long answerBytes =
+    long responseBytes =
         classes.stream()
             .filter(row -> READING.contains(row.get("op_class").stringValue()))
             .mapToLong(row -> row.get("bytes_out").longValue())
             .sum();
     var invoice = Json.object().put("msgs", tx.number("usage/month_msgs", clusterId, first));
     invoice.putArray("classes").addAll(classes);
-    return invoice.putPOJO("days", days).setAll(Tallies.ofMonth(tx, clusterId, month, answerBytes));
+    return invoice
+        .putPOJO("days", days)
+        .setAll(Tallies.ofMonth(tx, clusterId, month, responseBytes));
   }
 
   /**
@@ -71,7 +73,7 @@ final class Reports {
     int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, AUDIT_ROWS_MAX);
     var found = transactions.rows("ledger/trail", tenantId, clusterId, before, rows + 1);
     boolean more = found.size() > rows;
-    return Answers.of("operations", more ? found.subList(0, rows) : found)
+    return JsonResponses.of("operations", more ? found.subList(0, rows) : found)
         .set("next_before", more ? found.get(rows - 1).get("id") : null);
   }
 

@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Account;
@@ -57,7 +57,7 @@ record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRo
         ctx,
         transactions.write(
             tx -> SecondFactors.confirm(tx, account, code, recoveryCodes, sessions.now())));
-    return Answers.of("recovery_codes", recoveryCodes);
+    return JsonResponses.of("recovery_codes", recoveryCodes);
   }
 
   private Object remove(Context ctx) throws InterruptedException {
@@ -68,16 +68,16 @@ record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRo
       var changed =
           transactions.write(
               tx -> {
-                tx.auditUserIfRoom(account.id(), account.target(), "second_factor_removed");
+                tx.auditUserIfCapacity(account.id(), account.target(), "second_factor_removed");
                 return SecondFactors.remove(tx, account);
               });
       renewSession(ctx, changed);
     }
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   private Object reset(Context ctx) {
-    if (ctx.attribute(Answers.OPERATOR) != null) {
+    if (ctx.attribute(JsonResponses.OPERATOR) != null) {
       throw Refusal.forbidden("this request needs the admin token, not a session");
     }
     var body = Field.body(ctx);
@@ -91,7 +91,7 @@ record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRo
             SecondFactors.remove(tx, account);
             tx.audit(account.target(), "second_factor_reset", Json.object());
           }
-          return Answers.of("existed", account.hasSecondFactor());
+          return JsonResponses.of("existed", account.hasSecondFactor());
         });
   }
 

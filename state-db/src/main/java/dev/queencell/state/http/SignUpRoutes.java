@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Accounts;
@@ -39,7 +39,7 @@ record SignUpRoutes(
   }
 
   private Object offer() {
-    var rules = Answers.tree(transactions.read(SignUp::rules));
+    var rules = JsonResponses.tree(transactions.read(SignUp::rules));
     var plan = transactions.read(tx -> tx.one("sign_up/plan", ObjectNode.class)).orElse(null);
     return rules
         .retain("mode", "contact", "terms", "service_name")
@@ -54,11 +54,11 @@ record SignUpRoutes(
     var code = body.optional("code").or("").anyText();
     linkRoutes.requireDiskSpace();
     transactions.change(tx -> SignUp.request(tx, links, client, email, code));
-    return Answers.ok();
+    return JsonResponses.ok();
   }
 
   private ObjectNode rules() {
-    return Answers.tree(transactions.read(SignUp::rules))
+    return JsonResponses.tree(transactions.read(SignUp::rules))
         .put("public_url", links.address())
         .put("default_operator_enabled", transactions.read(FirstOperator::isDefaultEnabled))
         .putPOJO("waiting", transactions.rows("sign_up/waiting", TransactionRunner.ROWS_MAX));
@@ -91,7 +91,7 @@ record SignUpRoutes(
             throw Refusal.notFound("no such request, or sign-up is closed");
           }
           tx.audit(Target.inCell(id.toString()), "sign_up_link_issued", Json.object());
-          return Answers.of("link", links.showToOperator(tx, id));
+          return JsonResponses.of("link", links.showToOperator(tx, id));
         });
   }
 
@@ -103,7 +103,7 @@ record SignUpRoutes(
           var account = Accounts.named(tx, email, tenant);
           var removal =
               account.isPresent() ? Leaving.deleteAccount(tx, account.get()) : AdminRemoval.NONE;
-          return Answers.tree(removal).put("existed", account.isPresent());
+          return JsonResponses.tree(removal).put("existed", account.isPresent());
         });
   }
 
@@ -120,10 +120,10 @@ record SignUpRoutes(
       transactions
           .atConsole(person.id())
           .change(tx -> Leaving.deleteAccount(tx, Accounts.lock(tx, person.id())));
-      return Answers.ok();
+      return JsonResponses.ok();
     }
     var closing =
         transactions.write(tx -> Leaving.close(tx, tenant, person.id(), person.account().email()));
-    return Answers.ok().putPOJO("closing", closing);
+    return JsonResponses.ok().putPOJO("closing", closing);
   }
 }

@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.TransactionRunner;
@@ -56,7 +56,7 @@ record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
   }
 
   private Object page(Context ctx) throws InterruptedException {
-    var search = Answers.search(ctx);
+    var search = JsonResponses.search(ctx);
     var ofAddress = Reports.tenantsOfAddress(transactions, search);
     var order = order(ctx);
     boolean troubled = "true".equals(Field.query(ctx, "troubled").choice(List.of("true", "false")));
@@ -90,7 +90,7 @@ record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
     long total = found.isEmpty() ? 0 : found.getFirst().get("total").longValue();
     found.forEach(row -> row.remove("total"));
     var oldest = samples.stream().map(Sample::at).min(Comparator.naturalOrder());
-    return Answers.of("standings", found)
+    return JsonResponses.of("standings", found)
         .put("total", total)
         .put("next_offset", offset + rows < total ? Long.valueOf(offset + rows) : null)
         .put("sampled_at", oldest.map(Instant::toString).orElse(null))

@@ -72,12 +72,12 @@ public final class StateApi {
         STOP_TIMEOUT_MS,
         routes -> {
           routes.get("/healthz", ctx -> health(ctx, database, identity));
-          routes.get("/live", Answers.json(ctx -> Json.object().put("status", "live")));
-          routes.get("/ready", Answers.json(ctx -> ready(database)));
+          routes.get("/live", JsonResponses.json(ctx -> Json.object().put("status", "live")));
+          routes.get("/ready", JsonResponses.json(ctx -> ready(database)));
           routes.exception(NotFoundResponse.class, (_, ctx) -> HttpServer.write(noRoute(ctx), ctx));
           routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
           routes.before("/api/edge/*", edgeToken);
-          routes.beforeMatched(Answers.worded(new DestructiveCalls()));
+          routes.beforeMatched(JsonResponses.worded(new DestructiveCalls()));
           new TenantRoutes(transactions, parts.sqsPairs()).addTo(routes);
           new CellRoutes(transactions).addTo(routes);
           new ClusterRoutes(transactions, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
@@ -116,20 +116,20 @@ public final class StateApi {
   private static void health(Context ctx, Database database, BuildIdentity identity)
       throws IOException {
     int status = 200;
-    var answer =
+    var response =
         Json.object()
             .put("status", "ok")
             .put("version", identity.version())
             .put("commit", identity.commit());
     try {
-      answer.set("mail", database.transaction(MailHealth::read).counts());
+      response.set("mail", database.transaction(MailHealth::read).counts());
       database.requireWritable();
     } catch (HttpProblem problem) {
       status = problem.status();
-      answer = Json.readObject(problem.body());
+      response = Json.readObject(problem.body());
     }
-    database.primary().addTo(answer);
-    HttpServer.json(ctx, status, Json.mapper().writeValueAsBytes(answer));
+    database.primary().addTo(response);
+    HttpServer.json(ctx, status, Json.mapper().writeValueAsBytes(response));
   }
 
   private static HttpProblem noRoute(Context ctx) {

@@ -1,8 +1,8 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
-import static dev.queencell.state.http.Answers.ok;
-import static dev.queencell.state.http.Answers.tree;
+import static dev.queencell.state.http.JsonResponses.json;
+import static dev.queencell.state.http.JsonResponses.ok;
+import static dev.queencell.state.http.JsonResponses.tree;
 
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.BootstrapBatch;
@@ -72,7 +72,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
         transactions.write(
             tx -> {
               var done = Provisioning.bootstrap(tx, cluster, email, hash, keyName);
-              boolean bySession = ctx.attribute(Answers.OPERATOR) != null;
+              boolean bySession = ctx.attribute(JsonResponses.OPERATOR) != null;
               if (bySession && done.user().isOperator() && done.user().passwordSet()) {
                 throw Refusal.forbidden(
                     "setting an operator's password needs the admin token, not a session");
@@ -80,7 +80,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
               return done;
             });
     return sqsPairs
-        .withPair(Answers.warnIfCommon(answer(made), password), made.key())
+        .withPair(JsonResponses.warnIfCommon(response(made), password), made.key())
         .put("api_key", made.key().text())
         .put("password_set", made.user().passwordSet())
         .put("can_login", made.user().canLogin());
@@ -94,7 +94,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
             body.optional("plan").label(),
             body.required("cell").reference(),
             keyName(body));
-    return Answers.of("tenants", transactions.write(batch::run));
+    return JsonResponses.of("tenants", transactions.write(batch::run));
   }
 
   private Object provision(Context ctx) {
@@ -111,7 +111,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     var cluster = creation(body, tenantSlug);
     var overrides = LimitOverrides.check(body.optional("overrides"));
     var made = transactions.write(tx -> Provisioning.provision(tx, cluster, user, key, overrides));
-    return answer(made).set("overrides", made.cluster().overrides());
+    return response(made).set("overrides", made.cluster().overrides());
   }
 
   private static Clusters.Creation creation(Field body, String tenantSlug) {
@@ -124,7 +124,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
   }
 
   /** The fields that bootstrap and provision both answer. */
-  private static ObjectNode answer(Provisioning.Provisioned made) {
+  private static ObjectNode response(Provisioning.Provisioned made) {
     var cluster = made.cluster();
     return Json.object()
         .put("tenant_id", cluster.tenantId().toString())
@@ -140,23 +140,23 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     int rows =
         Field.query(ctx, "rows").count(TransactionRunner.ROWS_MAX, TransactionRunner.ROWS_MAX);
     long idleDays = StandingRoutes.whole(Field.query(ctx, "idle_days"));
-    var search = Answers.search(ctx);
+    var search = JsonResponses.search(ctx);
     var page =
         transactions.rows(
             "tenants/page",
-            Answers.after(ctx),
+            JsonResponses.after(ctx),
             rows,
             search,
             idleDays,
             Reports.tenantsOfAddress(transactions, search));
-    return Answers.page("tenants", page, rows, row -> row.get("slug").stringValue());
+    return JsonResponses.page("tenants", page, rows, row -> row.get("slug").stringValue());
   }
 
   private Object createTenant(Context ctx) {
     var body = Field.body(ctx);
     var slug = body.required("slug").slug();
     var name = body.optional("name").label();
-    return Answers.made(transactions.write(tx -> Tenants.create(tx, slug, name)));
+    return JsonResponses.made(transactions.write(tx -> Tenants.create(tx, slug, name)));
   }
 
   private Object showTenant(Context ctx) {
@@ -181,30 +181,30 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
   private Object usage(Context ctx) {
     var tenant = transactions.read(tx -> Tenants.bySlug(tx, slug(ctx)));
     var month = Field.query(ctx, "month").or(YearMonth.now(ZoneOffset.UTC).toString()).month();
-    var answer = Json.object().put("tenant", tenant.slug()).put("month", month.toString());
-    var list = answer.putArray("clusters");
+    var response = Json.object().put("tenant", tenant.slug()).put("month", month.toString());
+    var list = response.putArray("clusters");
     for (var cluster : clusters(tenant)) {
       var used = transactions.read(tx -> Reports.month(tx, cluster.id(), month));
       list.add(used.setAll(tree(cluster).retain("id", "slug", "plan_code")));
     }
-    return answer;
+    return response;
   }
 
   private Object audit(Context ctx) {
     int rows = Field.query(ctx, "rows").count(AUDIT_ROWS_DEFAULT, TransactionRunner.ROWS_MAX);
-    return Answers.of(
+    return JsonResponses.of(
         "operations", transactions.rows("ledger/operations_of_tenant", slug(ctx), rows));
   }
 
   private Object deleteTenant(Context ctx) {
     boolean force = "true".equals(Field.query(ctx, "force").choice(List.of("true", "false")));
     var gone = transactions.write(tx -> Deletion.delete(tx, slug(ctx), force));
-    return Answers.of("clusters", gone.orElse(List.of())).put("existed", gone.isPresent());
+    return JsonResponses.of("clusters", gone.orElse(List.of())).put("existed", gone.isPresent());
   }
 
   private Object listUsers(Context ctx) {
     var tenant = transactions.read(tx -> Tenants.bySlug(tx, slug(ctx)));
-    return Answers.of(
+    return JsonResponses.of(
         "users",
         transactions.rows("members/of_tenant", tenant.tenantId(), TransactionRunner.ROWS_MAX));
   }
@@ -216,17 +216,17 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     var password = body.optional("password").anyText();
     var hash = Users.hash(password);
     var id = transactions.write(tx -> Users.create(tx, tenantSlug, email, hash));
-    return Answers.warnIfCommon(Answers.of("user_id", id), password);
+    return JsonResponses.warnIfCommon(JsonResponses.of("user_id", id), password);
   }
 
   private Object setPassword(Context ctx) {
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var password = body.required("password").anyText();
-    boolean bySession = ctx.attribute(Answers.OPERATOR) != null;
+    boolean bySession = ctx.attribute(JsonResponses.OPERATOR) != null;
     var tenant = body.optional("tenant_slug").slug();
     boolean changed = Passwords.set(transactions, email, tenant, password, bySession);
-    return Answers.warnIfCommon(ok().put("changed", changed), password);
+    return JsonResponses.warnIfCommon(ok().put("changed", changed), password);
   }
 
   private Object setOperator(Context ctx) {
@@ -241,12 +241,12 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
               FirstOperator.disableIfRetired(tx, email);
               return outcome;
             });
-    return enabled ? ok() : ok().setAll(Answers.tree(removal));
+    return enabled ? ok() : ok().setAll(JsonResponses.tree(removal));
   }
 
   /** The oldest events that somebody outside should act on and has not ticked off. */
   private Object outbox() {
-    return Answers.of("messages", transactions.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
+    return JsonResponses.of("messages", transactions.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
   }
 
   private Object consumeMessage(Context ctx) {

@@ -1,6 +1,6 @@
 package dev.queencell.state.http;
 
-import static dev.queencell.state.http.Answers.json;
+import static dev.queencell.state.http.JsonResponses.json;
 
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -102,21 +102,21 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
     var use = Use.of(tx, id);
     var month = YearMonth.now(ZoneOffset.UTC);
     var tallies = Tallies.ofMonth(tx, id, month, 0);
-    var answer =
+    var response =
         Json.object()
             .put("cluster", cluster.get("slug").stringValue())
             .put("plan", cluster.get("plan_code").stringValue())
             .put("status", cluster.get("status").stringValue())
             .put("status_reason", use.statusReason());
-    answer.putPOJO("dormant", Dormancy.warning(tx, use.tenantId()).orElse(null));
-    answer.put(
+    response.putPOJO("dormant", Dormancy.warning(tx, use.tenantId()).orElse(null));
+    response.put(
         "deletion_at",
         Closings.of(tx, use.tenantId()).map(Closings.Closing::deletionAt).orElse(null));
-    answer.set("limits", cluster.get("limits")).set("blocks", cluster.get("blocks"));
-    var features = answer.putObject("features");
+    response.set("limits", cluster.get("limits")).set("blocks", cluster.get("blocks"));
+    var features = response.putObject("features");
     Features.NAMES.forEach(
         name -> features.put(name, cluster.at("/features/" + name).asBoolean(false)));
-    answer
+    response
         .putObject("usage")
         .put("month", month.toString())
         .put("msgs", use.msgs())
@@ -124,14 +124,14 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
         .put("queues", use.queues())
         .put("partitions_per_queue", use.partitions())
         .set("stored_byte_hours", tallies.get("stored_byte_hours"));
-    answer.putPOJO("incidents", Incidents.of(tx, id).incidents());
-    answer.put("contact", SignUp.rules(tx).contact());
-    answer.set("holdings", use.holdings());
-    answer
+    response.putPOJO("incidents", Incidents.of(tx, id).incidents());
+    response.put("contact", SignUp.rules(tx).contact());
+    response.set("holdings", use.holdings());
+    response
         .putObject("refusals")
         .set("recent", Tallies.recentRefusals(tx, id))
         .set("month", tallies.get("refusals_by_limit"));
-    return answer.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
+    return response.set("warnings", use.warnings(cluster.get("limits"), warnPercent));
   }
 
   private static HttpProblem unauthorized() {

@@ -31,7 +31,7 @@ final class MoveCalls implements AutoCloseable {
 
   private static final Duration SPOOL_WAIT = Duration.ofSeconds(5);
   private static final long SPOOL_POLL_MS = 100;
-  private static final int ANSWER_BYTES_MAX = 16 * 1024 * 1024;
+  private static final int RESPONSE_BYTES_MAX = 16 * 1024 * 1024;
 
   private final Cells.Cell cell;
   private final UUID tenant;
@@ -165,24 +165,26 @@ final class MoveCalls implements AutoCloseable {
 
   private InputStream send(HttpRequest.Builder builder) throws IOException {
     var request = builder.build();
-    HttpResponse<InputStream> answer;
+    HttpResponse<InputStream> response;
     try {
-      answer = http.stream(request);
+      response = http.stream(request);
     } catch (IOException e) {
       throw failure(
           "no response from %s%s (%s)"
               .formatted(request.uri().getAuthority(), request.uri().getPath(), e));
     }
-    if (answer.statusCode() != 200) {
+    if (response.statusCode() != 200) {
       throw failure(
-          json(answer.body()).path("error").asString("it responded with " + answer.statusCode()));
+          json(response.body())
+              .path("error")
+              .asString("it responded with " + response.statusCode()));
     }
-    return answer.body();
+    return response.body();
   }
 
   private static ObjectNode json(InputStream body) throws IOException {
     try (body) {
-      return Json.readObjectOrEmpty(body.readNBytes(ANSWER_BYTES_MAX));
+      return Json.readObjectOrEmpty(body.readNBytes(RESPONSE_BYTES_MAX));
     }
   }
 

@@ -71,7 +71,7 @@ public final class SecondFactors {
         "second_factors/confirm",
         recoveryCodes.stream().map(SecondFactors::hash).toList(),
         checked.id());
-    tx.auditUserIfRoom(checked.id(), checked.target(), "second_factor_added");
+    tx.auditUserIfCapacity(checked.id(), checked.target(), "second_factor_added");
     Accounts.notifyOwner(tx, checked, "second_factor_added");
     return Passwords.endSessions(tx, checked);
   }
@@ -87,7 +87,7 @@ public final class SecondFactors {
   /** Uses up a time-based code or a recovery code; false for a wrong or used code. */
   static boolean use(Mutation tx, Account account, String code, Instant now) throws SQLException {
     if (tx.change("second_factors/use_recovery_code", account.id(), hash(code)) > 0) {
-      tx.auditUserIfRoom(account.id(), account.target(), "recovery_code_used");
+      tx.auditUserIfCapacity(account.id(), account.target(), "recovery_code_used");
       return true;
     }
     var secret = tx.one("second_factors/secret", String.class, account.id(), true);

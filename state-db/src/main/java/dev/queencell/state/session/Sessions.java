@@ -214,7 +214,7 @@ public final class Sessions {
         tx -> {
           if (tx.change("sessions/revoke", jti, claims.expiresAt().toString()) > 0) {
             var session = Target.inTenant(person.account().tenantId(), jti);
-            tx.auditUserIfRoom(person.id(), session, "session_ended");
+            tx.auditUserIfCapacity(person.id(), session, "session_ended");
             tx.sessionEnded(claims.sessionId());
           }
         });

@@ -68,9 +68,9 @@ public final class Tallies {
   /**
    * The tallies of a calendar month (UTC), as fields of an invoice.
    *
-   * @param answerBytes of the month's deliveries and reads
+   * @param responseBytes of the month's deliveries and reads
    */
-  public static ObjectNode ofMonth(Tx tx, UUID clusterId, YearMonth month, long answerBytes)
+  public static ObjectNode ofMonth(Tx tx, UUID clusterId, YearMonth month, long responseBytes)
       throws SQLException {
     var first = month.atDay(1).toString();
     var byLimit = Json.object();
@@ -86,7 +86,7 @@ public final class Tallies {
     }
     var days = tx.list("tallies/storage_of_month", StorageDay.class, clusterId, first);
     var fields =
-        Json.object().put("bytes_read", answerBytes + scannedBytes).put("refusals", refusals);
+        Json.object().put("bytes_read", responseBytes + scannedBytes).put("refusals", refusals);
     fields.set("refusals_by_limit", byLimit);
     return fields
         .put("stored_byte_hours", days.stream().mapToLong(StorageDay::byteHours).sum())

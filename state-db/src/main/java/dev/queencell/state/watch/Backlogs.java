@@ -31,7 +31,7 @@ public final class Backlogs {
   /** A cell's sums; a namespace that is not listed has no backlog and no dead letter. */
   public record Sample(String cell, Instant at, List<Sum> sums) {}
 
-  private record Answer(List<Sum> tenants) {}
+  private record Response(List<Sum> tenants) {}
 
   private record Call(Thread thread, Instant began) {}
 
@@ -64,7 +64,7 @@ public final class Backlogs {
 
   private void sample(String cell) {
     try {
-      var sums = Json.mapper().readValue(broker.backlogs(cell), Answer.class).tenants;
+      var sums = Json.mapper().readValue(broker.backlogs(cell), Response.class).tenants;
       samples.put(cell, new Sample(cell, clock.instant(), sums));
     } catch (HttpProblem | JacksonException e) {
       samples.remove(cell);

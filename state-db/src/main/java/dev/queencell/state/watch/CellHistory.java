@@ -62,11 +62,12 @@ public final class CellHistory {
 
   /** The samples that are newer than an instant, oldest first. */
   public synchronized ObjectNode after(long epochMs) {
-    var answer = Json.object().put("cell", sources.cell()).put("interval_ms", sources.intervalMs());
-    answer
+    var response =
+        Json.object().put("cell", sources.cell()).put("interval_ms", sources.intervalMs());
+    response
         .putArray("samples")
         .addAll(samples.stream().filter(one -> one.get("at_ms").asLong() > epochMs).toList());
-    return answer;
+    return response;
   }
 
   /** Takes one sample. */

@@ -76,8 +76,8 @@ public final class CellProcesses {
   }
 
   private ObjectNode read() throws InterruptedException {
-    var answer = Json.object().put("cell", sources.cell());
-    var rows = answer.putArray("processes");
+    var response = Json.object().put("cell", sources.cell());
+    var rows = response.putArray("processes");
     var units = new Units(home, sources.cgroup());
     for (var process : health().entrySet()) {
       var run = units.read(process.getKey());
@@ -92,7 +92,7 @@ public final class CellProcesses {
       handle.ifPresent(one -> measure(process.getKey(), one, row));
     }
     var disk = Optional.ofNullable(home).map(Path::toFile).filter(File::exists);
-    return answer
+    return response
         .put("disk_free_bytes", disk.map(File::getUsableSpace).orElse(null))
         .put("disk_bytes", disk.map(File::getTotalSpace).orElse(null));
   }
@@ -118,7 +118,8 @@ public final class CellProcesses {
                 transactions.read(tx -> Cells.resolve(tx, sources.cell())).baseUrl() + "/health");
         health.put("broker", of(broker));
         broker
-            .map(answer -> Json.readObjectOrEmpty(answer.body()).path("database").asString(null))
+            .map(
+                response -> Json.readObjectOrEmpty(response.body()).path("database").asString(null))
             .ifPresent(word -> health.put("pg", new Health(word.equals("connected"), word)));
       }
     } catch (HttpProblem e) {
@@ -138,12 +139,12 @@ public final class CellProcesses {
     }
   }
 
-  private static Health of(Optional<HttpResponse<byte[]>> answer) {
-    if (answer.isEmpty()) {
+  private static Health of(Optional<HttpResponse<byte[]>> response) {
+    if (response.isEmpty()) {
       return new Health(false, "no answer");
     }
-    int status = answer.get().statusCode();
-    var role = Json.readObjectOrEmpty(answer.get().body()).path("role").asString(null);
+    int status = response.get().statusCode();
+    var role = Json.readObjectOrEmpty(response.get().body()).path("role").asString(null);
     return status == 200 ? new Health(true, role) : new Health(false, "answers " + status);
   }
 

@@ -108,11 +108,11 @@ class CellCrashIT {
           producers.execute(
               () -> {
                 while (goesOn.get() && failures.isEmpty()) {
-                  var answer = call.apply("push", push);
-                  if (answer.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
+                  var response = call.apply("push", push);
+                  if (response.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
                     stored.incrementAndGet();
                   } else {
-                    failures.add(answer);
+                    failures.add(response);
                   }
                 }
               });

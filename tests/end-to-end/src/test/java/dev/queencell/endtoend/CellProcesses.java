@@ -219,11 +219,11 @@ final class CellProcesses implements AutoCloseable {
             .method(method, HttpRequest.BodyPublishers.ofString(body))
             .build();
     try {
-      var answer = http.send(request, HttpResponse.BodyHandlers.ofString());
-      if (answer.statusCode() / 100 != 2) {
-        throw new IllegalStateException("%s %s: %s".formatted(method, path, answer.body()));
+      var response = http.send(request, HttpResponse.BodyHandlers.ofString());
+      if (response.statusCode() / 100 != 2) {
+        throw new IllegalStateException("%s %s: %s".formatted(method, path, response.body()));
       }
-      return JsonMapper.shared().readTree(answer.body());
+      return JsonMapper.shared().readTree(response.body());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -290,8 +290,8 @@ final class CellProcesses implements AutoCloseable {
     var request = HttpRequest.newBuilder(URI.create(brokerUrl() + "/metrics")).build();
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
         .thenApply(
-            answer ->
-                JsonMapper.shared().readTree(answer.body()).at("/messages/total").longValue(0))
+            response ->
+                JsonMapper.shared().readTree(response.body()).at("/messages/total").longValue(0))
         .exceptionally(_ -> 0L)
         .join();
   }

@@ -121,9 +121,9 @@ final class ConsoleCell implements AutoCloseable {
 
   private String signIn(String email) {
     var body = Json.object().put("email", email).put("password", PASSWORD).toString();
-    var answer = send(request("/auth/login").POST(HttpRequest.BodyPublishers.ofString(body)));
-    assertEquals(200, answer.statusCode(), answer.body());
-    return answer.headers().firstValue("Set-Cookie").orElseThrow().split("[=;]", -1)[1];
+    var response = send(request("/auth/login").POST(HttpRequest.BodyPublishers.ofString(body)));
+    assertEquals(200, response.statusCode(), response.body());
+    return response.headers().firstValue("Set-Cookie").orElseThrow().split("[=;]", -1)[1];
   }
 
   HttpRequest.Builder request(String path) {

@@ -92,8 +92,8 @@ record ConsoleCluster(ConsoleCell cell, String slug) {
     return Map.of("queue", queue, "partition", partition, "payload", payload);
   }
 
-  private static JsonNode succeeded(HttpResponse<String> answer) {
-    assertEquals(2, answer.statusCode() / 100, () -> answer + ": " + answer.body());
-    return Json.mapper().readTree(answer.body());
+  private static JsonNode succeeded(HttpResponse<String> response) {
+    assertEquals(2, response.statusCode() / 100, () -> response + ": " + response.body());
+    return Json.mapper().readTree(response.body());
   }
 }

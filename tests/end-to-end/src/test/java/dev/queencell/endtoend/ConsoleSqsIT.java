@@ -87,7 +87,7 @@ class ConsoleSqsIT extends ConsoleFixture {
   }
 
   private void refuses(HttpRequest.Builder call, String error) {
-    var answer = cell.send(call);
-    assertTrue(answer.statusCode() / 100 == 4 && answer.body().contains(error), answer::body);
+    var response = cell.send(call);
+    assertTrue(response.statusCode() / 100 == 4 && response.body().contains(error), response::body);
   }
 }

@@ -133,9 +133,9 @@ class MoveIT {
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + PORTS.get(broker) + path))
             .method(method, BodyPublishers.ofByteArray(body));
     try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      var answer = http.sendAsync(request.build(), BodyHandlers.ofByteArray()).join();
-      assertEquals(200, answer.statusCode(), () -> new String(answer.body(), UTF_8));
-      return answer.body();
+      var response = http.sendAsync(request.build(), BodyHandlers.ofByteArray()).join();
+      assertEquals(200, response.statusCode(), () -> new String(response.body(), UTF_8));
+      return response.body();
     }
   }
 
@@ -167,8 +167,8 @@ class MoveIT {
             .deepCopy()
             .retain("transactionId", "partitionId", "leaseId")
             .put("status", status);
-    var answer = tenant.post("/api/v1/ack", body.toString());
-    assertTrue(answer.findValue("success").asBoolean(), answer::toString);
+    var response = tenant.post("/api/v1/ack", body.toString());
+    assertTrue(response.findValue("success").asBoolean(), response::toString);
   }
 
   /** The load has a fixed rate, and each move must end within the proxy's timeout. */

@@ -185,8 +185,8 @@ final class ParkedRun {
         came.length(), missing, twice, parked());
   }
 
-  private void take(String answer) {
-    var number = NUMBER.matcher(answer);
+  private void take(String response) {
+    var number = NUMBER.matcher(response);
     while (number.find()) {
       came.incrementAndGet(Integer.parseInt(number.group(1)));
       messages.incrementAndGet();

@@ -27,7 +27,7 @@ final class ParkingLink implements AutoCloseable {
   private static final String PROTOCOL = "queencell-link-1";
   private static final byte REQUEST = 1;
   private static final byte MORE = 3;
-  private static final byte ANSWER = 4;
+  private static final byte RESPONSE = 4;
   private static final byte PIECE = 5;
   private static final byte ELSEWHERE = 6;
   private static final byte ALIVE = 8;
@@ -161,7 +161,7 @@ final class ParkingLink implements AutoCloseable {
 
   private void take(byte kind, int number, byte[] content) throws IOException {
     switch (kind) {
-      case ANSWER -> {
+      case RESPONSE -> {
         int status = ByteBuffer.wrap(content).getShort();
         if (status == NO_CONTENT) {
           empty.increment();

@@ -62,9 +62,9 @@ record ProxiedTenant(String proxyUrl, String slug, String key) {
             .header("Content-Type", "application/json")
             .method(method, HttpRequest.BodyPublishers.ofString(json(body)));
     try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      var answer = http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
-      assertEquals(2, answer.statusCode() / 100, path + ": " + answer.body());
-      return JsonMapper.shared().readTree(answer.body());
+      var response = http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
+      assertEquals(2, response.statusCode() / 100, path + ": " + response.body());
+      return JsonMapper.shared().readTree(response.body());
     }
   }
 }

@@ -199,9 +199,9 @@ final class SkippingCell implements AutoCloseable {
       request.header("content-type", "application/json");
       request.POST(BodyPublishers.ofString(body.toString()));
     }
-    var answer = http.sendAsync(request.build(), BodyHandlers.ofString()).join();
-    assertEquals(2, answer.statusCode() / 100, answer::body);
-    return Json.mapper().readTree(answer.body());
+    var response = http.sendAsync(request.build(), BodyHandlers.ofString()).join();
+    assertEquals(2, response.statusCode() / 100, response::body);
+    return Json.mapper().readTree(response.body());
   }
 
   @Override

@@ -95,21 +95,21 @@ class DurableServerIT {
     try (var open = connect()) {
       open.setNetworkTimeout(Runnable::run, 0);
       server.pause();
-      var answered = new java.util.concurrent.CompletableFuture<String>();
+      var responded = new java.util.concurrent.CompletableFuture<String>();
       Thread.ofVirtual()
           .start(
               () -> {
                 try {
-                  answered.complete(text(open, "SELECT 7"));
+                  responded.complete(text(open, "SELECT 7"));
                 } catch (SQLException e) {
-                  answered.completeExceptionally(e);
+                  responded.completeExceptionally(e);
                 }
               });
       assertThrows(
           java.util.concurrent.TimeoutException.class,
-          () -> answered.get(300, java.util.concurrent.TimeUnit.MILLISECONDS));
+          () -> responded.get(300, java.util.concurrent.TimeUnit.MILLISECONDS));
       server.resume();
-      assertEquals("7", answered.get(30, java.util.concurrent.TimeUnit.SECONDS));
+      assertEquals("7", responded.get(30, java.util.concurrent.TimeUnit.SECONDS));
     }
     assertTrue(server.isRunning());
   }

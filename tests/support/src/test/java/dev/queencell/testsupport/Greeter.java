@@ -17,13 +17,13 @@ final class Greeter {
       System.err.println("GREETING is not set");
       System.exit(1);
     }
-    var answer = greeting.getBytes(StandardCharsets.UTF_8);
+    var response = greeting.getBytes(StandardCharsets.UTF_8);
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         exchange -> {
-          exchange.sendResponseHeaders(200, answer.length);
-          exchange.getResponseBody().write(answer);
+          exchange.sendResponseHeaders(200, response.length);
+          exchange.getResponseBody().write(response);
           exchange.close();
         });
     server.start();

@@ -2,8 +2,8 @@ package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PartitionId;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.inbox.PartitionNames;
@@ -32,8 +32,8 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
   }
 
   @Override
-  public WorkKind kind() {
-    return WorkKind.ACK;
+  public CommandKind kind() {
+    return CommandKind.ACK;
   }
 
   @Override

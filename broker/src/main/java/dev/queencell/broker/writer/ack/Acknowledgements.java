@@ -32,7 +32,7 @@ public record Acknowledgements(
     QueueMinutes history,
     RecentErrors errors,
     DeadLetterFiling deadLetters,
-    TenantShares answers) {
+    TenantShares responses) {
   /** Decides, and changes nothing that a client could see. */
   public Step prepare(AckBatch batch, WriterCommand<?> waiter) {
     var partition = directory.find(waiter.tenant, batch.partitionId);
@@ -47,7 +47,7 @@ public record Acknowledgements(
       batch.cursor = cursor;
       batch.acks =
           cursor instanceof MessageCursor messages
-              ? new MessageAcks(messages, batch, commit, reader, answers, errors, deadLetters)
+              ? new MessageAcks(messages, batch, commit, reader, responses, errors, deadLetters)
               : new SpanAcks(
                   (SpanCursor) cursor, batch, leases, ended, history, errors, deadLetters);
       batch.lookedUp = null;

@@ -42,7 +42,7 @@ final class MessageAcks implements Acks {
   private final AckBatch batch;
   private final OpenCommit commit;
   private final ColdReader reader;
-  private final TenantShares answers;
+  private final TenantShares responses;
   private final RecentErrors errors;
   private final DeadLetterFiling deadLetters;
   private final List<AckItem> items;
@@ -88,13 +88,13 @@ final class MessageAcks implements Acks {
       AckBatch batch,
       OpenCommit commit,
       ColdReader reader,
-      TenantShares answers,
+      TenantShares responses,
       RecentErrors errors,
       DeadLetterFiling deadLetters) {
     this.cursor = cursor;
     this.commit = commit;
     this.reader = reader;
-    this.answers = answers;
+    this.responses = responses;
     this.errors = errors;
     this.deadLetters = deadLetters;
     this.batch = batch;
@@ -344,7 +344,7 @@ final class MessageAcks implements Acks {
       return false;
     }
     if (share == null) {
-      share = answers.open(waiter.tenant);
+      share = responses.open(waiter.tenant);
       var _ = waiter.future.whenComplete((_, _) -> share.close());
     }
     wanted.sort(null);
@@ -354,11 +354,11 @@ final class MessageAcks implements Acks {
       var cached = deadLetters.cached(cursor, offset);
       if (cached == null) {
         missing.add(offset);
-      } else if (hasLetterRoom()) {
+      } else if (hasLetterCapacity()) {
         keep(walk.only(cached, offset));
       }
     }
-    if (missing.isEmpty() || !hasLetterRoom()) {
+    if (missing.isEmpty() || !hasLetterCapacity()) {
       return false;
     }
     read(waiter, missing);
@@ -371,7 +371,7 @@ final class MessageAcks implements Acks {
         offsets,
         found -> {
           found.forEach(this::keep);
-          if (found.size() < offsets.size() && hasLetterRoom()) {
+          if (found.size() < offsets.size() && hasLetterCapacity()) {
             read(waiter, offsets.subList(found.size(), offsets.size()));
           } else {
             waiter.resume();
@@ -386,10 +386,10 @@ final class MessageAcks implements Acks {
   }
 
   /** Whether another dead letter fits. A tenant's concurrent acks share one memory budget. */
-  private boolean hasLetterRoom() {
+  private boolean hasLetterCapacity() {
     return letterBytes < DEAD_LETTER_BYTES_MAX
         && letters.size() < Limits.BATCH_MAX
-        && (letterBytes < TenantShares.SMALL_BYTES || answers.allowance(cursor.tenant()) > 0);
+        && (letterBytes < TenantShares.SMALL_BYTES || responses.allowance(cursor.tenant()) > 0);
   }
 
   @Override

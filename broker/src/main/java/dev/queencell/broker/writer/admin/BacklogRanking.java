@@ -154,17 +154,17 @@ public final class BacklogRanking {
     return new ListedBacklogs(
         listed,
         sum(ranked.stream().skip(shown))
-            + sumOfAbsent(lag -> nowMicros < lag.dormantAtMicros())
+            + sumOfUnloaded(lag -> nowMicros < lag.dormantAtMicros())
             - sum(copies.stream()),
-        sum(dormant.stream()) + sumOfAbsent(lag -> nowMicros >= lag.dormantAtMicros()));
+        sum(dormant.stream()) + sumOfUnloaded(lag -> nowMicros >= lag.dormantAtMicros()));
   }
 
-  private boolean isShown(Count ofAbsentTenant, long nowMicros) {
-    var summary = tenants.summary(ofAbsentTenant.queue.tenant());
-    return summary != null && summary.isKnown() && nowMicros < ofAbsentTenant.dormantAtMicros();
+  private boolean isShown(Count ofUnloadedTenant, long nowMicros) {
+    var summary = tenants.summary(ofUnloadedTenant.queue.tenant());
+    return summary != null && summary.isKnown() && nowMicros < ofUnloadedTenant.dormantAtMicros();
   }
 
-  private long sumOfAbsent(Predicate<Lag> counts) {
+  private long sumOfUnloaded(Predicate<Lag> counts) {
     return tenants.summaries().map(TenantSummary::lag).filter(counts).mapToLong(Lag::backlog).sum();
   }
 
@@ -185,13 +185,13 @@ public final class BacklogRanking {
     unloadedGroups.expire(nowMicros);
     unloadedDeadLetters.expire(nowMicros);
     var counts = lagging(queues);
-    int room = unloadedGroups.room(tenant);
-    int cursorsMax = Math.clamp(room / Math.max(1, counts.size()), 1, COPIED_CURSORS_MAX);
+    int available = unloadedGroups.available(tenant);
+    int cursorsMax = Math.clamp(available / Math.max(1, counts.size()), 1, COPIED_CURSORS_MAX);
     var groups =
         counts.stream()
             .filter(count -> nowMicros < count.dormantAtMicros())
             .sorted(URGENT_FIRST)
-            .limit(room)
+            .limit(available)
             .map(count -> copy(count, cursorsMax));
     unloadedGroups.add(tenant, groups, URGENT_FIRST, nowMicros + DORMANT_MICROS);
     var depths =

@@ -117,7 +117,7 @@ public final class BacklogSamples {
     if (backlogs.isEmpty()) {
       return;
     }
-    if (backlogs.size() > gapBudget.room(tenant.id)) {
+    if (backlogs.size() > gapBudget.available(tenant.id)) {
       startOver(tenant);
       return;
     }

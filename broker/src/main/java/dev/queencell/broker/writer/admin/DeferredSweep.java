@@ -31,7 +31,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private final Target target;
   private final Seek seek;
   private final long below;
-  private boolean hasSoughtShelved;
+  private boolean hasSoughtOffloaded;
   private Swept swept;
 
   /** A cursor, and the offset behind which it will start. */
@@ -67,7 +67,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     if (queue.copyBytes == 0) {
       return targets;
     }
-    boolean sweepsShelved = seek == null || seek.isByTime();
+    boolean sweepsOffloaded = seek == null || seek.isByTime();
     for (var partition : queue.partitions.values()) {
       var place = committed.apply(partition);
       for (var cursor : partition.cursors()) {
@@ -75,8 +75,8 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
             && (group == null || group.equals(cursor.group.name))
             && cursor instanceof MessageCursor messages
             && ((seek != null && messages.offloaded().needsSweep(place, seek))
-                || (sweepsShelved
-                    && messages.offloaded().shelvedFrom(0) < partition.firstOffset))) {
+                || (sweepsOffloaded
+                    && messages.offloaded().offloadedFrom(0) < partition.firstOffset))) {
           targets.add(
               new Target(cursor.group.name, new PartitionId(queue.id, partition.id), place));
         }
@@ -98,12 +98,12 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     var partition = directory.find(tenant, target.partitionId);
     if (partition == null || !(partition.cursor(target.group) instanceof MessageCursor cursor)) {
       finish(new Swept(0, 0));
-    } else if (!hasSoughtShelved
+    } else if (!hasSoughtOffloaded
         && (below == Long.MAX_VALUE || below == 0)
         && seek.isByTime()
-        && cursor.offloaded().shelvedCount() > 0) {
-      hasSoughtShelved = true;
-      cursor.shelved().seekCopies(seek, 0, this::resume);
+        && cursor.offloaded().offloadedCount() > 0) {
+      hasSoughtOffloaded = true;
+      cursor.redeliveries().seekCopies(seek, 0, this::resume);
     } else if (below == 0 || cursor.offloaded().deferredCount() == 0) {
       finish(new Swept(0, 0));
     } else {

@@ -48,22 +48,22 @@ public record GroupAdmin(
       long offset,
       String cause,
       DeadLetterFiling.Lookup lookup,
-      WriterCommand<Outcome> work) {
+      WriterCommand<Outcome> command) {
     var cursor = find(key);
     if (cursor == null) {
-      work.finish(Outcome.NO_CURSOR);
+      command.finish(Outcome.NO_CURSOR);
     } else if (!cursor.mayGiveUp(offset) || offset >= cursor.partition.nextOffset) {
-      work.finish(Outcome.NOT_FIRST);
+      command.finish(Outcome.NOT_FIRST);
     } else if (deadLetters.isOverQuota(cursor)) {
-      work.finish(Outcome.OVER_QUOTA);
+      command.finish(Outcome.OVER_QUOTA);
     } else if (cursor instanceof MessageCursor messages && messages.offloaded().contains(offset)) {
-      messages.offloaded().loadAt(List.of(offset), work::resume);
-    } else if (!deadLetters.reads(lookup, cursor, offset, work::resume)
-        && !deadLetters.looksUpTarget(cursor, work::resume)) {
+      messages.offloaded().loadAt(List.of(offset), command::resume);
+    } else if (!deadLetters.reads(lookup, cursor, offset, command::resume)
+        && !deadLetters.looksUpTarget(cursor, command::resume)) {
       if (lookup.holds(offset)) {
         giveUp(cursor, lookup.segment, offset, cause);
       }
-      work.finish(lookup.holds(offset) ? Outcome.DONE : Outcome.NOT_FIRST);
+      command.finish(lookup.holds(offset) ? Outcome.DONE : Outcome.NOT_FIRST);
     }
   }
 
@@ -153,7 +153,7 @@ public record GroupAdmin(
     if (queue == null) {
       return true;
     }
-    growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), 0));
+    growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), 0));
     var group = directory.group(queue, key.group());
 
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
@@ -194,7 +194,7 @@ public record GroupAdmin(
               .map(start -> queue.partitionsById.get(start.getKey()))
               .filter(partition -> partition != null && partition.cursor(key.group()) == null)
               .count();
-      growth.requireRoom(key.tenant(), queue.charge.ofCursors(key.group(), missing));
+      growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), missing));
     }
     int moved = 0;
     int taken = 0;

@@ -62,7 +62,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
 
   /**
    * The inventories of the first tenants of a list, until they hold so many queues and names. The
-   * inventory of an absent tenant has no queues; see {@link #ofAbsent}.
+   * inventory of an absent tenant has no queues; see {@link #ofUnloaded}.
    */
   public List<Inventory> list(List<UUID> ids, int namesMax, int rowsMax) {
     var listed = new ArrayList<Inventory>();
@@ -102,7 +102,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   }
 
   /** Completes an absent tenant's inventory from the JSON in its summary's row. For any thread. */
-  public Inventory ofAbsent(Inventory listed, String json) {
+  public Inventory ofUnloaded(Inventory listed, String json) {
     var sizes = List.of(Json.mapper().readValue(json, Size[].class));
     return inventory(listed.tenant(), listed.fingerprint(), sizes, _ -> null);
   }

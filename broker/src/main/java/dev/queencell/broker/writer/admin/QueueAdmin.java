@@ -49,7 +49,7 @@ public record QueueAdmin(
     if (queue == null) {
       queue = create(tenant, name, newNamespace, newTask, options);
     } else {
-      requireRoom(tenant, name, newNamespace, newTask, options);
+      requireCapacity(tenant, name, newNamespace, newTask, options);
       change(queue, newNamespace, newTask, options);
     }
     return QueueViews.of(queue, directory.timeline());
@@ -76,16 +76,17 @@ public record QueueAdmin(
 
   public Queue create(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
-    requireRoom(tenant, name, namespace, task, options);
+    requireCapacity(tenant, name, namespace, task, options);
     var queue = directory.create(tenant, name, namespace, task, options);
     discovery.mark(queue);
     return queue;
   }
 
-  private void requireRoom(
+  private void requireCapacity(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
     var known = directory.findPopped(tenant, name);
-    growth.requireRoom(tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
+    growth.requireCapacity(
+        tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
   }
 
   /** Gives a queue other options. Applications send the same ones at every start. */

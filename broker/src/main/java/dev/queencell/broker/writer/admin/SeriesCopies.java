@@ -46,19 +46,19 @@ final class SeriesCopies<T> {
   }
 
   /** How many places a tenant may still take; one at least. */
-  synchronized int room(UUID tenant) {
-    return 1 + (int) Math.max(0, places.room(tenant));
+  synchronized int available(UUID tenant) {
+    return 1 + (int) Math.max(0, places.available(tenant));
   }
 
   /** Adds to a tenant's copies, and keeps as many of the first as there are places for. */
   synchronized void add(UUID tenant, Stream<T> more, Comparator<T> order, long untilMicros) {
     var all = Stream.concat(of(tenant).stream(), more).sorted(order).toList();
     remove(tenant);
-    int room = room(tenant);
+    int available = available(tenant);
     int taken = 0;
     var kept = new ArrayList<T>();
     for (var copy : all) {
-      if (kept.isEmpty() || taken + placesOf.applyAsInt(copy) <= room) {
+      if (kept.isEmpty() || taken + placesOf.applyAsInt(copy) <= available) {
         taken += placesOf.applyAsInt(copy);
         kept.add(copy);
       }

@@ -96,7 +96,7 @@ public record DeadLetterCalls(Term term) {
   }
 
   /** Returns when the writer has done or refused all work that a tenant has queued. */
-  public void awaitQueuedWork(UUID tenant) {
+  public void awaitQueuedCommand(UUID tenant) {
     try {
       term.call(tenant, _ -> true);
     } catch (EngineUnavailableException e) {

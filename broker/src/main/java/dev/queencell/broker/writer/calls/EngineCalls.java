@@ -2,10 +2,10 @@ package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.ExpiringMessages;
@@ -118,12 +118,12 @@ public abstract class EngineCalls implements Engine {
       UUID tenant, List<PushItem> items, QueueCaps caps) {
     var term = terms.required();
     counters.pushRequests.increment();
-    var answer = term.start(new PushCommand(tenant, items, caps, terms.repeatedPushes));
+    var response = term.start(new PushCommand(tenant, items, caps, terms.repeatedPushes));
     // The timeout is removed only after the answer, so it must not reference the payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
-        clock, answer, WriterCalls.deadlineNanos(clock), () -> answer.complete(null));
-    return answer.thenApply(
+        clock, response, WriterCalls.deadlineNanos(clock), () -> response.complete(null));
+    return response.thenApply(
         outcomes -> {
           counters.pushMessages.add(items.size());
           return outcomes == null ? PushCommand.failed(items, PushOutcome.IN_DOUBT) : outcomes;
@@ -134,9 +134,9 @@ public abstract class EngineCalls implements Engine {
   public CompletableFuture<Void> startCapCheck(
       UUID tenant, List<Destination> destinations, QueueCaps caps) {
     WriterTask.Steps<Void> check =
-        (writer, work) -> {
-          if (writer.capCheck().admit(work, caps, destinations)) {
-            work.finish(null);
+        (writer, command) -> {
+          if (writer.capCheck().admit(command, caps, destinations)) {
+            command.finish(null);
           }
         };
     return terms
@@ -159,7 +159,7 @@ public abstract class EngineCalls implements Engine {
         boolean wasFull = terms.tenants().wasFull(tenant);
         var measured = term.tell(tenant, _ -> quota.require(tenant, caps));
         if (wasFull) {
-          Answers.await(
+          EngineResults.await(
               measured,
               STORAGE_CHECK_NANOS_MAX,
               () -> new EngineUnavailableException("the database does not respond", null));
@@ -191,9 +191,9 @@ public abstract class EngineCalls implements Engine {
     }
     // Beyond the bound of parked pops, a long poll is answered at once; its client asks again.
     boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
-    var work = new PopCommand(request, waits, pops);
-    pops.enter(work);
-    return work;
+    var command = new PopCommand(request, waits, pops);
+    pops.enter(command);
+    return command;
   }
 
   @Override
@@ -319,15 +319,15 @@ public abstract class EngineCalls implements Engine {
     var wait = new PagerWait(calls, tenant);
     var resizes = new AtomicBoolean();
     WriterTask.Steps<QueueView> steps =
-        (writer, work) -> {
-          if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))) {
+        (writer, command) -> {
+          if (writer.capCheck().admit(command, caps, List.of(new Destination(queue, null)))) {
             var found = writer.directory.find(tenant, queue);
             var size = found == null ? null : found.storedSize();
             var view =
                 writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace);
             resizes.set(
                 found != null && found.pagedOut.isCounting() && !found.storedSize().equals(size));
-            work.finish(view);
+            command.finish(view);
           }
         };
     var view = calls.inSteps(tenant, steps);
@@ -348,9 +348,9 @@ public abstract class EngineCalls implements Engine {
       QueueCaps caps) {
     return calls.inSteps(
         tenant,
-        (writer, work) -> {
-          if (writer.capCheck().admit(work, caps, List.of(new Destination(queue, null)))) {
-            work.finish(
+        (writer, command) -> {
+          if (writer.capCheck().admit(command, caps, List.of(new Destination(queue, null)))) {
+            command.finish(
                 writer.queueAdmin.declare(tenant, queue, namespace, task, options, replace));
           }
         });
@@ -364,13 +364,13 @@ public abstract class EngineCalls implements Engine {
     }
     return calls.inSteps(
         tenant,
-        (writer, work) -> {
+        (writer, command) -> {
           var found = writer.directory.find(tenant, queue);
           if (found == null) {
-            work.finish(ExpiringMessages.NONE);
+            command.finish(ExpiringMessages.NONE);
           } else {
             var changed = OptionsJson.apply(found.options, options, replace);
-            new ExpiryForecast(writer.commit, writer.reader, found, changed).start(work::finish);
+            new ExpiryForecast(writer.commit, writer.reader, found, changed).start(command::finish);
           }
         });
   }

@@ -138,7 +138,7 @@ public record GroupCalls(WriterCalls calls) {
   public Outcome deadLetter(CursorKey key, long offset, String cause) {
     var lookup = new DeadLetterFiling.Lookup();
     WriterTask.Steps<Outcome> steps =
-        (writer, work) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, work);
+        (writer, command) -> writer.groupAdmin.deadLetter(key, offset, cause, lookup, command);
     return calls.run(
         key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(partitionOf(key)));
   }
@@ -202,9 +202,9 @@ public record GroupCalls(WriterCalls calls) {
       var _ =
           calls.<Boolean>inSteps(
               tenant,
-              (writer, work) ->
+              (writer, command) ->
                   writer
-                      .newRequeue(() -> work.finish(true))
+                      .newRequeue(() -> command.finish(true))
                       .start(writer.groupAdmin.beginDeletion(tenant, name, queue, deleteMetadata)));
     }
   }

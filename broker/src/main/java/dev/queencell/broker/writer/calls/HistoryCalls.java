@@ -78,17 +78,17 @@ public record HistoryCalls(WriterCalls calls) {
   }
 
   /** The sums of the tenants whose queues are not in memory. Does not wait for the writer. */
-  public History.Absent absent() {
+  public History.Unloaded unloaded() {
     var term = calls.term();
-    return new History.Absent(
-        term.ofAbsent(TenantSummary::queues),
-        term.ofAbsent(TenantSummary::partitions),
-        term.ofAbsent(TenantSummary::messages),
-        term.ofAbsent(TenantSummary::pending),
-        term.ofAbsent(summary -> summary.deadLetters().count()),
-        term.ofAbsent(summary -> summary.unfinished().queues()),
-        term.ofAbsent(summary -> summary.unfinished().leases()),
-        term.ofAbsent(summary -> summary.unfinished().leasedMessages()));
+    return new History.Unloaded(
+        term.ofUnloaded(TenantSummary::queues),
+        term.ofUnloaded(TenantSummary::partitions),
+        term.ofUnloaded(TenantSummary::messages),
+        term.ofUnloaded(TenantSummary::pending),
+        term.ofUnloaded(summary -> summary.deadLetters().count()),
+        term.ofUnloaded(summary -> summary.unfinished().queues()),
+        term.ofUnloaded(summary -> summary.unfinished().leases()),
+        term.ofUnloaded(summary -> summary.unfinished().leasedMessages()));
   }
 
   /** The sampled backlog of a scope that names a tenant. */

@@ -155,14 +155,14 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   private <T> Optional<T> read(PagedReads.Request request, PageReader<T> reader) {
     return calls.inSteps(
         tenant,
-        (writer, work) -> {
+        (writer, command) -> {
           var queue = writer.directory.find(tenant, queueName);
           if (queue == null) {
-            work.finish(Optional.empty());
+            command.finish(Optional.empty());
             return;
           }
           PagedQueue.of(queue)
-              .list(request, page -> work.finish(Optional.of(reader.read(writer, queue, page))));
+              .list(request, page -> command.finish(Optional.of(reader.read(writer, queue, page))));
         });
   }
 }

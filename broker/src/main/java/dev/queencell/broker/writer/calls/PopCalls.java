@@ -34,7 +34,7 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopCommand.Calls {
   public CompletableFuture<?> nextTerm(PopCommand pop) {
     return pop.waits
         ? terms.servingParked(pop.tenant)
-        : terms.serving(pop.tenant, pop.cameNanos + WriterCalls.ANSWER_NANOS_MAX);
+        : terms.serving(pop.tenant, pop.cameNanos + WriterCalls.RESPONSE_NANOS_MAX);
   }
 
   @Override

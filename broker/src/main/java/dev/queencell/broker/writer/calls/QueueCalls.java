@@ -179,7 +179,7 @@ public record QueueCalls(WriterCalls calls) {
     var tenants = List.copyOf(absent.keySet());
     Tx.Row<Inventory> inventory =
         row ->
-            term.parts.inventories.ofAbsent(
+            term.parts.inventories.ofUnloaded(
                 absent.get(row.getObject(1, UUID.class)), row.getString(2));
     return calls.read(SQL, tx -> tx.list("unloaded_inventories", inventory, tenants)).stream()
         .collect(toMap(Inventory::tenant, one -> one));

@@ -58,14 +58,14 @@ public record SeekCalls(WriterCalls calls) {
   /** Moves the paged-out cursors, and returns the others. */
   private Survey movePagedOut(CursorKey key, Seek seek, int groupsMax, PagerWait wait) {
     WriterTask.Steps<Survey> steps =
-        (writer, work) -> {
+        (writer, command) -> {
           var queue = writer.directory.find(key.tenant(), key.queue());
           if (!writer.growth.admitsGroup(key.tenant(), queue, key.group(), groupsMax)) {
-            work.abandon();
-            work.future.completeExceptionally(GroupCommands.tooManyGroups(groupsMax));
+            command.abandon();
+            command.future.completeExceptionally(GroupCommands.tooManyGroups(groupsMax));
           } else {
             boolean isMoved = writer.groupAdmin.movePagedOut(key, seek);
-            work.finish(isMoved ? survey(writer, key, seek.sinceMicros()) : null);
+            command.finish(isMoved ? survey(writer, key, seek.sinceMicros()) : null);
           }
         };
     do {
@@ -181,7 +181,8 @@ public record SeekCalls(WriterCalls calls) {
 
   private void backfill(CursorKey key, long sinceMicros) {
     WriterTask.Steps<Boolean> steps =
-        (writer, work) -> writer.groupAdmin.backfill(key, sinceMicros, () -> work.finish(true));
+        (writer, command) ->
+            writer.groupAdmin.backfill(key, sinceMicros, () -> command.finish(true));
     var _ =
         calls.run(
             key.tenant(),

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.calls;
 
-import dev.queencell.broker.engine.Answers;
 import dev.queencell.broker.engine.DelayPartitions;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.PushItem;
@@ -99,7 +99,7 @@ public record SqsCalls(WriterCalls calls) {
   public Creation create(UUID tenant, String name, Change change, int queuesMax) {
     var options = OptionsJson.ofNewSqsQueue(change.options(), change.sqs());
     return calls.inSteps(
-        tenant, (writer, work) -> writer.sqsQueues.create(name, options, queuesMax, work));
+        tenant, (writer, command) -> writer.sqsQueues.create(name, options, queuesMax, command));
   }
 
   /** Compare-and-set of a queue's options; false when they have changed or the queue is gone. */
@@ -110,7 +110,8 @@ public record SqsCalls(WriterCalls calls) {
   /** Deletes a queue with its messages, and keeps its name taken for a while. */
   public void delete(SqsQueue queue) {
     var tenant = queue.tenant();
-    calls.<Void>inSteps(tenant, (writer, work) -> writer.sqsQueues.reserve(queue.name(), work));
+    calls.<Void>inSteps(
+        tenant, (writer, command) -> writer.sqsQueues.reserve(queue.name(), command));
     calls.onWriter(
         tenant,
         writer ->
@@ -216,7 +217,7 @@ public record SqsCalls(WriterCalls calls) {
 
   /** Does a step of a move task; false when some of the messages are left in the source. */
   public boolean move(SqsQueue source, UUID taskId, List<Move> moves) {
-    return Answers.await(
+    return EngineResults.await(
         calls.submit(source.tenant(), () -> new SqsMoveCommand(source, taskId, moves)));
   }
 }

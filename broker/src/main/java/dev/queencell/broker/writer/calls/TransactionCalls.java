@@ -89,24 +89,24 @@ public record TransactionCalls(WriterCalls calls) {
     if (request.operations().isEmpty() && participants.isEmpty()) {
       return CompletableFuture.completedFuture(Outcome.done(List.of()));
     }
-    var work = new TransactionCommand(request, participants, repeats);
+    var command = new TransactionCommand(request, participants, repeats);
     if (ackCount(request) == 0) {
-      return term.start(work);
+      return term.start(command);
     }
     var _ =
-        term.presentIds(work.tenant)
-            .thenApply(presentId -> addAcks(request, presentId, work))
+        term.presentIds(command.tenant)
+            .thenApply(presentId -> addAcks(request, presentId, command))
             .whenComplete(
                 (refusal, failure) -> {
                   if (failure != null) {
-                    work.future.completeExceptionally(WriterCalls.cause(failure));
+                    command.future.completeExceptionally(WriterCalls.cause(failure));
                   } else if (refusal != null) {
-                    work.future.complete(refusal);
-                  } else if (!work.future.isDone()) {
-                    term.post(work);
+                    command.future.complete(refusal);
+                  } else if (!command.future.isDone()) {
+                    term.post(command);
                   }
                 });
-    return work.future;
+    return command.future;
   }
 
   private static Outcome counted(Request request, Outcome outcome, EngineCounters counters) {
@@ -170,7 +170,7 @@ public record TransactionCalls(WriterCalls calls) {
 
   /** Adds the acknowledgements to the work; the refusal of one that can't be done, else null. */
   private static Outcome addAcks(
-      Request request, UnaryOperator<PartitionId> presentId, TransactionCommand work) {
+      Request request, UnaryOperator<PartitionId> presentId, TransactionCommand command) {
     Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();
     for (int i = 0; i < request.operations().size(); i++) {
       if (request.operations().get(i) instanceof Ack(var group, var item)) {
@@ -198,7 +198,7 @@ public record TransactionCalls(WriterCalls calls) {
       }
       var batch = new AckBatch(id, entry.getKey().group(), unnamed, items, failed);
       batch.inTransaction = true;
-      work.batches.put(batch, indices);
+      command.batches.put(batch, indices);
     }
     return null;
   }

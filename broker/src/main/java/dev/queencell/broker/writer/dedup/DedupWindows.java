@@ -53,7 +53,7 @@ public final class DedupWindows {
 
   /** What is known of a key that works wait for; appends keep it true. */
   private static final class Verdict {
-    int works;
+    int commands;
     long knownSinceMicros = Long.MAX_VALUE;
     Seen newest;
 
@@ -121,15 +121,15 @@ public final class DedupWindows {
   }
 
   /** Reads what the verdicts on some keys need, and pins it until the work's {@link #release}. */
-  public void load(Partition partition, List<TransactionKey> keys, Command work, Runnable then) {
-    var own = pins.computeIfAbsent(work, none -> new Pins(new HashSet<>(2), new HashSet<>()));
+  public void load(Partition partition, List<TransactionKey> keys, Command command, Runnable then) {
+    var own = pins.computeIfAbsent(command, none -> new Pins(new HashSet<>(2), new HashSet<>()));
     if (own.windows().add(partition)) {
       partition.windowPins++;
     }
     for (var key : keys) {
       var asked = new PartitionKey(partition, key);
       if (own.verdicts().add(asked)) {
-        verdicts.computeIfAbsent(asked, none -> new Verdict()).works++;
+        verdicts.computeIfAbsent(asked, none -> new Verdict()).commands++;
       }
     }
     waiting
@@ -250,12 +250,12 @@ public final class DedupWindows {
   }
 
   /** Unpins the windows and verdicts that stayed for a work. */
-  public void release(Command work) {
-    var own = pins.isEmpty() ? null : pins.remove(work);
+  public void release(Command command) {
+    var own = pins.isEmpty() ? null : pins.remove(command);
     if (own != null) {
       own.windows().forEach(partition -> partition.windowPins--);
       for (var asked : own.verdicts()) {
-        verdicts.compute(asked, (same, verdict) -> --verdict.works == 0 ? null : verdict);
+        verdicts.compute(asked, (same, verdict) -> --verdict.commands == 0 ? null : verdict);
       }
     }
   }

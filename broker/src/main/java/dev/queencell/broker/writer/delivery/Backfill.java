@@ -170,7 +170,7 @@ final class Backfill {
       }
       walk = new CopyWalk(sources.remove());
     }
-    if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsRoom()) {
+    if (budget.mayDefer(target.group) == OpenBudget.Deferral.LATER || awaitsCapacity()) {
       timeouts.alarmIn(OpenBudget.Deferral.LATER.pauseMicros, this::step);
     } else if (isScanning()) {
       scan();
@@ -183,7 +183,7 @@ final class Backfill {
    * Whether the quota is full, and may have room after a recount, or once the group that the target
    * inherits from is deleted.
    */
-  private boolean awaitsRoom() {
+  private boolean awaitsCapacity() {
     var group = target.group;
     return budget.isFull(group)
         && (budget.isCounting(group)
@@ -218,7 +218,7 @@ final class Backfill {
         if (frame.delaySeconds() == 0 || dueMicros < sinceMicros || target.isOpen(offset)) {
           continue;
         }
-        if (awaitsRoom()) {
+        if (awaitsCapacity()) {
           scanFrom = offset;
           target.settle();
           step();
@@ -267,7 +267,7 @@ final class Backfill {
       if (isCancelled() || row.createdAtMicros() < sinceMicros || !isMissing(row.offset())) {
         continue;
       }
-      if (awaitsRoom()) {
+      if (awaitsCapacity()) {
         walk = new CopyWalk(walk.cursor);
         break;
       }

@@ -18,10 +18,10 @@ public record CursorLag(MessageCursor cursor) {
    */
   private OpenMessage first() {
     if (cursor.keepsOrder()) {
-      return earlier(cursor.open.after(-1), cursor.offloaded().firstShelved());
+      return earlier(cursor.open.after(-1), cursor.offloaded().firstOffloaded());
     }
     var deferred = cursor.offloaded().firstDeferred();
-    var first = earlier(cursor.open.firstNotWaiting(), cursor.offloaded().firstShelved());
+    var first = earlier(cursor.open.firstNotWaiting(), cursor.offloaded().firstOffloaded());
     if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
       deferred.become(State.VISIBLE);
       first = first == null || since(deferred) < since(first) ? deferred : first;
@@ -57,7 +57,7 @@ public record CursorLag(MessageCursor cursor) {
   public OpenMessage oldestBeside(Head head) {
     var oldest =
         earlier(
-            earlier(cursor.open.after(-1), cursor.offloaded().firstShelved()),
+            earlier(cursor.open.after(-1), cursor.offloaded().firstOffloaded()),
             cursor.offloaded().firstDeferred());
     boolean retries = oldest != null && !cursor.keepsOrder() && awaitsRetry(oldest);
     return oldest == null || (oldest.offset == head.offset() && !retries) ? null : oldest;

@@ -9,7 +9,7 @@ import dev.queencell.broker.writer.state.ColdReader;
  */
 record CursorSchedule(MessageCursor cursor) {
   /** The wait between two steps of shelving, and for the end of a read. */
-  private static final long SHELVING_PAUSE_MICROS = 20_000;
+  private static final long OFFLOAD_PAUSE_MICROS = 20_000;
 
   /**
    * Returns the earliest time at which something changes by itself; {@link Long#MAX_VALUE} for
@@ -22,7 +22,7 @@ record CursorSchedule(MessageCursor cursor) {
         Math.min(nextDue == null ? Long.MAX_VALUE : nextDue.dueMicros, MessageTimeouts.due(cursor));
     at = cursor.headDueMicros == 0 ? at : Math.min(at, cursor.headDueMicros);
     at = cursor.defers() ? Math.min(at, deferralDueMicros()) : at;
-    return Math.min(at, shelvingDueMicros());
+    return Math.min(at, offloadDueMicros());
   }
 
   /** When messages are next to be deferred, or the deferred ones reviewed. */
@@ -44,18 +44,20 @@ record CursorSchedule(MessageCursor cursor) {
   }
 
   /** When visible messages are next to be shelved, or the shelved ones reviewed. */
-  private long shelvingDueMicros() {
-    cursor.shelvesAtMicros =
+  private long offloadDueMicros() {
+    cursor.offloadsAtMicros =
         cursor.open.visible().isEmpty()
             ? Long.MAX_VALUE
             : Math.min(
-                cursor.shelvesAtMicros, cursor.nowMicros() + DeferredMessages.WAIT_MICROS_MIN);
-    if (cursor.shelved != null && cursor.shelved.count() == 0 && !cursor.shelved.isReading()) {
-      cursor.shelved = null;
+                cursor.offloadsAtMicros, cursor.nowMicros() + DeferredMessages.WAIT_MICROS_MIN);
+    if (cursor.redeliveries != null
+        && cursor.redeliveries.count() == 0
+        && !cursor.redeliveries.isReading()) {
+      cursor.redeliveries = null;
     }
-    return cursor.shelved == null
-        ? cursor.shelvesAtMicros
-        : Math.min(cursor.shelvesAtMicros, cursor.shelved.dueMicros());
+    return cursor.redeliveries == null
+        ? cursor.offloadsAtMicros
+        : Math.min(cursor.offloadsAtMicros, cursor.redeliveries.dueMicros());
   }
 
   /** When the cursor next needs its tenant in memory, given the time of its alarm. */
@@ -79,11 +81,11 @@ record CursorSchedule(MessageCursor cursor) {
     if (cursor.deferred != null) {
       cursor.deferred.review(cursor.nowMicros());
     }
-    if (cursor.shelvesAtMicros <= cursor.nowMicros()) {
-      cursor.offloaded().shelveReturned();
+    if (cursor.offloadsAtMicros <= cursor.nowMicros()) {
+      cursor.offloaded().offloadReturned();
     }
-    if (cursor.shelved != null) {
-      cursor.shelved.review(cursor.nowMicros());
+    if (cursor.redeliveries != null) {
+      cursor.redeliveries.review(cursor.nowMicros());
     }
     if (cursor.lookAhead != null) {
       cursor.lookAhead.look(reader);
@@ -91,7 +93,7 @@ record CursorSchedule(MessageCursor cursor) {
   }
 
   /** Puts the next step of shelving off, after one has been tried. */
-  void pauseShelving() {
-    cursor.shelvesAtMicros = cursor.nowMicros() + SHELVING_PAUSE_MICROS;
+  void pauseOffloading() {
+    cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
   }
 }

@@ -307,8 +307,8 @@ public record Cursors(
     JobWalk.Turn turn =
         (partition, skippedUntilMicros, done) -> {
           Consumer<Boolean> end =
-              hadRoom -> {
-                if (!hadRoom || walk.group.isBeingDeleted()) {
+              hadCapacity -> {
+                if (!hadCapacity || walk.group.isBeingDeleted()) {
                   walk.cancel();
                 }
                 done.run();

@@ -148,7 +148,7 @@ public record DeadLetterFiling(
             && growth.admitsCopy(queue, cursor.partition.name)
             && encryption.refusal(queue.options) == null
             && encryption.refusal(source.options) == null;
-    return takes && hasRoom(queue, cursor.partition) ? queue : null;
+    return takes && hasCapacity(queue, cursor.partition) ? queue : null;
   }
 
   /** The redrive of the messages that a cursor gives up on; null for none. */
@@ -195,10 +195,10 @@ public record DeadLetterFiling(
     return RedriveHistory.partitionAfterMove(from.queue.key.name(), from.name);
   }
 
-  private boolean hasRoom(Queue target, Partition from) {
+  private boolean hasCapacity(Queue target, Partition from) {
     var name = targetName(from);
     return target.partitions.containsKey(name)
-        || growth.hasRoom(target.key.tenant(), QueueCharge.ofPartition(target, name));
+        || growth.hasCapacity(target.key.tenant(), QueueCharge.ofPartition(target, name));
   }
 
   /**

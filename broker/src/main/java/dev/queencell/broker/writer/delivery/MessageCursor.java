@@ -69,10 +69,10 @@ public final class MessageCursor extends GroupCursor {
   DeferredMessages deferred;
 
   /** Null while no message is shelved. */
-  OffloadedRedeliveries shelved;
+  OffloadedRedeliveries redeliveries;
 
   /** When the visible messages are shelved; the largest number while there are none. */
-  long shelvesAtMicros = Long.MAX_VALUE;
+  long offloadsAtMicros = Long.MAX_VALUE;
 
   /** Null until the queue has had a message with a delay. */
   LookAhead lookAhead;
@@ -132,18 +132,18 @@ public final class MessageCursor extends GroupCursor {
 
   /** The messages in memory that a pop may take now, in the order of their delivery. */
   public Iterator<OpenMessage> returned() {
-    return open.visibleBelow(offloaded().shelvedFrom(0), ordered);
+    return open.visibleBelow(offloaded().offloadedFrom(0), ordered);
   }
 
   /** Whether shelved messages follow the last of the {@link #returned} ones; -1 for none. */
-  public boolean reachesShelved(long lastReturned) {
+  public boolean reachesOffloaded(long lastReturned) {
     var next = ordered ? open.after(lastReturned) : null;
-    return offloaded().shelvedFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
+    return offloaded().offloadedFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
   }
 
   /** Whether new messages may follow, once all {@link #returned} ones are taken. */
   public boolean admitsNew() {
-    return offloaded().shelvedCount() == 0 && (!ordered || open.visible().size() == open.size());
+    return offloaded().offloadedCount() == 0 && (!ordered || open.visible().size() == open.size());
   }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
@@ -169,12 +169,13 @@ public final class MessageCursor extends GroupCursor {
       first = open.after(first.offset);
     }
     long needed = first == null ? passed() + 1 : first.offset;
-    committed = (shelved == null ? needed : shelved.firstWithoutCopy(committed + 1, needed)) - 1;
+    committed =
+        (redeliveries == null ? needed : redeliveries.firstWithoutCopy(committed + 1, needed)) - 1;
   }
 
   @Override
   public int openCount() {
-    return open.size() + offloaded().deferredCount() + offloaded().shelvedCount();
+    return open.size() + offloaded().deferredCount() + offloaded().offloadedCount();
   }
 
   /** Whether messages that wait long leave memory. In order, a partition has few open messages. */
@@ -186,11 +187,11 @@ public final class MessageCursor extends GroupCursor {
     return new OffloadedMessages(this);
   }
 
-  public OffloadedRedeliveries shelved() {
-    if (shelved == null) {
-      shelved = new OffloadedRedeliveries(this, commit, reader, budget);
+  public OffloadedRedeliveries redeliveries() {
+    if (redeliveries == null) {
+      redeliveries = new OffloadedRedeliveries(this, commit, reader, budget);
     }
-    return shelved;
+    return redeliveries;
   }
 
   /**
@@ -212,7 +213,7 @@ public final class MessageCursor extends GroupCursor {
     boolean waits =
         first != null
             && first.state() == State.WAITING
-            && first.offset < offloaded().shelvedFrom(0);
+            && first.offset < offloaded().offloadedFrom(0);
     return Math.max(super.blockedUntilMicros(), waits ? first.dueMicros : 0);
   }
 
@@ -291,7 +292,7 @@ public final class MessageCursor extends GroupCursor {
   boolean outlivesSegments() {
     var first = open.after(-1);
     return (first != null && first.offset < partition.firstOffset)
-        || offloaded().shelvedFrom(0) < partition.firstOffset
+        || offloaded().offloadedFrom(0) < partition.firstOffset
         || (deferred != null && deferred.countBelow(partition.firstOffset) > 0);
   }
 
@@ -312,7 +313,7 @@ public final class MessageCursor extends GroupCursor {
     var first = open.after(segment.base() - 1);
     return super.needs(segment)
         || (first != null && first.offset < segment.end())
-        || offloaded().shelvedFrom(segment.base()) < segment.end();
+        || offloaded().offloadedFrom(segment.base()) < segment.end();
   }
 
   @Override
@@ -328,31 +329,31 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long deliverable() {
     long messages = returned().hasNext() ? open.visible().size() : 0;
-    if (shelved != null && !starved && (messages > 0 || reachesShelved(-1))) {
-      messages += shelved.count();
+    if (redeliveries != null && !starved && (messages > 0 || reachesOffloaded(-1))) {
+      messages += redeliveries.count();
     }
     messages += starved ? 0 : offloaded().dueDeferredCount();
     if (!starved && headDueMicros == 0 && admitsNew()) {
       messages += undelivered();
     }
-    return Math.min(messages, concurrencyRoom());
+    return Math.min(messages, concurrencyLeft());
   }
 
   @Override
   public long deliverableAfterRead() {
     // New messages may follow once the shelved ones are in memory.
     return Math.min(
-        deliverable() + (offloaded().shelvedCount() > 0 ? undelivered() : 0), concurrencyRoom());
+        deliverable() + (offloaded().offloadedCount() > 0 ? undelivered() : 0), concurrencyLeft());
   }
 
   /** How many more messages {@code partitionConcurrency} lets be leased. */
-  public int concurrencyRoom() {
+  public int concurrencyLeft() {
     int limit = options().partitionConcurrency();
     return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - open.leasedCount());
   }
 
   /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
-  public int rateRoom() {
+  public int rateLeft() {
     int permits = rate.permits(options(), nowMicros());
     if (permits == 0) {
       suspendUntil(Suspension.Why.RATE, rate.nextPermitMicros(options()));
@@ -753,8 +754,8 @@ public final class MessageCursor extends GroupCursor {
       close(message);
       message = open.after(message.offset);
     }
-    if (shelved != null) {
-      shelved.closeBetween(committed + 1, partition.firstOffset);
+    if (redeliveries != null) {
+      redeliveries.closeBetween(committed + 1, partition.firstOffset);
     }
     lookAnew();
   }
@@ -767,16 +768,16 @@ public final class MessageCursor extends GroupCursor {
   /** Whether a limit of the partition, or the bound of open messages, holds messages back. */
   boolean isLimited() {
     boolean usedUp = rate.permits(options(), nowMicros()) == 0;
-    return pending() > processing() && (lacksRoom() || usedUp || concurrencyRoom() == 0);
+    return pending() > processing() && (lacksCapacity() || usedUp || concurrencyLeft() == 0);
   }
 
   /** Whether the bound of open messages holds messages back, also between two tries. */
-  private boolean lacksRoom() {
+  private boolean lacksCapacity() {
     return starved
         || (headDueMicros != 0 && defers() && budget.isFull(group))
         || (group.terms != null
             && undelivered() + offloaded().dueDeferredCount() > 0
-            && budget.room(group, group.terms, 0) == 0);
+            && budget.available(group, group.terms, 0) == 0);
   }
 
   @Override

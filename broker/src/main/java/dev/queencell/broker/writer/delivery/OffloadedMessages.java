@@ -65,46 +65,47 @@ public record OffloadedMessages(MessageCursor cursor) {
         && cursor.open.waiting().size() <= WAITING_PAGED_MAX
         && cursor.open.all().stream()
             .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
-        && (cursor.shelved == null || !(cursor.shelved.isReading() || cursor.shelved.hasCopies()))
+        && (cursor.redeliveries == null
+            || !(cursor.redeliveries.isReading() || cursor.redeliveries.hasCopies()))
         && (cursor.deferred == null || cursor.deferred.isSettled());
   }
 
-  public int shelvedCount() {
-    return cursor.shelved == null ? 0 : cursor.shelved.count();
+  public int offloadedCount() {
+    return cursor.redeliveries == null ? 0 : cursor.redeliveries.count();
   }
 
   /** The first shelved offset from one on; {@link Long#MAX_VALUE} for none. */
-  public long shelvedFrom(long offset) {
-    return cursor.shelved == null ? Long.MAX_VALUE : cursor.shelved.firstFrom(offset);
+  public long offloadedFrom(long offset) {
+    return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstFrom(offset);
   }
 
-  public boolean isShelved(long offset) {
-    return cursor.shelved != null && cursor.shelved.contains(offset);
+  public boolean isOffloaded(long offset) {
+    return cursor.redeliveries != null && cursor.redeliveries.contains(offset);
   }
 
   /** The first shelved message, as a copy; null without one. */
-  public OpenMessage firstShelved() {
-    return cursor.shelved == null ? null : cursor.shelved.first();
+  public OpenMessage firstOffloaded() {
+    return cursor.redeliveries == null ? null : cursor.redeliveries.first();
   }
 
   /** Whether an open message is deferred or shelved, and must be loaded before it can change. */
   public boolean contains(long offset) {
-    return isDeferred(offset) || isShelved(offset);
+    return isDeferred(offset) || isOffloaded(offset);
   }
 
   void addOffsetsTo(Roaring64NavigableMap offsets) {
     if (cursor.deferred != null) {
       cursor.deferred.addOffsetsTo(offsets);
     }
-    if (cursor.shelved != null) {
-      cursor.shelved.addOffsetsTo(offsets);
+    if (cursor.redeliveries != null) {
+      cursor.redeliveries.addOffsetsTo(offsets);
     }
   }
 
   /** Loads some of the messages: the shelved ones, else the deferred ones. */
   public void loadAt(List<Long> offsets, Runnable then) {
-    if (offsets.stream().anyMatch(this::isShelved)) {
-      cursor.shelved.loadAt(offsets, then);
+    if (offsets.stream().anyMatch(this::isOffloaded)) {
+      cursor.redeliveries.loadAt(offsets, then);
     } else {
       cursor.deferred().loadAt(offsets, then);
     }
@@ -112,11 +113,11 @@ public record OffloadedMessages(MessageCursor cursor) {
 
   /** Loads the deferred and the shelved messages that have some transaction keys. */
   public void loadByKeys(List<TransactionKey> keys, Runnable then) {
-    Runnable ofShelved = () -> cursor.shelved().loadByKeys(keys, then);
+    Runnable ofOffloaded = () -> cursor.redeliveries().loadByKeys(keys, then);
     if (deferredCount() == 0) {
-      ofShelved.run();
+      ofOffloaded.run();
     } else {
-      cursor.deferred.loadByKeys(keys, shelvedCount() == 0 ? then : ofShelved);
+      cursor.deferred.loadByKeys(keys, offloadedCount() == 0 ? then : ofOffloaded);
     }
   }
 
@@ -141,14 +142,14 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /** Shelves some of the visible messages that a commit has taken, unless a read is under way. */
-  void shelveReturned() {
-    new CursorSchedule(cursor).pauseShelving();
-    if (cursor.gone || cursor.fetching || cursor.shelved().isReading()) {
+  void offloadReturned() {
+    new CursorSchedule(cursor).pauseOffloading();
+    if (cursor.gone || cursor.fetching || cursor.redeliveries().isReading()) {
       return;
     }
     var durable = cursor.open.visible().stream().filter(message -> !message.dirty);
     for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
-      cursor.shelved.add(message.toRow(cursor));
+      cursor.redeliveries.add(message.toRow(cursor));
       cursor.release(message);
     }
     // Shelved messages are redelivered even at the plan's limit, so a starved cursor tries again.
@@ -180,8 +181,8 @@ public record OffloadedMessages(MessageCursor cursor) {
 
   /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */
   void close(CursorSeek move, Predicate<Long> hasRow) {
-    if (cursor.shelved != null) {
-      cursor.shelved.closeBetween(move.closesShelvedFrom(), Long.MAX_VALUE);
+    if (cursor.redeliveries != null) {
+      cursor.redeliveries.closeBetween(move.closesOffloadedFrom(), Long.MAX_VALUE);
     }
     if (cursor.deferred != null) {
       cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);
@@ -193,13 +194,13 @@ public record OffloadedMessages(MessageCursor cursor) {
     if (cursor.deferred != null) {
       cursor.deferred.clear();
     }
-    if (cursor.shelved != null) {
-      cursor.shelved.clear();
+    if (cursor.redeliveries != null) {
+      cursor.redeliveries.clear();
     }
   }
 
   long heapBytes() {
     return (deferredCount() == 0 ? 0 : QueueCharge.DEFERRED_BYTES)
-        + (cursor.shelved == null ? 0 : cursor.shelved.heapBytes());
+        + (cursor.redeliveries == null ? 0 : cursor.redeliveries.heapBytes());
   }
 }

@@ -171,7 +171,7 @@ public final class OffloadedRedeliveries {
     long bytes = count == 0 ? -copyBytes : moreBytes;
     copyBytes += bytes;
     cursor.partition.queue.copyBytes += bytes;
-    budget.shelved(cursor, moreMessages);
+    budget.offloaded(cursor, moreMessages);
   }
 
   private void close(long offset, int bytes) {
@@ -290,8 +290,8 @@ public final class OffloadedRedeliveries {
     }
     Runnable next =
         () -> {
-          cursor.offloaded().shelveReturned();
-          cursor.shelved().seekCopies(seek, copies.getLast() + 1, then);
+          cursor.offloaded().offloadReturned();
+          cursor.redeliveries().seekCopies(seek, copies.getLast() + 1, then);
           cursor.settle();
         };
     readAt(copies, row -> cursor.seek(load(row), seek, false), () -> commit.later(next));

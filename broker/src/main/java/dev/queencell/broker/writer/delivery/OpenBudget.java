@@ -130,7 +130,7 @@ public final class OpenBudget {
    *
    * @param redelivering the open messages that are about to be leased again
    */
-  public int room(Group group, MessageLimits terms, int redelivering) {
+  public int available(Group group, MessageLimits terms, int redelivering) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
     long max = terms.openMax();
@@ -140,7 +140,7 @@ public final class OpenBudget {
             max - leased, Math.min(max / GROUP_PARTS - group.leasedMessages, 2 * max - leased));
     long ofHeap =
         Math.max(
-            heapRoom(open, tenant),
+            heapLeft(open, tenant),
             Math.min(TENANT_MESSAGES_MIN - group.openMessages, 2 * open.free() - held(group)));
     long ofTenant =
         Math.min(ofPlan - redelivering, ofHeap) - (account == null ? 0 : account.loading);
@@ -149,11 +149,11 @@ public final class OpenBudget {
   }
 
   /** How many shelved messages a group may load. */
-  public int roomToLoad(Group group) {
+  public int capacityToLoad(Group group) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
-    long room = heapRoom(open, tenant) - (account == null ? 0 : account.loading);
-    return Math.clamp(room, 0, Integer.MAX_VALUE);
+    long available = heapLeft(open, tenant) - (account == null ? 0 : account.loading);
+    return Math.clamp(available, 0, Integer.MAX_VALUE);
   }
 
   /** Whether the memory is overdrawn, and a group's tenant holds more than its least share. */
@@ -162,8 +162,8 @@ public final class OpenBudget {
   }
 
   /** How many more messages of a tenant the heap takes. */
-  public static long heapRoom(Budget<UUID> open, UUID tenant) {
-    return Math.max(open.room(tenant), TENANT_MESSAGES_MIN - open.held(tenant));
+  public static long heapLeft(Budget<UUID> open, UUID tenant) {
+    return Math.max(open.available(tenant), TENANT_MESSAGES_MIN - open.held(tenant));
   }
 
   /** Whether a group may defer a message of some bytes; {@code NOW} charges the pace. */
@@ -231,7 +231,7 @@ public final class OpenBudget {
   }
 
   /** Counts shelved messages; fewer for a negative number. */
-  void shelved(MessageCursor cursor, int more) {
+  void offloaded(MessageCursor cursor, int more) {
     cursor.group.openMessages += more;
   }
 

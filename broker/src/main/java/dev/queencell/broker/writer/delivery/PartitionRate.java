@@ -22,11 +22,11 @@ record PartitionRate(DeliveryLog log, boolean isUnwritten) {
   /** How many deliveries the limit allows now; {@link Integer#MAX_VALUE} without a limit. */
   int permits(QueueOptions options, long nowMicros) {
     int limit = options.partitionRate();
-    return limit == 0 ? Integer.MAX_VALUE : log.room(nowMicros, limit, windowMicros(options));
+    return limit == 0 ? Integer.MAX_VALUE : log.available(nowMicros, limit, windowMicros(options));
   }
 
   long nextPermitMicros(QueueOptions options) {
-    return log.nextRoomMicros(options.partitionRate(), windowMicros(options));
+    return log.nextCapacityMicros(options.partitionRate(), windowMicros(options));
   }
 
   /** Whether all logged deliveries have left the window. */

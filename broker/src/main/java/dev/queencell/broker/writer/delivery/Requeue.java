@@ -253,7 +253,8 @@ public final class Requeue {
               .map(Copy::offset)
               .filter(
                   offset ->
-                      cursor.offloaded().isShelved(offset) == cursor.offloaded().isShelved(first));
+                      cursor.offloaded().isOffloaded(offset)
+                          == cursor.offloaded().isOffloaded(first));
       cursor.offloaded().loadAt(alike.toList(), () -> save(cursor, rest, next));
     }
   }

@@ -35,7 +35,7 @@ record StoredCursor(MessageCursor cursor) {
     if (row.deferred()) {
       cursor.deferred().add(row);
     } else if (isVisible(row, nowMicros)) {
-      cursor.shelved().add(row);
+      cursor.redeliveries().add(row);
     } else {
       keep(row, nowMicros);
     }
@@ -76,7 +76,7 @@ record StoredCursor(MessageCursor cursor) {
     var uncharged = cursor.open;
     cursor.open = OpenMessages.NONE;
     for (var message : uncharged.all()) {
-      if (budget.roomToLoad(cursor.group) > 0) {
+      if (budget.capacityToLoad(cursor.group) > 0) {
         keep(message.toRow(cursor), cursor.nowMicros());
       } else {
         load(message.toRow(cursor), cursor.nowMicros());
@@ -116,9 +116,11 @@ record StoredCursor(MessageCursor cursor) {
                 .number(message.popNumber)
                 .flag(message.state() == State.VISIBLE));
     out.optional(cursor.deferred, _ -> cursor.deferred.save(out))
-        .optional(cursor.shelved, _ -> cursor.shelved.save(out))
+        .optional(cursor.redeliveries, _ -> cursor.redeliveries.save(out))
         .optional(cursor.lookAhead, _ -> cursor.lookAhead.save(out));
-    out.number(cursor.headDueMicros).number(cursor.defersFromMicros).number(cursor.shelvesAtMicros);
+    out.number(cursor.headDueMicros)
+        .number(cursor.defersFromMicros)
+        .number(cursor.offloadsAtMicros);
   }
 
   void restore(StateInput in) {
@@ -138,11 +140,11 @@ record StoredCursor(MessageCursor cursor) {
       cursor.deferred().restore(in);
     }
     if (in.flag()) {
-      cursor.shelved().restore(in);
+      cursor.redeliveries().restore(in);
     }
     cursor.lookAhead = in.optional(() -> new LookAhead(cursor).restore(in));
     cursor.headDueMicros = in.number();
     cursor.defersFromMicros = in.number();
-    cursor.shelvesAtMicros = in.number();
+    cursor.offloadsAtMicros = in.number();
   }
 }

@@ -107,17 +107,17 @@ public final class Entries {
   }
 
   /** Whether all keys are cached; if not, the work is resumed once they are. */
-  public boolean knows(List<EntryKey> keys, WriterCommand<?> work) {
-    return cache.knows(keys, work);
+  public boolean knows(List<EntryKey> keys, WriterCommand<?> command) {
+    return cache.knows(keys, command);
   }
 
   /**
    * The same for keys of the kind {@code SQS}, which need no read while all such entries are
    * cached.
    */
-  public boolean knowsSqs(List<EntryKey> keys, WriterCommand<?> work) {
-    cache.inferAbsent(work.tenant, keys, sum(work.tenant, EntryKey.Kind.SQS).entries());
-    return knows(keys, work);
+  public boolean knowsSqs(List<EntryKey> keys, WriterCommand<?> command) {
+    cache.inferAbsent(command.tenant, keys, sum(command.tenant, EntryKey.Kind.SQS).entries());
+    return knows(keys, command);
   }
 
   /** The entry of a key, or null. Only an entry of the key-value state comes with its value. */

@@ -50,7 +50,7 @@ public final class EntryCache {
   private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
 
   /** The works whose values are too many for one read. */
-  private final FairQueue<UUID, PendingRead> large = new FairQueue<>(read -> read.work.tenant);
+  private final FairQueue<UUID, PendingRead> large = new FairQueue<>(read -> read.command.tenant);
 
   /** All keys of the works whose shared read is under way. */
   private final Set<EntryKey> sharedKeys = new HashSet<>();
@@ -70,7 +70,7 @@ public final class EntryCache {
   private long bytes;
   private volatile long bytesAtCommit;
 
-  private record PendingRead(List<EntryKey> keys, WriterCommand<?> work) {}
+  private record PendingRead(List<EntryKey> keys, WriterCommand<?> command) {}
 
   public EntryCache(ColdReader reader, LongSupplier share) {
     this.reader = reader;
@@ -78,10 +78,10 @@ public final class EntryCache {
   }
 
   /** Whether all keys are known; if not, the work is resumed once they are. */
-  boolean knows(List<EntryKey> keys, WriterCommand<?> work) {
+  boolean knows(List<EntryKey> keys, WriterCommand<?> command) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {
-      waiting.add(new PendingRead(keys, work));
+      waiting.add(new PendingRead(keys, command));
     }
     return all;
   }
@@ -146,8 +146,8 @@ public final class EntryCache {
     }
     while (largeKeys.isEmpty() && !large.isEmpty()) {
       var next = large.poll(_ -> true);
-      if (next.work.future.isDone()) {
-        next.work.abandon();
+      if (next.command.future.isDone()) {
+        next.command.abandon();
       } else {
         largeKeys.addAll(next.keys);
         readAlone(next);
@@ -200,7 +200,7 @@ public final class EntryCache {
         () -> {
           for (var read : served) {
             if (known.keySet().containsAll(read.keys)) {
-              read.work.resume();
+              read.command.resume();
             } else {
               readLeftOut(read);
             }
@@ -213,7 +213,7 @@ public final class EntryCache {
     var keys = read.keys.stream().filter(key -> !known.containsKey(key)).distinct().toList();
     keys.forEach(key -> leftOutKeys.merge(key, 1, Integer::sum));
     read(
-        read.work.tenant,
+        read.command.tenant,
         keys,
         evictedKeys,
         () -> {
@@ -221,7 +221,7 @@ public final class EntryCache {
               key -> leftOutKeys.compute(key, (_, reads) -> reads == 1 ? null : reads - 1));
           evictedKeys.retainAll(leftOutKeys.keySet());
           if (known.keySet().containsAll(read.keys)) {
-            read.work.resumeInTime();
+            read.command.resumeInTime();
           } else {
             large.add(read);
           }
@@ -231,12 +231,12 @@ public final class EntryCache {
   /** Reads on until a work has all its values, or its request has timed out. */
   private void readAlone(PendingRead read) {
     read(
-        read.work.tenant,
+        read.command.tenant,
         largeKeys,
         Set.of(),
         () -> {
-          if (read.work.future.isDone() || known.keySet().containsAll(largeKeys)) {
-            read.work.resumeInTime();
+          if (read.command.future.isDone() || known.keySet().containsAll(largeKeys)) {
+            read.command.resumeInTime();
             largeKeys.clear();
           } else {
             readAlone(read);

@@ -56,8 +56,8 @@ public final class TimerDestinations {
    * The partitions that the timers of a queue name, or for null the queues that have timers.
    * Returns null while they are read, and resumes the work afterwards.
    */
-  public Names of(WriterCommand<?> work, String queue) {
-    var scope = new Scope(work.tenant, queue);
+  public Names of(WriterCommand<?> command, String queue) {
+    var scope = new Scope(command.tenant, queue);
     var names = cached.get(scope);
     if (names == null) {
       names = new Names(scope);
@@ -66,7 +66,7 @@ public final class TimerDestinations {
     } else if (!names.isReading()) {
       return names;
     }
-    names.await(work);
+    names.await(command);
     return null;
   }
 
@@ -152,13 +152,13 @@ public final class TimerDestinations {
     }
 
     /** Reads stale names again, at most once for a work; true when the work waits for that. */
-    public boolean refresh(WriterCommand<?> work) {
+    public boolean refresh(WriterCommand<?> command) {
       boolean isDue =
           isStale
-              && readAtMicros < work.awaitedTimersAtMicros
+              && readAtMicros < command.awaitedTimersAtMicros
               && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
-        await(work);
+        await(command);
       }
       return isDue;
     }
@@ -174,8 +174,8 @@ public final class TimerDestinations {
       }
     }
 
-    private void await(WriterCommand<?> work) {
-      work.awaitedTimersAtMicros = Math.min(work.awaitedTimersAtMicros, nowMicros());
+    private void await(WriterCommand<?> command) {
+      command.awaitedTimersAtMicros = Math.min(command.awaitedTimersAtMicros, nowMicros());
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
@@ -183,7 +183,7 @@ public final class TimerDestinations {
         fullPages = 0;
         readPage(this, "");
       }
-      waiting.add(work);
+      waiting.add(command);
     }
 
     private void take(List<TimerName> page) {

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.inbox;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
 import java.util.UUID;
 
@@ -32,8 +32,8 @@ public abstract class Command {
   }
 
   /** The kind under which the metrics count the work. */
-  public WorkKind kind() {
-    return WorkKind.MAINT;
+  public CommandKind kind() {
+    return CommandKind.MAINT;
   }
 
   /** The messages that the work stores, delivers or acknowledges; valid once it is decided. */
@@ -53,7 +53,7 @@ public abstract class Command {
   public void namePartitions(PartitionNames names) {}
 
   /** Whether a disk in this state has no room for what the work would store. */
-  public boolean lacksRoom(Disk disk) {
+  public boolean lacksCapacity(Disk disk) {
     return false;
   }
 
@@ -63,7 +63,7 @@ public abstract class Command {
   }
 
   /** Answers the request; the work's commit is durable. */
-  public abstract void answer();
+  public abstract void respond();
 
   /** Refuses the request: the work was not done, or its commit is in doubt. */
   public abstract void refuse(EngineUnavailableException why);

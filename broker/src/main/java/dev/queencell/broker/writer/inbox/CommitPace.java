@@ -65,13 +65,13 @@ public final class CommitPace {
    * Judges a wait that ran to its end: it was useful if more writes arrived in its second half.
    * After several futile waits in a row, commits don't wait for a while.
    *
-   * @param works the number of works in the inbox
+   * @param commands the number of works in the inbox
    * @param lastWriteNanos when the last push or acknowledgement came
    */
-  void waited(long startNanos, long endNanos, int works, long lastWriteNanos) {
-    if (works > 1 && endNanos - lastWriteNanos < (endNanos - startNanos) / 2) {
+  void waited(long startNanos, long endNanos, int commands, long lastWriteNanos) {
+    if (commands > 1 && endNanos - lastWriteNanos < (endNanos - startNanos) / 2) {
       futileWaits = 0;
-    } else if (works > 0 && ++futileWaits == FUTILE_WAITS_MAX) {
+    } else if (commands > 0 && ++futileWaits == FUTILE_WAITS_MAX) {
       futileWaits -= FUTILE_WAITS_AFTER_BREAK;
       breakEndNanos = endNanos + BREAK_NANOS;
     }

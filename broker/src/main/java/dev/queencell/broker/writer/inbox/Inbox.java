@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.inbox;
 
-import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.host.Clock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  */
 public final class Inbox {
   /** The bounds of one tenant's turn. */
-  private static final int TURN_WORKS = 64;
+  private static final int TURN_COMMANDS = 64;
 
   private static final long TURN_BYTES = 256 * 1024;
 
@@ -44,18 +44,18 @@ public final class Inbox {
   private static final long SMALL_BYTES = 16 * 1024;
 
   /** With so much waiting, a commit's own cost is small beside that of its rows. */
-  private static final int ENOUGH_WORKS = 128;
+  private static final int ENOUGH_COMMANDS = 128;
 
   private static final long ENOUGH_BYTES = 512 * 1024;
 
   /** The least to decide during a commit: each work that comes after them waits a commit longer. */
-  private static final int OVERLAP_WORKS_MIN = 16;
+  private static final int OVERLAP_COMMANDS_MIN = 16;
 
   /** How long a lagging tenant ends pauses; a slower consumer loses little by a paced commit. */
   private static final long EXPEDITE_NANOS = 20_000_000;
 
   private final Clock clock;
-  private final WorkMeters meters;
+  private final CommandMeters meters;
 
   /** Is asked before each turn whether the writer can take the tenant's works now. */
   private final Predicate<UUID> admits;
@@ -71,7 +71,7 @@ public final class Inbox {
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
   private final Map<UUID, Long> expedited = new HashMap<>();
 
-  private int works;
+  private int commands;
   private long bytes;
   private long lastWriteNanos;
   private boolean urgent;
@@ -81,39 +81,39 @@ public final class Inbox {
   private boolean woken;
 
   /** The works that end {@link #awaitEnough}; 0 while the writer does not wait there. */
-  private int awaitedWorks;
+  private int awaitedCommands;
 
   /** The number of open bursts, see {@link #beginBurst}. */
   private int openBursts;
 
-  public Inbox(Clock clock, WorkMeters meters, Predicate<UUID> admits) {
+  public Inbox(Clock clock, CommandMeters meters, Predicate<UUID> admits) {
     this.clock = clock;
     this.admits = admits;
     this.meters = meters;
   }
 
   /** Appends a work to its tenant's queue; false once the inbox is closed. */
-  public boolean put(Command work) {
+  public boolean put(Command command) {
     lock.lock();
     try {
       if (closed) {
         return false;
       }
-      meters.arrived(work, clock.nanoTime());
-      if (!held.isEmpty() && held.containsKey(work.tenant)) {
-        held.get(work.tenant).add(work);
+      meters.arrived(command, clock.nanoTime());
+      if (!held.isEmpty() && held.containsKey(command.tenant)) {
+        held.get(command.tenant).add(command);
         return true;
       }
-      var queue = byTenant.get(work.tenant);
+      var queue = byTenant.get(command.tenant);
       if (queue == null) {
         queue = new TenantCommands();
-        byTenant.put(work.tenant, queue);
-        turns.add(work.tenant);
+        byTenant.put(command.tenant, queue);
+        turns.add(command.tenant);
       }
-      queue.add(work);
-      bytes += work.bytes();
-      works++;
-      note(work);
+      queue.add(command);
+      bytes += command.bytes();
+      commands++;
+      note(command);
       if (openBursts == 0 && shouldWakeWriter()) {
         filled.signal();
       }
@@ -123,32 +123,32 @@ public final class Inbox {
     }
   }
 
-  private void note(Command work) {
-    var kind = work.kind();
-    if (kind == WorkKind.PUSH || kind == WorkKind.ACK) {
-      lastWriteNanos = work.arrivedNanos;
+  private void note(Command command) {
+    var kind = command.kind();
+    if (kind == CommandKind.PUSH || kind == CommandKind.ACK) {
+      lastWriteNanos = command.arrivedNanos;
     }
-    if (kind == WorkKind.MAINT) {
+    if (kind == CommandKind.MAINT) {
       urgent = true;
-    } else if (kind != WorkKind.PUSH) {
-      var untilNanos = expedited.get(work.tenant);
-      urgent |= untilNanos != null && work.arrivedNanos - untilNanos < 0;
+    } else if (kind != CommandKind.PUSH) {
+      var untilNanos = expedited.get(command.tenant);
+      urgent |= untilNanos != null && command.arrivedNanos - untilNanos < 0;
     }
   }
 
   private boolean shouldWakeWriter() {
-    if (awaitedWorks > 0) {
-      return hasAwaitedWorks();
+    if (awaitedCommands > 0) {
+      return hasAwaitedCommands();
     }
-    return waiting ? works > 0 : pausing && mustCommitNow();
+    return waiting ? commands > 0 : pausing && mustCommitNow();
   }
 
-  private boolean hasAwaitedWorks() {
-    return works >= awaitedWorks || bytes >= ENOUGH_BYTES;
+  private boolean hasAwaitedCommands() {
+    return commands >= awaitedCommands || bytes >= ENOUGH_BYTES;
   }
 
   private boolean mustCommitNow() {
-    return urgent || works >= ENOUGH_WORKS || bytes >= ENOUGH_BYTES || woken || closed;
+    return urgent || commands >= ENOUGH_COMMANDS || bytes >= ENOUGH_BYTES || woken || closed;
   }
 
   /** Lets the pops and acknowledgements of lagging tenants end the next pauses early. */
@@ -180,7 +180,7 @@ public final class Inbox {
       }
       pausing = false;
       if (!mustCommitNow()) {
-        pace.waited(start, clock.nanoTime(), works, lastWriteNanos);
+        pace.waited(start, clock.nanoTime(), commands, lastWriteNanos);
       }
     } finally {
       lock.unlock();
@@ -193,15 +193,16 @@ public final class Inbox {
    *
    * @param hasEnded is asked again after each {@link #commitEnded}
    */
-  public void awaitEnough(int carriedWorks, BooleanSupplier hasEnded) throws InterruptedException {
+  public void awaitEnough(int carriedCommands, BooleanSupplier hasEnded)
+      throws InterruptedException {
     lock.lockInterruptibly();
     try {
-      awaitedWorks = Math.clamp(carriedWorks, OVERLAP_WORKS_MIN, ENOUGH_WORKS);
-      while (!hasAwaitedWorks() && !hasEnded.getAsBoolean()) {
+      awaitedCommands = Math.clamp(carriedCommands, OVERLAP_COMMANDS_MIN, ENOUGH_COMMANDS);
+      while (!hasAwaitedCommands() && !hasEnded.getAsBoolean()) {
         filled.await();
       }
     } finally {
-      awaitedWorks = 0;
+      awaitedCommands = 0;
       lock.unlock();
     }
   }
@@ -244,7 +245,7 @@ public final class Inbox {
    * Moves waiting work to the empty list {@code into}, up to the bounds; waits for the first at
    * most {@code waitNanos} and returns empty-handed after that or when woken.
    */
-  public void gather(List<Command> into, long waitNanos, int worksMax, long bytesMax)
+  public void gather(List<Command> into, long waitNanos, int commandsMax, long bytesMax)
       throws InterruptedException {
     lock.lockInterruptibly();
     try {
@@ -256,23 +257,23 @@ public final class Inbox {
       waiting = false;
       woken = false;
       long taken = 0;
-      while (!turns.isEmpty() && into.size() < worksMax && taken < TURNS_BYTES_MAX) {
-        taken += takeTurn(into, worksMax);
+      while (!turns.isEmpty() && into.size() < commandsMax && taken < TURNS_BYTES_MAX) {
+        taken += takeTurn(into, commandsMax);
       }
-      takeSmall(into, worksMax, bytesMax);
+      takeSmall(into, commandsMax, bytesMax);
       long now = into.isEmpty() ? 0 : clock.nanoTime();
-      for (var work : into) {
-        works--;
-        bytes -= work.bytes();
-        meters.admitted(work, now);
+      for (var command : into) {
+        commands--;
+        bytes -= command.bytes();
+        meters.admitted(command, now);
       }
-      urgent = works > 0;
+      urgent = commands > 0;
     } finally {
       lock.unlock();
     }
   }
 
-  private long takeTurn(List<Command> into, int worksMax) {
+  private long takeTurn(List<Command> into, int commandsMax) {
     var tenant = turns.remove();
     var queue = byTenant.get(tenant);
     if (!admits.test(tenant)) {
@@ -281,26 +282,26 @@ public final class Inbox {
       return 0;
     }
     long taken = 0;
-    for (int i = 0; i < TURN_WORKS && taken < TURN_BYTES && into.size() < worksMax; i++) {
-      var work = queue.poll();
-      if (work == null) {
+    for (int i = 0; i < TURN_COMMANDS && taken < TURN_BYTES && into.size() < commandsMax; i++) {
+      var command = queue.poll();
+      if (command == null) {
         break;
       }
-      into.add(work);
-      taken += work.bytes();
+      into.add(command);
+      taken += command.bytes();
     }
     endTurn(tenant, queue);
     return taken;
   }
 
   /** Takes the small commands of all tenants, who keep their places in the rotation. */
-  private void takeSmall(List<Command> into, int worksMax, long bytesMax) {
+  private void takeSmall(List<Command> into, int commandsMax, long bytesMax) {
     long taken = 0;
     for (int left = turns.size(); left > 0; left--) {
       var tenant = turns.remove();
       var queue = byTenant.get(tenant);
-      if (into.size() < worksMax && taken < bytesMax && admits.test(tenant)) {
-        taken += queue.pollSmall(into, Math.ceilDiv(worksMax - into.size(), left), SMALL_BYTES);
+      if (into.size() < commandsMax && taken < bytesMax && admits.test(tenant)) {
+        taken += queue.pollSmall(into, Math.ceilDiv(commandsMax - into.size(), left), SMALL_BYTES);
       }
       endTurn(tenant, queue);
     }
@@ -317,7 +318,7 @@ public final class Inbox {
   private void count(TenantCommands queue, int sign) {
     var all = new ArrayList<Command>();
     queue.addAllTo(all);
-    works += sign * all.size();
+    commands += sign * all.size();
     bytes += sign * all.stream().mapToLong(Command::bytes).sum();
   }
 
@@ -370,7 +371,7 @@ public final class Inbox {
       left.forEach(meters::refused);
       byTenant.clear();
       turns.clear();
-      works = 0;
+      commands = 0;
       bytes = 0;
       filled.signal();
       return left;
@@ -382,7 +383,7 @@ public final class Inbox {
   public boolean isEmpty() {
     lock.lock();
     try {
-      return works == 0;
+      return commands == 0;
     } finally {
       lock.unlock();
     }

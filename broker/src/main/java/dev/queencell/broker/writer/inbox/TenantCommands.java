@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer.inbox;
 
-import dev.queencell.broker.engine.WorkKind;
+import dev.queencell.broker.engine.CommandKind;
 import java.util.ArrayDeque;
 import java.util.List;
 
@@ -19,51 +19,51 @@ final class TenantCommands {
   private int pushesInLine;
   private long pushBytesInLine;
 
-  void add(Command work) {
-    if (work.kind() == WorkKind.PUSH) {
-      aside.add(work);
+  void add(Command command) {
+    if (command.kind() == CommandKind.PUSH) {
+      aside.add(command);
       lineUpPushes();
     } else {
-      line.add(work);
+      line.add(command);
     }
   }
 
   /** Takes the next work; null when there is none. */
   Command poll() {
-    var work = line.poll();
-    if (work != null) {
-      countOut(work);
+    var command = line.poll();
+    if (command != null) {
+      countOut(command);
       lineUpPushes();
     }
-    return work;
+    return command;
   }
 
   /**
    * Takes commands of at most so many bytes together, and returns their bytes. Only pops and
    * acknowledgements pass a body that does not fit: an empty task may wait for all before it.
    */
-  long pollSmall(List<Command> into, int worksMax, long bytesMax) {
+  long pollSmall(List<Command> into, int commandsMax, long bytesMax) {
     long taken = 0;
     boolean isBodyLeft = false;
-    int end = into.size() + worksMax;
-    for (var works = line.iterator(); works.hasNext() && into.size() < end; ) {
-      var work = works.next();
-      isBodyLeft |= taken + work.bytes() > bytesMax;
-      if (!isBodyLeft || work.kind() == WorkKind.POP || work.kind() == WorkKind.ACK) {
-        works.remove();
-        countOut(work);
-        into.add(work);
-        taken += work.bytes();
+    int end = into.size() + commandsMax;
+    for (var commands = line.iterator(); commands.hasNext() && into.size() < end; ) {
+      var command = commands.next();
+      isBodyLeft |= taken + command.bytes() > bytesMax;
+      if (!isBodyLeft || command.kind() == CommandKind.POP || command.kind() == CommandKind.ACK) {
+        commands.remove();
+        countOut(command);
+        into.add(command);
+        taken += command.bytes();
       }
     }
     lineUpPushes();
     return taken;
   }
 
-  private void countOut(Command work) {
-    if (work.kind() == WorkKind.PUSH) {
+  private void countOut(Command command) {
+    if (command.kind() == CommandKind.PUSH) {
       pushesInLine--;
-      pushBytesInLine -= work.bytes();
+      pushBytesInLine -= command.bytes();
     }
   }
 
@@ -83,8 +83,8 @@ final class TenantCommands {
     return line.isEmpty();
   }
 
-  void addAllTo(List<Command> works) {
-    works.addAll(line);
-    works.addAll(aside);
+  void addAllTo(List<Command> commands) {
+    commands.addAll(line);
+    commands.addAll(aside);
   }
 }

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer.inbox;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
-import dev.queencell.broker.engine.WorkKind;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
@@ -22,11 +22,11 @@ public abstract class WriterCommand<T> extends Command {
 
   /** The writer that has taken the work from its inbox. */
   public interface Processor {
-    void finished(WriterCommand<?> work);
+    void finished(WriterCommand<?> command);
 
-    void resume(WriterCommand<?> work);
+    void resume(WriterCommand<?> command);
 
-    void abandon(WriterCommand<?> work);
+    void abandon(WriterCommand<?> command);
   }
 
   public WriterCommand(UUID tenant) {
@@ -69,7 +69,7 @@ public abstract class WriterCommand<T> extends Command {
   }
 
   @Override
-  public void answer() {
+  public void respond() {
     future.complete(value);
   }
 
@@ -87,7 +87,7 @@ public abstract class WriterCommand<T> extends Command {
   /** Refused rows of management are the broker's fault, so its caller gets no refusal to retry. */
   @Override
   public void fail() {
-    if (kind() == WorkKind.MAINT) {
+    if (kind() == CommandKind.MAINT) {
       future.completeExceptionally(
           new IllegalStateException("the database has refused the commit"));
     } else {

@@ -45,7 +45,7 @@ public record Appends(
 
   /** Whether a queue has reached its {@code maxSize}. */
   public boolean isFull(Queue queue) {
-    return !queue.size.hasRoom(queue.options.maxSize(), clock::nanoTime);
+    return !queue.size.hasCapacity(queue.options.maxSize(), clock::nanoTime);
   }
 
   /** See {@link StorageQuota#require}. */
@@ -157,11 +157,11 @@ public record Appends(
    *
    * @param keys null for an item that is not looked at
    */
-  public long[] originals(WriterCommand<?> work, List<PushItem> items, TransactionKey[] keys) {
+  public long[] originals(WriterCommand<?> command, List<PushItem> items, TransactionKey[] keys) {
     var offsets = new long[keys.length];
     Map<Partition, List<TransactionKey>> unread = new LinkedHashMap<>(0);
     for (int i = 0; i < keys.length; i++) {
-      var partition = keys[i] == null ? null : deduplicating(work.tenant, items.get(i));
+      var partition = keys[i] == null ? null : deduplicating(command.tenant, items.get(i));
       offsets[i] = partition == null ? DedupWindow.ABSENT : dedup.find(partition, keys[i]);
       if (offsets[i] == DedupWindow.UNREAD || unread.containsKey(partition)) {
         unread.computeIfAbsent(partition, none -> new ArrayList<>()).add(keys[i]);
@@ -174,10 +174,10 @@ public record Appends(
     Runnable then =
         () -> {
           if (left.decrementAndGet() == 0) {
-            work.resume();
+            command.resume();
           }
         };
-    unread.forEach((partition, wanted) -> dedup.load(partition, wanted, work, then));
+    unread.forEach((partition, wanted) -> dedup.load(partition, wanted, command, then));
     return null;
   }
 

@@ -40,14 +40,14 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
    * @return false when pending timers must be read first; the work is resumed afterwards
    * @throws HttpProblem 403 when the destinations exceed an enforced cap
    */
-  public boolean admit(WriterCommand<?> work, QueueCaps caps, List<Destination> destinations) {
+  public boolean admit(WriterCommand<?> command, QueueCaps caps, List<Destination> destinations) {
     if (caps.isUnlimited()) {
       return true;
     }
     Set<String> newQueues = new HashSet<>();
     Map<String, Set<String>> newPartitions = new LinkedHashMap<>();
     for (var to : destinations) {
-      var queue = directory.find(work.tenant, to.queue());
+      var queue = directory.find(command.tenant, to.queue());
       if (queue == null) {
         newQueues.add(to.queue());
       }
@@ -56,19 +56,19 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
         newPartitions.computeIfAbsent(to.queue(), _ -> new HashSet<>()).add(to.partition());
       }
     }
-    var verdict = newQueues.isEmpty() ? Verdict.FITS : checkQueues(work, caps, newQueues);
+    var verdict = newQueues.isEmpty() ? Verdict.FITS : checkQueues(command, caps, newQueues);
     for (var each : newPartitions.entrySet()) {
       if (verdict == Verdict.FITS) {
-        verdict = checkPartitions(work, caps, each.getKey(), each.getValue());
+        verdict = checkPartitions(command, caps, each.getKey(), each.getValue());
       }
     }
     return verdict != Verdict.READING;
   }
 
-  private Verdict checkQueues(WriterCommand<?> work, QueueCaps caps, Set<String> added) {
-    var queues = directory.queuesOf(work.tenant);
+  private Verdict checkQueues(WriterCommand<?> command, QueueCaps caps, Set<String> added) {
+    var queues = directory.queuesOf(command.tenant);
     var names = queues.stream().map(queue -> queue.key.name());
-    var verdict = check(work, null, queues.size(), names, added, caps.queuesMax);
+    var verdict = check(command, null, queues.size(), names, added, caps.queuesMax);
     if (verdict == Verdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_QUEUES, "one more queue would exceed max_queues = " + caps.queuesMax);
@@ -77,15 +77,15 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
   }
 
   private Verdict checkPartitions(
-      WriterCommand<?> work, QueueCaps caps, String queueName, Set<String> added) {
-    var queue = directory.find(work.tenant, queueName);
+      WriterCommand<?> command, QueueCaps caps, String queueName, Set<String> added) {
+    var queue = directory.find(command.tenant, queueName);
     int withWork = queue == null ? 0 : queue.idle.withWork();
     int cap = growth.partitionsMax(queue, caps.partitionsMax);
     // The names of paged-out partitions are unknown, so they lower the cap.
     int pagedOut = queue == null ? 0 : queue.pagedOut.withWork();
     var verdict =
         check(
-            work,
+            command,
             queueName,
             withWork - pagedOut,
             countedPartitions(queue),
@@ -139,20 +139,20 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
    * @param count the length of {@code counted}, which is evaluated only near the cap
    */
   private Verdict check(
-      WriterCommand<?> work,
+      WriterCommand<?> command,
       String queue,
       long count,
       Stream<String> counted,
       Set<String> added,
       long cap) {
-    long timers = entries.sum(work.tenant, EntryKey.Kind.TIMER).entries();
+    long timers = entries.sum(command.tenant, EntryKey.Kind.TIMER).entries();
     if (count + timers + added.size() <= cap) {
       return Verdict.FITS;
     }
     if (timers == 0) {
       return Verdict.EXCEEDS;
     }
-    var promised = entries.timerDestinations.of(work, queue);
+    var promised = entries.timerDestinations.of(command, queue);
     if (promised == null) {
       return Verdict.READING;
     }
@@ -161,7 +161,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     if (count <= free || counted.filter(promised::lacks).limit(cap + 1).count() <= free) {
       return Verdict.FITS;
     }
-    if (promised.refresh(work)) {
+    if (promised.refresh(command)) {
       return Verdict.READING;
     }
     return unpromised == 0 ? Verdict.FITS : Verdict.EXCEEDS;

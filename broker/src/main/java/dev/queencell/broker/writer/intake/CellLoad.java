@@ -1,9 +1,9 @@
 package dev.queencell.broker.writer.intake;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Metering;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.CpuGauge;
-import dev.queencell.broker.writer.inbox.WorkMeters;
+import dev.queencell.broker.writer.inbox.CommandMeters;
 
 /**
  * Tells whether the cell was full between two readings: its CPU was used up, or its one writer
@@ -19,10 +19,10 @@ public final class CellLoad {
   private static final int COMMIT_MESSAGES_FULL = 4_096;
 
   private final CpuGauge cpu;
-  private final WorkMeters meters;
-  private Metering.Works before;
+  private final CommandMeters meters;
+  private Metering.Commands before;
 
-  public CellLoad(CpuGauge cpu, WorkMeters meters) {
+  public CellLoad(CpuGauge cpu, CommandMeters meters) {
     this.cpu = cpu;
     this.meters = meters;
   }
@@ -30,12 +30,12 @@ public final class CellLoad {
   /** Takes the first reading after a time without any. */
   void begin() {
     var _ = cpu.wasFull();
-    before = meters.read(WorkKind.PUSH);
+    before = meters.read(CommandKind.PUSH);
   }
 
   /** Whether the cell was full since the last reading. */
   boolean wasFull() {
-    var now = meters.read(WorkKind.PUSH);
+    var now = meters.read(CommandKind.PUSH);
     long commits = now.commits() - before.commits();
     boolean waited =
         now.waitNanos() - before.waitNanos()

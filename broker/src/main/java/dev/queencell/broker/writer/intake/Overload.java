@@ -57,7 +57,7 @@ public final class Overload {
   private final WriterClock alarms;
   private final PushHolds holds;
   private final CellLoad load;
-  private final Consumer<Runnable> answering;
+  private final Consumer<Runnable> responding;
   private final long holdNanosMax;
 
   private final Map<Queue, QueueFlow> watched = new LinkedHashMap<>();
@@ -73,13 +73,13 @@ public final class Overload {
       WriterClock alarms,
       PushHolds holds,
       CellLoad load,
-      Consumer<Runnable> answering,
+      Consumer<Runnable> responding,
       PaceConfig pace) {
     this.clock = clock;
     this.alarms = alarms;
     this.holds = holds;
     this.load = load;
-    this.answering = answering;
+    this.responding = responding;
     this.holdNanosMax = pace.pushHoldMs() * 1_000_000L;
   }
 
@@ -142,7 +142,7 @@ public final class Overload {
             freed.addAll(holds.free(queue.key.tenant(), queue.key.name()));
           }
         });
-    answer(freed);
+    respond(freed);
     watched.values().removeIf(QueueFlow::isCalm);
     if (!watched.isEmpty()) {
       alarms.at(now + REVIEW_NANOS, this::review);
@@ -155,7 +155,7 @@ public final class Overload {
 
   private void release() {
     long now = clock.nanoTime();
-    answer(holds.due(now));
+    respond(holds.due(now));
     releasing = holds.slowsAny();
     if (releasing) {
       alarms.at(now + RELEASE_NANOS, this::release);
@@ -168,9 +168,9 @@ public final class Overload {
     return !holds.slowsAny();
   }
 
-  private void answer(List<CompletableFuture<Void>> turns) {
+  private void respond(List<CompletableFuture<Void>> turns) {
     if (!turns.isEmpty()) {
-      answering.accept(() -> PushHolds.release(turns));
+      responding.accept(() -> PushHolds.release(turns));
     }
   }
 

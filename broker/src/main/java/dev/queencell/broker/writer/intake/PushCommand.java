@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.intake;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PushItem;
@@ -9,7 +10,6 @@ import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
@@ -104,8 +104,8 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   }
 
   @Override
-  public WorkKind kind() {
-    return WorkKind.PUSH;
+  public CommandKind kind() {
+    return CommandKind.PUSH;
   }
 
   @Override
@@ -115,7 +115,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   /** Spooled items were accepted earlier, and wait only at the second mark. */
   @Override
-  public boolean lacksRoom(Disk disk) {
+  public boolean lacksCapacity(Disk disk) {
     return disk.refuses(tenant)
         && (disk.marksPassed() == 2 || items.stream().anyMatch(item -> !item.wasSpooled()));
   }
@@ -138,7 +138,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       return;
     }
     if (!asksByItem) {
-      growth.requireRoom(tenant, newBytes);
+      growth.requireCapacity(tenant, newBytes);
     }
     originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {
@@ -257,14 +257,14 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   }
 
   @Override
-  public void answer() {
+  public void respond() {
     committed = true;
     completeIfReady();
   }
 
   private void completeIfReady() {
     if (committed && unreadOriginals == 0) {
-      super.answer();
+      super.respond();
     }
   }
 

@@ -25,7 +25,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   static final long DUE_LEAD_MICROS = DeferredMessages.WAIT_MICROS_MIN;
 
   private static final long READER_CHECK_MICROS = 100_000;
-  private static final long ROOM_CHECK_MICROS = 1_000_000;
+  private static final long CAPACITY_CHECK_MICROS = 1_000_000;
 
   /** When one of these walks is next due; the largest number for never. */
   long dueMicros(Queue queue) {
@@ -33,7 +33,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     if (paged.undeferredAfter.isEnd() && !paged.hasOutdatedRows()) {
       return paged.dueMicros();
     }
-    long pauseMicros = hasRoomForPage(queue) ? READER_CHECK_MICROS : ROOM_CHECK_MICROS;
+    long pauseMicros = hasCapacityForPage(queue) ? READER_CHECK_MICROS : CAPACITY_CHECK_MICROS;
     return Math.min(paged.dueMicros(), commit.nowMicros() + pauseMicros);
   }
 
@@ -75,7 +75,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     // Each partition of a page costs a read, which every round of a pop's reads would queue behind.
     if (paged.undeferredAfter.isEnd()
         || reader.isReadingFor(queue.key.tenant())
-        || !hasRoomForPage(queue)) {
+        || !hasCapacityForPage(queue)) {
       return false;
     }
     search(
@@ -91,7 +91,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
         || Stream.of(partition.cursors()).anyMatch(cursor -> cursor.undelivered() > 0);
   }
 
-  private boolean hasRoomForPage(Queue queue) {
+  private boolean hasCapacityForPage(Queue queue) {
     return !queue.idle.isOverfull()
         && queue.groups.values().stream().noneMatch(group -> group.seeding)
         && !cursors.lacksStorageToDefer(queue);

@@ -68,18 +68,18 @@ public final class Lookups {
   /**
    * Whether a work has to wait for a lookup; it is then resumed with all its partitions in memory.
    */
-  public boolean holds(Command work, Consumer<Command> resume) {
-    if (directory.pagedOutCount() == 0 || term.equals(work.lookedUpIn)) {
+  public boolean holds(Command command, Consumer<Command> resume) {
+    if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn)) {
       return false;
     }
-    var unknown = new Collector(directory, work.tenant, true);
-    work.namePartitions(unknown);
+    var unknown = new Collector(directory, command.tenant, true);
+    command.namePartitions(unknown);
     var left = new AtomicInteger(unknown.byQueue.size());
     Runnable then =
         () -> {
           if (left.decrementAndGet() == 0) {
-            work.lookedUpIn = term;
-            resume.accept(work);
+            command.lookedUpIn = term;
+            resume.accept(command);
           }
         };
     unknown.byQueue.forEach((queue, named) -> queue.pagedOut.lookUp(named.names, named.ids, then));
@@ -87,9 +87,9 @@ public final class Lookups {
   }
 
   /** The partitions of a queue that some works of its tenant name. */
-  Named namedBy(Stream<Command> works, Queue queue) {
+  Named namedBy(Stream<Command> commands, Queue queue) {
     var all = new Collector(directory, queue.key.tenant(), false);
-    works.forEach(work -> work.namePartitions(all));
+    commands.forEach(command -> command.namePartitions(all));
     return all.of(queue);
   }
 

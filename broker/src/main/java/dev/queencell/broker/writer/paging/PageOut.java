@@ -213,10 +213,10 @@ public record PageOut(
       return true;
     }
     // A pop by namespace that waits for room is not among the group's consumers.
-    boolean awaitsRoom = group.starvedCursors > 0 && hasPoppedLately(group);
+    boolean awaitsCapacity = group.starvedCursors > 0 && hasPoppedLately(group);
     return !(cursor == null ? group.lap.isOn() : group.lap.isWaiting(cursor))
         && (group.consumers.awaitsAny()
-            || awaitsRoom
+            || awaitsCapacity
             || PagedQueue.of(group.queue).pagesInFor(group));
   }
 

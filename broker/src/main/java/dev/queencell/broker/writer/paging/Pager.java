@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * earlier decisions are durable. So the rows that it brings are exactly the partitions that are
  * paged out when it ends, and a name that it does not find is new.
  *
- * @param waitingWorks gives a tenant's works that wait for any read
+ * @param waitingCommands gives a tenant's works that wait for any read
  */
 public record Pager(
     WriterClock clock,
@@ -34,7 +34,7 @@ public record Pager(
     PageOut pageOut,
     Lookups lookups,
     Walks walks,
-    Function<UUID, Stream<Command>> waitingWorks) {
+    Function<UUID, Stream<Command>> waitingCommands) {
   /** The partitions and cursors that one commit pages out, beyond some for each of its segments. */
   private static final int COMMIT_ROWS = 512;
 
@@ -81,7 +81,7 @@ public record Pager(
     if (pagesOut && rowsMax > 0 && queue.idle.dueMicros() <= now) {
       rows =
           pageOut.step(
-              queue, lookups.namedBy(waitingWorks.apply(tenant), queue)::contains, rowsMax);
+              queue, lookups.namedBy(waitingCommands.apply(tenant), queue)::contains, rowsMax);
       walks.scanLoaded(queue);
     }
     if (pagesOut && rows >= rowsMax && queue.idle.isOverfull()) {

@@ -8,25 +8,25 @@ import dev.queencell.platform.share.Throttle;
  * briefly for the next ones.
  */
 final class EmptyPolls {
-  private static final int ANSWERS_PER_SECOND = 500;
-  private static final int ANSWERS_BURST = 100;
+  private static final int RESPONSES_PER_SECOND = 500;
+  private static final int RESPONSES_BURST = 100;
 
   /** The empty answers that the group gets without a hold; null until it is first served. */
-  private Throttle answers;
+  private Throttle responses;
 
   private long servedNanos;
 
   /** Notes that a pop of the group has got messages. */
   void served(long nanoTime) {
-    if (answers == null) {
-      answers = new Throttle(ANSWERS_PER_SECOND, ANSWERS_BURST, nanoTime);
+    if (responses == null) {
+      responses = new Throttle(RESPONSES_PER_SECOND, RESPONSES_BURST, nanoTime);
     }
     servedNanos = nanoTime;
   }
 
   /** Whether a pop that finds nothing is held; if not, its empty answer is counted. */
   boolean holds(long nanoTime, long holdNanos) {
-    boolean messagesFlow = answers != null && nanoTime - servedNanos < holdNanos;
-    return messagesFlow && !answers.tryTake(1, nanoTime);
+    boolean messagesFlow = responses != null && nanoTime - servedNanos < holdNanos;
+    return messagesFlow && !responses.tryTake(1, nanoTime);
   }
 }

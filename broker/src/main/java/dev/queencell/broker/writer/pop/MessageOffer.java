@@ -30,7 +30,7 @@ public final class MessageOffer implements PopClaims.Offer {
   private static final int READ_AHEAD_MESSAGES = 1_024;
 
   /** The wait before the next try, when the budget has no room to set a delayed message aside. */
-  private static final long NO_ROOM_MICROS = MessageCursor.MICROS;
+  private static final long NO_CAPACITY_MICROS = MessageCursor.MICROS;
 
   /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
   private static final int WALK_FRAMES_MAX = 64;
@@ -94,12 +94,12 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   void offerNext() {
-    if (cursor.concurrencyRoom() == 0 || !cursor.hasPending()) {
+    if (cursor.concurrencyLeft() == 0 || !cursor.hasPending()) {
       return;
     }
-    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyRoom(), cursor.rateRoom()));
+    left = Math.min(claims.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
     if (left == 0
-        || loadsShelved()
+        || loadsOffloaded()
         || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
       return;
     }
@@ -108,7 +108,7 @@ public final class MessageOffer implements PopClaims.Offer {
         && cursor.admitsNew()
         && !cursor.starved
         && wantsMore()
-        && (autoAck || room() > 0)) {
+        && (autoAck || available() > 0)) {
       cursor.deferred().loadIfOnlyDue();
     }
     var end = addReturned();
@@ -116,8 +116,8 @@ public final class MessageOffer implements PopClaims.Offer {
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
     // The offer may never be taken, and then nothing settles the cursor.
     cursor.charge();
-    if (end == End.EXHAUSTED && cursor.offloaded().shelvedCount() > 0) {
-      end = pieces.isEmpty() && loadsShelved() ? End.READING : End.COMPLETE;
+    if (end == End.EXHAUSTED && cursor.offloaded().offloadedCount() > 0) {
+      end = pieces.isEmpty() && loadsOffloaded() ? End.READING : End.COMPLETE;
     }
     if (end == End.EXHAUSTED && !cursor.starved && cursor.offloaded().dueDeferredCount() > 0) {
       end = loadDeferred();
@@ -138,7 +138,7 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   private boolean wantsMore() {
-    return left > 0 && claims.hasRoom();
+    return left > 0 && claims.hasCapacity();
   }
 
   private End addReturned() {
@@ -240,14 +240,14 @@ public final class MessageOffer implements PopClaims.Offer {
     return End.READING;
   }
 
-  private int room() {
-    return budget.room(cursor.group, claims.pop.request.terms(), claims.redelivering)
+  private int available() {
+    return budget.available(cursor.group, claims.pop.request.terms(), claims.redelivering)
         - claims.opening;
   }
 
   /** Loads shelved messages if the pop will get as far as these; true when it waits for that. */
-  private boolean loadsShelved() {
-    if (cursor.offloaded().shelvedCount() == 0 || !claims.hasRoom()) {
+  private boolean loadsOffloaded() {
+    if (cursor.offloaded().offloadedCount() == 0 || !claims.hasCapacity()) {
       return false;
     }
     int missing = left;
@@ -259,39 +259,40 @@ public final class MessageOffer implements PopClaims.Offer {
         return false;
       }
     }
-    if (!cursor.reachesShelved(last)) {
+    if (!cursor.reachesOffloaded(last)) {
       return false;
     }
-    int room = budget.roomToLoad(cursor.group) - claims.opening;
-    if (room <= 0 && !autoAck) {
+    int available = budget.capacityToLoad(cursor.group) - claims.opening;
+    if (available <= 0 && !autoAck) {
       starved = missing == left;
       return false;
     }
     if (missing == left) {
-      closeIfAlone(cursor.offloaded().firstShelved());
+      closeIfAlone(cursor.offloaded().firstOffloaded());
     }
-    load(cursor.shelved()::loadFirst, missing, room);
+    load(cursor.redeliveries()::loadFirst, missing, available);
     return true;
   }
 
   /** Loads due deferred messages, which the pop then finds among the returned ones. */
   private End loadDeferred() {
-    int room = room();
-    starved = room <= 0 && !autoAck;
+    int available = available();
+    starved = available <= 0 && !autoAck;
     if (starved || !pieces.isEmpty() || !wantsMore()) {
       return End.COMPLETE;
     }
-    load(cursor.deferred()::loadDue, left, room);
+    load(cursor.deferred()::loadDue, left, available);
     return End.READING;
   }
 
   /** Holds the cursor while some of its messages are loaded from their rows. */
-  private void load(BiConsumer<Integer, Runnable> rows, int wanted, int room) {
+  private void load(BiConsumer<Integer, Runnable> rows, int wanted, int available) {
     int ahead =
-        room - wanted > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
+        available - wanted > budget.held(cursor.group) + 2 * LOAD_AHEAD_MESSAGES
             ? LOAD_AHEAD_MESSAGES
             : 0;
-    int messages = Math.min(autoAck ? wanted : Math.min(wanted, room), READ_AHEAD_MESSAGES) + ahead;
+    int messages =
+        Math.min(autoAck ? wanted : Math.min(wanted, available), READ_AHEAD_MESSAGES) + ahead;
     budget.loading(cursor, messages);
     cursor.beginFetch();
     rows.accept(
@@ -303,7 +304,7 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   private End addNew() {
-    places = room();
+    places = available();
     if (!autoAck && claims.coming() > 0 && places <= claims.coming()) {
       // Only the results of the pop's other reads can show whether any room is left.
       keepTurn();
@@ -408,7 +409,7 @@ public final class MessageOffer implements PopClaims.Offer {
     } else if (fitsMemory && mayHoldPartition(delayed)) {
       setAside.add(delayed);
     } else {
-      headDueMicros = Math.min(delayed.dueMicros, now + NO_ROOM_MICROS);
+      headDueMicros = Math.min(delayed.dueMicros, now + NO_CAPACITY_MICROS);
     }
     return headDueMicros == 0;
   }

@@ -30,22 +30,22 @@ public final class ParkedPops {
   /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
   private static final long LAST_CALL_NANOS = 2_000_000;
 
-  private static final long ROOM_CHECK_NANOS = 5_000_000;
-  private static final long ROOM_WAIT_NANOS_MAX = 10_000_000_000L;
+  private static final long CAPACITY_CHECK_NANOS = 5_000_000;
+  private static final long CAPACITY_WAIT_NANOS_MAX = 10_000_000_000L;
 
   private final WriterClock clock;
   private final OpenCommit commit;
   private final ColdReader reader;
   private final QueueDirectory directory;
   private final PopDiscovery discovery;
-  private final TenantShares answers;
+  private final TenantShares responses;
   private final QueueMinutes history;
   private final EngineCounters counters;
-  private final Map<UUID, Set<PopCommand>> withoutRoom = new HashMap<>();
+  private final Map<UUID, Set<PopCommand>> withoutCapacity = new HashMap<>();
   private boolean checkScheduled;
 
   /** The number of pops without room at the last check; read from anywhere. */
-  public volatile int countWithoutRoom;
+  public volatile int countWithoutCapacity;
 
   public ParkedPops(
       WriterClock clock,
@@ -53,7 +53,7 @@ public final class ParkedPops {
       ColdReader reader,
       QueueDirectory directory,
       PopDiscovery discovery,
-      TenantShares answers,
+      TenantShares responses,
       QueueMinutes history,
       EngineCounters counters) {
     this.clock = clock;
@@ -61,7 +61,7 @@ public final class ParkedPops {
     this.reader = reader;
     this.directory = directory;
     this.discovery = discovery;
-    this.answers = answers;
+    this.responses = responses;
     this.history = history;
     this.counters = counters;
   }
@@ -130,8 +130,8 @@ public final class ParkedPops {
   /** Unparks a pop, and ends its reads and its timeout. */
   public void leave(PopCommand pop) {
     pop.reads.end(reader);
-    if (awaitsRoom(pop)) {
-      withoutRoom.get(pop.tenant).remove(pop);
+    if (awaitsCapacity(pop)) {
+      withoutCapacity.get(pop.tenant).remove(pop);
     }
     if (pop.group == null && discovery.leave(pop)) {
       counters.parked.decrement();
@@ -149,14 +149,14 @@ public final class ParkedPops {
    * or its answer has no room yet.
    */
   void endIfImpatient(PopCommand pop, boolean readUnderWay) {
-    if (pop.waits || readUnderWay || pop.isOver() || awaitsRoom(pop)) {
+    if (pop.waits || readUnderWay || pop.isOver() || awaitsCapacity(pop)) {
       return;
     }
     leave(pop);
     if (pop.take()) {
       pop.serve(pop.nothing(), 0);
       countEmpty(pop);
-      commit.answer(pop);
+      commit.respond(pop);
     }
   }
 
@@ -190,23 +190,24 @@ public final class ParkedPops {
   }
 
   /** Has a pop wait until its tenant has room for another answer. */
-  void waitForRoom(PopCommand pop) {
+  void waitForCapacity(PopCommand pop) {
     // Segments that were read for this pop may be what fills the tenant's budget.
     pop.reads.end(reader);
-    withoutRoom.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
+    withoutCapacity.computeIfAbsent(pop.tenant, _ -> new LinkedHashSet<>()).add(pop);
     if (pop.alarm == null) {
-      pop.alarm = clock.at(clock.nanoTime() + ROOM_WAIT_NANOS_MAX, () -> refuse(pop));
+      pop.alarm = clock.at(clock.nanoTime() + CAPACITY_WAIT_NANOS_MAX, () -> refuse(pop));
     }
     scheduleCheck();
   }
 
-  public boolean awaitsRoom(PopCommand pop) {
-    return !withoutRoom.isEmpty() && withoutRoom.getOrDefault(pop.tenant, Set.of()).contains(pop);
+  public boolean awaitsCapacity(PopCommand pop) {
+    return !withoutCapacity.isEmpty()
+        && withoutCapacity.getOrDefault(pop.tenant, Set.of()).contains(pop);
   }
 
   private void refuse(PopCommand pop) {
     leave(pop);
-    pop.reject(answers.noRoom());
+    pop.reject(responses.noCapacity());
   }
 
   /** Has a client retry a pop, because an empty response would claim that no message is due. */
@@ -221,22 +222,22 @@ public final class ParkedPops {
   }
 
   private void scheduleCheck() {
-    if (!checkScheduled && !withoutRoom.isEmpty()) {
+    if (!checkScheduled && !withoutCapacity.isEmpty()) {
       checkScheduled = true;
-      clock.at(clock.nanoTime() + ROOM_CHECK_NANOS, this::checkRoom);
+      clock.at(clock.nanoTime() + CAPACITY_CHECK_NANOS, this::checkCapacity);
     }
   }
 
-  private void checkRoom() {
-    withoutRoom.forEach(
+  private void checkCapacity() {
+    withoutCapacity.forEach(
         (tenant, pops) -> {
-          if (answers.allowance(tenant) > 0) {
+          if (responses.allowance(tenant) > 0) {
             pops.forEach(this::markForMatch);
             pops.clear();
           }
         });
-    withoutRoom.values().removeIf(Set::isEmpty);
-    countWithoutRoom = withoutRoom.values().stream().mapToInt(Set::size).sum();
+    withoutCapacity.values().removeIf(Set::isEmpty);
+    countWithoutCapacity = withoutCapacity.values().stream().mapToInt(Set::size).sum();
     checkScheduled = false;
     scheduleCheck();
   }

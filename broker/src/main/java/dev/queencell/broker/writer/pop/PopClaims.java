@@ -32,7 +32,7 @@ import java.util.UUID;
  */
 public final class PopClaims {
   /** An answer ends with the message that exceeds this, or its tenant's allowance. */
-  private static final long ANSWER_BYTES_MAX = 32L * 1024 * 1024;
+  private static final long RESPONSE_BYTES_MAX = 32L * 1024 * 1024;
 
   /** The cold reads that one pop may start in one pass, beside one batch of short ones. */
   private static final int READS_MAX = 8;
@@ -74,7 +74,7 @@ public final class PopClaims {
   /** The allowance, or more for segments that were read for the pop and hold their room already. */
   private long bytesMax;
 
-  private boolean lacksRoom;
+  private boolean lacksCapacity;
   private boolean closed;
 
   /** Messages of one partition that may be taken. */
@@ -102,7 +102,7 @@ public final class PopClaims {
     this.nanoTime = nanoTime;
     this.wanted = pop.request.batch();
     this.patient = pop.reads.mayGoOn();
-    this.allowance = Math.min(ANSWER_BYTES_MAX, allowance);
+    this.allowance = Math.min(RESPONSE_BYTES_MAX, allowance);
     this.bytesMax = this.allowance;
   }
 
@@ -112,7 +112,7 @@ public final class PopClaims {
     int partitionsMax = partitionsMax(group);
     // Each ready partition is tried once; one that becomes ready meanwhile waits its turn.
     for (int tries = group.readyCount(); tries > 0 && wantsMore(partitionsMax); tries--) {
-      if (waitsForRoom(source.firstReady(group))) {
+      if (waitsForCapacity(source.firstReady(group))) {
         break;
       }
       claim(group.takeReady());
@@ -129,9 +129,9 @@ public final class PopClaims {
         && reading.size() < (patient ? ReadBatch.READS_MAX : READS_MAX);
   }
 
-  private boolean waitsForRoom(GroupCursor cursor) {
+  private boolean waitsForCapacity(GroupCursor cursor) {
     boolean waits = bytesMax == 0 && cursor.fetched.isEmpty() && cursor.isReady();
-    lacksRoom |= waits;
+    lacksCapacity |= waits;
     return waits;
   }
 
@@ -164,20 +164,21 @@ public final class PopClaims {
 
   /** Collects one partition's offer for the pop. */
   void claim(GroupCursor cursor) {
-    if (closed || cursor.isHeld() || waitsForRoom(cursor)) {
+    if (closed || cursor.isHeld() || waitsForCapacity(cursor)) {
       return;
     }
     if (!cursor.fetched.isEmpty()) {
       bytesMax =
           Math.max(
-              bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, ANSWER_BYTES_MAX));
+              bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, RESPONSE_BYTES_MAX));
     }
     source.collect(cursor, this);
     if (cursor.fetching) {
       reading.add(cursor);
       boolean loadsRows =
           cursor instanceof MessageCursor messages
-              && messages.offloaded().shelvedCount() + messages.offloaded().dueDeferredCount() > 0;
+              && messages.offloaded().offloadedCount() + messages.offloaded().dueDeferredCount()
+                  > 0;
       longReads +=
           !loadsRows
                   && !cursor.group.conflation
@@ -226,7 +227,7 @@ public final class PopClaims {
   }
 
   /** Whether the answer takes one more message. */
-  boolean hasRoom() {
+  boolean hasCapacity() {
     return bytes < bytesMax;
   }
 
@@ -281,12 +282,12 @@ public final class PopClaims {
   }
 
   /** Whether only its tenant's budget of answers keeps messages from the pop. */
-  boolean awaitsRoom() {
-    return lacksRoom && reading.isEmpty();
+  boolean awaitsCapacity() {
+    return lacksCapacity && reading.isEmpty();
   }
 
   boolean isFull() {
-    return wanted <= 0 || !hasRoom();
+    return wanted <= 0 || !hasCapacity();
   }
 
   PopResult result(List<Claim> taken) {

@@ -1,10 +1,10 @@
 package dev.queencell.broker.writer.pop;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopTicket;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.writer.inbox.Command;
@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class PopCommand extends Command implements PopTicket {
   /** How long before the client's own deadline a long poll is answered. */
-  private static final long ANSWER_EARLY_NANOS = 10_000_000;
+  private static final long RESPONSE_EARLY_NANOS = 10_000_000;
 
   private static final AtomicLong NUMBERS = new AtomicLong();
 
@@ -95,7 +95,8 @@ public final class PopCommand extends Command implements PopTicket {
     this.calls = calls;
     this.cameNanos = calls.clock().nanoTime();
     this.waits = waits;
-    this.deadlineNanos = cameNanos + Math.max(0, request.waitMs() * 1_000_000 - ANSWER_EARLY_NANOS);
+    this.deadlineNanos =
+        cameNanos + Math.max(0, request.waitMs() * 1_000_000 - RESPONSE_EARLY_NANOS);
   }
 
   /** Parks the pop until the next term; only a long poll waits beyond the usual deadline. */
@@ -160,8 +161,8 @@ public final class PopCommand extends Command implements PopTicket {
   }
 
   @Override
-  public WorkKind kind() {
-    return WorkKind.POP;
+  public CommandKind kind() {
+    return CommandKind.POP;
   }
 
   @Override
@@ -253,7 +254,7 @@ public final class PopCommand extends Command implements PopTicket {
   }
 
   @Override
-  public void answer() {
+  public void respond() {
     state.set(State.DONE);
     inDoubt = false;
     future.complete(served);

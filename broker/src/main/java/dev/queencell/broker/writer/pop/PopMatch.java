@@ -84,7 +84,7 @@ public final class PopMatch {
       pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
       return;
     }
-    growth.requireRoom(pop.tenant, bytesToSubscribe(request));
+    growth.requireCapacity(pop.tenant, bytesToSubscribe(request));
     if (request.queue() == null) {
       parked.park(pop, null);
       return;
@@ -130,7 +130,7 @@ public final class PopMatch {
   /** What a pop adds to the ledger; for a discovery pop, the least on any of its queues. */
   private long bytesToSubscribe(PopRequest request) {
     if (request.queue() == null) {
-      return growth.isShortOfRoom(request.tenant())
+      return growth.isShortOfCapacity(request.tenant())
           ? directory.queuesOf(request.tenant()).stream()
               .filter(queue -> queue.matches(request))
               .mapToLong(queue -> queue.charge.ofRegistering(request.group()))
@@ -243,7 +243,7 @@ public final class PopMatch {
         serveParked(pops, pop, nanoTime);
       }
       boolean reads = refills || group.fetching > 0;
-      boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsRoom(pop);
+      boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsCapacity(pop);
       if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
         pops.impatient.remove(pop);
         parked.endAt(pop, nanoTime + pollHoldNanos);
@@ -287,7 +287,7 @@ public final class PopMatch {
    */
   private boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
     return !pop.waits
-        && !parked.awaitsRoom(pop)
+        && !parked.awaitsCapacity(pop)
         && !pop.isOver()
         && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
         && (PagedQueue.of(group.queue).hasDelayedBacklog(group)
@@ -333,7 +333,7 @@ public final class PopMatch {
     return queue.matches(request)
         && admitsLeases(queue, request)
         && growth.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax())
-        && growth.hasRoom(request.tenant(), queue.charge.ofRegistering(request.group()));
+        && growth.hasCapacity(request.tenant(), queue.charge.ofRegistering(request.group()));
   }
 
   private void serveDiscovery(PopCommand pop, long nanoTime) {

@@ -16,7 +16,7 @@ public record PopServer(
     ColdReader reader,
     Offers offers,
     ParkedPops parked,
-    TenantShares answers,
+    TenantShares responses,
     QueueMinutes history,
     EngineCounters counters,
     Overload overload) {
@@ -27,7 +27,7 @@ public record PopServer(
   PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.leaseId();
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
-    return new PopClaims(offers, pop, leaseId, answers.allowance(pop.tenant), commit, nanoTime);
+    return new PopClaims(offers, pop, leaseId, responses.allowance(pop.tenant), commit, nanoTime);
   }
 
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */
@@ -36,8 +36,8 @@ public record PopServer(
     if (!claims.settle()) {
       if (!pop.untake()) {
         parked.leave(pop);
-      } else if (claims.awaitsRoom()) {
-        parked.waitForRoom(pop);
+      } else if (claims.awaitsCapacity()) {
+        parked.waitForCapacity(pop);
       } else if (pop.reads.haveEnded()) {
         // The reads have brought nothing to deliver, so the pop waits like any other.
         pop.reads.end(reader);
@@ -51,7 +51,7 @@ public record PopServer(
     }
     var result = claims.result(taken);
     if (result.sharedBytes() > 0) {
-      var share = answers.open(pop.tenant);
+      var share = responses.open(pop.tenant);
       share.resize(result.sharedBytes());
       pop.holds(share);
     }
@@ -60,7 +60,7 @@ public record PopServer(
       (claims.isShadow() ? counters.autopilotShadow : counters.autopilotOn).chose(claims.width);
     }
     counters.popMessages.add(claims.messages());
-    commit.answer(pop);
+    commit.respond(pop);
     return true;
   }
 

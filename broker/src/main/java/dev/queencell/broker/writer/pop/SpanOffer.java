@@ -70,7 +70,7 @@ final class SpanOffer implements PopClaims.Offer {
 
     boolean missing = false;
     boolean hidden = false;
-    while (!hidden && left > 0 && claims.hasRoom() && offset < partition.nextOffset) {
+    while (!hidden && left > 0 && claims.hasCapacity() && offset < partition.nextOffset) {
       var segment = cursor.segmentAt(offset);
       if (segment == null) {
         missing = true;

@@ -158,8 +158,8 @@ public final class Eviction {
     for (var resident : tenants.loaded()) {
       long silence = now - resident.usedMicros;
       boolean isSilent = silence >= silenceMicros(use);
-      boolean wantsRoom = lacked && isShort(use) && leaving.isEmpty();
-      if ((!isSilent && !wantsRoom) || seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX) {
+      boolean wantsCapacity = lacked && isShort(use) && leaving.isEmpty();
+      if ((!isSilent && !wantsCapacity) || seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX) {
         break;
       }
       if (!isSilent && !resident.isUnasked) {
@@ -167,7 +167,7 @@ public final class Eviction {
       }
       var tenant = resident.id;
       long bytes = accounting.bytes(tenant);
-      boolean isInTheWay = wantsRoom || (use.used() >= use.capacity() && residency.isAwaited());
+      boolean isInTheWay = wantsCapacity || (use.used() >= use.capacity() && residency.isAwaited());
       boolean isEarly = silence < bytes * SILENCE_MICROS_PER_BYTE || now < resident.dueUntilMicros;
       if ((isEarly && !isInTheWay) || (now < resident.staysUntilMicros && !isShort(use))) {
         continue;

@@ -51,8 +51,9 @@ final class LoadAdmission {
   boolean admit(UUID tenant, boolean isWanted, BudgetUse use) {
     long bytes = heapBytes(tenant);
     boolean mayUseReserve = (isWanted && isSmall(tenant)) || bytes > use.capacity();
-    long room = roomBytes(use) - (mayUseReserve ? 0 : (long) (use.capacity() * OVERDRAFT / 2));
-    if (bytes < room || bytes >= roomBytes(use) + use.used()) {
+    long available =
+        availableBytes(use) - (mayUseReserve ? 0 : (long) (use.capacity() * OVERDRAFT / 2));
+    if (bytes < available || bytes >= availableBytes(use) + use.used()) {
       return true;
     }
     lackingBytes = Math.max(lackingBytes, bytes);
@@ -63,7 +64,7 @@ final class LoadAdmission {
   }
 
   /** The most heap that a load may take. */
-  static long roomBytes(BudgetUse use) {
+  static long availableBytes(BudgetUse use) {
     return (long) (use.capacity() * (1 + OVERDRAFT)) - use.used();
   }
 

@@ -87,7 +87,7 @@ public final class Residency {
   private static final long FAILURE_WAKE_MICROS = 600 * SECOND_MICROS;
 
   /** Works that wait for room in a full ledger are refused after this. */
-  private static final long ROOM_WAIT_MICROS_MAX = 5 * SECOND_MICROS;
+  private static final long CAPACITY_WAIT_MICROS_MAX = 5 * SECOND_MICROS;
 
   private final WriterClock clock;
   private final OpenCommit commit;
@@ -350,7 +350,7 @@ public final class Residency {
       if (ids.isEmpty() && !rests && now >= sharedLane.backgroundAtMicros) {
         ids = batch(due, BACKGROUND_TENANTS_MAX, use);
       }
-      long bytesMax = Math.min(LARGE_BYTES, LoadAdmission.roomBytes(use));
+      long bytesMax = Math.min(LARGE_BYTES, LoadAdmission.availableBytes(use));
       load(sharedLane, ids, bytesMax, isSlow ? SECOND_MICROS / 2 : 0);
     }
     if (largeLane.batch.isEmpty() && !large.isEmpty()) {
@@ -362,8 +362,8 @@ public final class Residency {
     var waiting = new ArrayList<>(large);
     waiting.sort(Comparator.comparing(tenant -> !wanted.contains(tenant)));
     for (var tenant : waiting) {
-      if ((ofBackgroundToo || wanted.contains(tenant)) && checkRoom(tenant, use)) {
-        load(largeLane, List.of(tenant), LoadAdmission.roomBytes(use), 0);
+      if ((ofBackgroundToo || wanted.contains(tenant)) && checkCapacity(tenant, use)) {
+        load(largeLane, List.of(tenant), LoadAdmission.availableBytes(use), 0);
         return;
       }
     }
@@ -373,7 +373,7 @@ public final class Residency {
    * Returns whether a tenant is to be read now. One that moves is not loaded. One that fits only
    * when others have left waits for that.
    */
-  private boolean checkRoom(UUID tenant, BudgetUse use) {
+  private boolean checkCapacity(UUID tenant, BudgetUse use) {
     if (isInTransit(tenant)) {
       return false;
     }
@@ -398,9 +398,9 @@ public final class Residency {
     endQuickLoad(tenant);
     long now = commit.nowMicros();
     if (wanted.contains(tenant)
-        && now - tenants.find(tenant).wantedMicros >= ROOM_WAIT_MICROS_MAX
+        && now - tenants.find(tenant).wantedMicros >= CAPACITY_WAIT_MICROS_MAX
         && !isInTransit(tenant)) {
-      refuse(tenant, EngineUnavailableException.noRoomToLoad(), now + SECOND_MICROS);
+      refuse(tenant, EngineUnavailableException.noCapacityToLoad(), now + SECOND_MICROS);
     }
   }
 
@@ -416,14 +416,15 @@ public final class Residency {
     long bytes = 0;
     var first = ids.stream().filter(tenant -> !isLarge(tenant)).limit(tenantsMax).toList();
     for (var tenant : first) {
-      if (!checkRoom(tenant, use)) {
+      if (!checkCapacity(tenant, use)) {
         // Tenants behind the first ones may be next now.
         news |= !ids.contains(tenant);
         continue;
       }
       long heapBytes = tenants.summary(tenant).heapBytes();
       bytes += tenants.find(tenant).loadsAlone ? BATCH_BYTES_MAX + 1 : heapBytes;
-      if (!batch.isEmpty() && bytes > Math.min(BATCH_BYTES_MAX, LoadAdmission.roomBytes(use))) {
+      if (!batch.isEmpty()
+          && bytes > Math.min(BATCH_BYTES_MAX, LoadAdmission.availableBytes(use))) {
         break;
       }
       batch.add(tenant);

@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer.sqs;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.HandleOutcome;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.VisibilityChange;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
@@ -37,8 +37,8 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       QueueMinutes history, int index, MessageCursor cursor, OpenMessage message);
 
   @Override
-  public final WorkKind kind() {
-    return WorkKind.ACK;
+  public final CommandKind kind() {
+    return CommandKind.ACK;
   }
 
   @Override
@@ -53,7 +53,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
 
   public final void process(QueueDirectory directory, QueueMinutes history) {
     var queue = directory.find(tenant, queueName);
-    if (queue != null && loadsShelved(directory, queue)) {
+    if (queue != null && loadsOffloaded(directory, queue)) {
       return;
     }
     var outcomes = new HandleOutcome[handles.size()];
@@ -70,10 +70,10 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   }
 
   /** Loads the shelved messages of one partition that handles name; true when the work waits. */
-  private boolean loadsShelved(QueueDirectory directory, Queue queue) {
+  private boolean loadsOffloaded(QueueDirectory directory, Queue queue) {
     for (var handle : handles) {
       var cursor = cursor(directory, queue, handle);
-      if (cursor != null && cursor.offloaded().isShelved(handle.offset())) {
+      if (cursor != null && cursor.offloaded().isOffloaded(handle.offset())) {
         var same = handles.stream().filter(each -> each.partitionId().equals(handle.partitionId()));
         cursor.offloaded().loadAt(same.map(Handle::offset).toList(), this::resumeInTime);
         return true;
@@ -155,7 +155,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
       }
       if (seconds > 0
           && message.state() != State.LEASED
-          && (cursor.concurrencyRoom() == 0 || !cursor.mayHide(message))) {
+          && (cursor.concurrencyLeft() == 0 || !cursor.mayHide(message))) {
         return HandleOutcome.NOT_HELD;
       }
       message.leaseSize = -1;

@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer.sqs;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.PopResult.Run;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Segment;
@@ -65,11 +65,11 @@ public final class PopRepeat extends WriterCommand<Repeated> {
   }
 
   @Override
-  public WorkKind kind() {
-    return WorkKind.POP;
+  public CommandKind kind() {
+    return CommandKind.POP;
   }
 
-  public void process(OpenCommit commit, Leases leases, ColdReader reader, TenantShares answers) {
+  public void process(OpenCommit commit, Leases leases, ColdReader reader, TenantShares responses) {
     var held = new LinkedHashMap<MessageCursor, List<OpenMessage>>();
     for (var holder : leases.held(tenant, leaseId)) {
       if (holder instanceof MessageCursor cursor
@@ -82,9 +82,9 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     }
     var all = held.values().stream().flatMap(List::stream).toList();
     long now = commit.nowMicros();
-    boolean lacksRoom = share.bytes() == 0 && answers.allowance(tenant) == 0;
+    boolean lacksCapacity = share.bytes() == 0 && responses.allowance(tenant) == 0;
     if (all.isEmpty()
-        || lacksRoom
+        || lacksCapacity
         || !all.stream().allMatch(message -> isIntact(message, all.size(), now))) {
       finish(new Repeated(PopResult.EMPTY, all.isEmpty()));
     } else if (held.entrySet().stream().anyMatch(e -> reads(reader, e.getKey(), e.getValue()))) {
@@ -121,7 +121,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
     return !missing.isEmpty();
   }
 
-  private long answerBytes(OpenMessage message) {
+  private long responseBytes(OpenMessage message) {
     return (long) read.get(message).frameAt(message.offset).sizeBytes()
         + PopResult.MESSAGE_OVERHEAD_BYTES;
   }
@@ -139,7 +139,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
           cursor.settle();
           claims.add(PopClaims.claimOf(cursor, runs));
         });
-    long bytes = held.values().stream().flatMap(List::stream).mapToLong(this::answerBytes).sum();
+    long bytes = held.values().stream().flatMap(List::stream).mapToLong(this::responseBytes).sum();
     return new PopResult(leaseId, claims, PopResult.Policy.PLAIN, 0, bytes);
   }
 }

@@ -1,11 +1,11 @@
 package dev.queencell.broker.writer.sqs;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.SqsCommands;
 import dev.queencell.broker.engine.SqsCommands.Move;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.SqsOptions.MoveStatus;
 import dev.queencell.broker.store.SqsOptions.MoveTask;
@@ -37,8 +37,8 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
   }
 
   @Override
-  public WorkKind kind() {
-    return WorkKind.PUSH;
+  public CommandKind kind() {
+    return CommandKind.PUSH;
   }
 
   @Override

@@ -29,37 +29,37 @@ public record SqsQueues(
     QueueAdmin admin) {
   /** Creates a queue, unless another queue or a recent deletion holds the name. */
   public void create(
-      String name, QueueOptions options, int queuesMax, WriterCommand<Creation> work) {
-    if (!knowsDeletion(name, work)) {
+      String name, QueueOptions options, int queuesMax, WriterCommand<Creation> command) {
+    if (!knowsDeletion(name, command)) {
       return;
     }
     // Native consumers that await the queue become its groups, and none of those may conflate.
-    var known = directory.findPopped(work.tenant, name);
-    var deletion = entries.get(deletion(work.tenant, name));
+    var known = directory.findPopped(command.tenant, name);
+    var deletion = entries.get(deletion(command.tenant, name));
     if (known != null
         && (!known.awaited || known.groups.values().stream().anyMatch(one -> one.conflation))) {
-      work.finish(Creation.NAME_TAKEN);
+      command.finish(Creation.NAME_TAKEN);
     } else if (deletion != null && !deletion.isDue(commit.nowMicros())) {
-      work.finish(Creation.DELETED_RECENTLY);
-    } else if (directory.queuesOf(work.tenant).size() >= queuesMax) {
-      work.finish(Creation.TOO_MANY_QUEUES);
+      command.finish(Creation.DELETED_RECENTLY);
+    } else if (directory.queuesOf(command.tenant).size() >= queuesMax) {
+      command.finish(Creation.TOO_MANY_QUEUES);
     } else {
-      admin.create(work.tenant, name, "", "", options);
-      work.finish(Creation.CREATED);
+      admin.create(command.tenant, name, "", "", options);
+      command.finish(Creation.CREATED);
     }
   }
 
   /** Keeps the name of a queue that is about to be deleted. */
-  public void reserve(String name, WriterCommand<Void> work) {
-    if (knowsDeletion(name, work)) {
+  public void reserve(String name, WriterCommand<Void> command) {
+    if (knowsDeletion(name, command)) {
       long untilMicros = commit.nowMicros() + SqsCommands.COOL_DOWN_MICROS;
-      entries.put(deletion(work.tenant, name), untilMicros, "", new byte[0]);
-      work.finish(null);
+      entries.put(deletion(command.tenant, name), untilMicros, "", new byte[0]);
+      command.finish(null);
     }
   }
 
-  private boolean knowsDeletion(String name, WriterCommand<?> work) {
-    return entries.knowsSqs(List.of(deletion(work.tenant, name)), work);
+  private boolean knowsDeletion(String name, WriterCommand<?> command) {
+    return entries.knowsSqs(List.of(deletion(command.tenant, name)), command);
   }
 
   private static EntryKey deletion(UUID tenant, String name) {
@@ -72,7 +72,7 @@ public record SqsQueues(
     if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
       return false;
     }
-    growth.requireRoom(
+    growth.requireCapacity(
         seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
     var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
     if (change.options().isEmpty()) {

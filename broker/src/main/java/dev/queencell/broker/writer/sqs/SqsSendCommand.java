@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.sqs;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.DelayPartitions;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
@@ -9,7 +10,6 @@ import dev.queencell.broker.engine.SqsCommands.Obstacle;
 import dev.queencell.broker.engine.SqsCommands.Send;
 import dev.queencell.broker.engine.SqsCommands.Sent;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
@@ -113,8 +113,8 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   }
 
   @Override
-  public WorkKind kind() {
-    return WorkKind.PUSH;
+  public CommandKind kind() {
+    return CommandKind.PUSH;
   }
 
   @Override
@@ -123,7 +123,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   }
 
   @Override
-  public boolean lacksRoom(Disk disk) {
+  public boolean lacksCapacity(Disk disk) {
     return disk.refuses(tenant);
   }
 
@@ -147,7 +147,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
         boolean isNew = !queue.partitions.containsKey(name) && missing.add(name);
         newBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
       }
-      growth.requireRoom(tenant, newBytes);
+      growth.requireCapacity(tenant, newBytes);
     }
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {

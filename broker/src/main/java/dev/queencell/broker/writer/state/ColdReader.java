@@ -118,7 +118,7 @@ public final class ColdReader {
   private List<Optional<List<Segment>>> readShort(
       Storage.Reader stored, UUID tenant, List<ScatteredRead> reads) throws SQLException {
     return ScatteredRead.together(
-        stored.segments(), reads, Math.min(BATCH_BYTES_MAX, shares.answers.allowance(tenant)));
+        stored.segments(), reads, Math.min(BATCH_BYTES_MAX, shares.responses.allowance(tenant)));
   }
 
   /**
@@ -225,11 +225,11 @@ public final class ColdReader {
       BoundedReading reading,
       Consumer<List<Segment>> found) {
     int moves = cursor.beginFetch();
-    var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.answers.open(cursor.tenant()));
+    var share = fetchedShares.computeIfAbsent(cursor, _ -> shares.responses.open(cursor.tenant()));
     share.resize(Segment.bytesOf(cursor.fetched));
     SqlFunction<StoredSegments, Optional<List<Segment>>> alone =
         reader -> {
-          long bytesMax = shares.answers.allowance(cursor.tenant());
+          long bytesMax = shares.responses.allowance(cursor.tenant());
           if (bytesMax == 0) {
             return Optional.empty();
           }
@@ -298,7 +298,7 @@ public final class ColdReader {
     wantedIds.computeIfAbsent(partition, none -> new ArrayList<>()).add(wanted);
   }
 
-  private void answer(WantedId wanted, UUID id) {
+  private void respond(WantedId wanted, UUID id) {
     if (unansweredIds.remove(wanted)) {
       wanted.then().accept(id);
     }
@@ -312,14 +312,14 @@ public final class ColdReader {
         found -> {
           for (var alone : found) {
             var id = alone.count() == 0 ? PushOutcome.UNKNOWN_ID : alone.frameAt(alone.base()).id();
-            byOffset.remove(alone.base()).forEach(each -> answer(each, id));
+            byOffset.remove(alone.base()).forEach(each -> respond(each, id));
           }
           if (found.getLast().count() == 0) {
             // Retention has been here, so the other expired messages are not worth a search.
             var expired = byOffset.headMap(partition.firstOffset);
             expired
                 .values()
-                .forEach(all -> all.forEach(each -> answer(each, PushOutcome.UNKNOWN_ID)));
+                .forEach(all -> all.forEach(each -> respond(each, PushOutcome.UNKNOWN_ID)));
             expired.clear();
           }
           if (!byOffset.isEmpty()) {
@@ -466,7 +466,7 @@ public final class ColdReader {
 
   /** Closes the session, after the writer's thread has ended. */
   public void close() {
-    List.copyOf(unansweredIds).forEach(wanted -> answer(wanted, PushOutcome.UNKNOWN_ID));
+    List.copyOf(unansweredIds).forEach(wanted -> respond(wanted, PushOutcome.UNKNOWN_ID));
     fetchedShares.values().forEach(Share::close);
     executor.execute(
         () -> {

@@ -2,7 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.EngineStats;
 import dev.queencell.broker.engine.Metering;
-import dev.queencell.broker.writer.inbox.WorkMeters;
+import dev.queencell.broker.writer.inbox.CommandMeters;
 import java.util.concurrent.atomic.LongAdder;
 
 /** The engine's counters since the process started, over all terms. Thread-safe. */
@@ -28,7 +28,7 @@ public final class EngineCounters {
   public final LongAdder parked = new LongAdder();
   public final Widths autopilotOn = new Widths();
   public final Widths autopilotShadow = new Widths();
-  public final WorkMeters works = new WorkMeters();
+  public final CommandMeters commands = new CommandMeters();
   public final TenantMeters tenants = new TenantMeters();
   private final LongAdder commits = new LongAdder();
   private final LongAdder commitMessages = new LongAdder();

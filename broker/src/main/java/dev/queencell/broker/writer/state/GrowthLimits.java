@@ -54,19 +54,19 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
   }
 
   /** Whether a tenant's memory may grow by some bytes. */
-  public boolean hasRoom(UUID tenant, long bytes) {
+  public boolean hasCapacity(UUID tenant, long bytes) {
     return accounting.admits(tenant, bytes);
   }
 
   /**
    * Throws unless a tenant's memory may grow by some bytes, see {@link MemoryAccounting#require}.
    */
-  public void requireRoom(UUID tenant, long bytes) {
+  public void requireCapacity(UUID tenant, long bytes) {
     accounting.require(tenant, bytes);
   }
 
   /** See {@link MemoryAccounting#isShort}. */
-  public boolean isShortOfRoom(UUID tenant) {
+  public boolean isShortOfCapacity(UUID tenant) {
     return accounting.isShort(tenant);
   }
 

@@ -39,7 +39,7 @@ public final class OpenCommit {
   /** Tenants for which the commit answers a lagging consumer. */
   public final Set<UUID> behind = new HashSet<>();
 
-  public final List<Command> answers = new ArrayList<>();
+  public final List<Command> responses = new ArrayList<>();
 
   /** The partitions that have an {@link OpenSegment}. */
   public final List<Partition> opened = new ArrayList<>();
@@ -127,8 +127,8 @@ public final class OpenCommit {
   }
 
   /** Answers a work once the commit is durable. */
-  public void answer(Command work) {
-    answers.add(work);
+  public void respond(Command command) {
+    responses.add(command);
   }
 
   /** Notes that the commit answers a consumer of the group, who may be falling behind. */

@@ -22,7 +22,7 @@ public final class QueueSize {
   }
 
   /** Whether one more message may be taken. */
-  public boolean hasRoom(int limit, LongSupplier nanoTime) {
+  public boolean hasCapacity(int limit, LongSupplier nanoTime) {
     if (limit <= 0) {
       atMost = Long.MAX_VALUE;
       return true;

@@ -105,13 +105,13 @@ public final class TailCache {
         countOld(aged, cost(aged.segment()));
       }
     }
-    long room = room();
-    while (!old.isEmpty() && (bytes > room || old.element().isCompleted())) {
+    long available = available();
+    while (!old.isEmpty() && (bytes > available || old.element().isCompleted())) {
       var oldest = old.remove();
       var tenant = partition.queue.key.tenant();
       if (!oldest.tenant().equals(tenant)
           && !oldest.isCompleted()
-          && oldBytes.getOrDefault(tenant, 0L) > room / 2) {
+          && oldBytes.getOrDefault(tenant, 0L) > available / 2) {
         old.add(oldest);
       } else {
         countOld(oldest, -cost(oldest.segment()));
@@ -130,7 +130,7 @@ public final class TailCache {
     bytes -= cost(entry.segment());
   }
 
-  private long room() {
+  private long available() {
     long lent = (long) unreadPushes.getAsInt() * UNREAD_PUSH_BYTES;
     return Math.max(plannedBytes.getAsLong() - lent, budgetBytes / SHARE_KEPT);
   }

@@ -4,9 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PaceConfig;
-import dev.queencell.broker.engine.WorkKind;
 import dev.queencell.broker.host.Host;
 import java.util.Set;
 import java.util.UUID;
@@ -24,14 +24,14 @@ class CommitPaceTest {
   private long now;
 
   /** Commits and waits as asked, while so many works come up to the end of each wait. */
-  private long waitedFor(int commits, long commitNanos, int works) {
+  private long waitedFor(int commits, long commitNanos, int commands) {
     long sum = 0;
     for (int i = 0; i < commits; i++) {
       pace.committed(now, now + commitNanos, commitNanos, 1, 1);
       now += commitNanos;
       long wait = pace.waitNanos(now);
       if (wait > 0) {
-        pace.waited(now, now + wait, works, now + wait);
+        pace.waited(now, now + wait, commands, now + wait);
       }
       now += wait;
       sum += wait;
@@ -99,28 +99,28 @@ class CommitPaceTest {
 
   @Test
   void managementEndsAPause() throws Exception {
-    assertEndsAPause(WorkKind.MAINT, 1);
+    assertEndsAPause(CommandKind.MAINT, 1);
   }
 
   @Test
   void aConsumerThatFallsBehindEndsAPause() throws Exception {
-    assertEndsAPause(WorkKind.ACK, 1);
+    assertEndsAPause(CommandKind.ACK, 1);
   }
 
   @Test
   void aFullInboxEndsAPause() throws Exception {
-    assertEndsAPause(WorkKind.PUSH, 126);
+    assertEndsAPause(CommandKind.PUSH, 126);
   }
 
-  private static void assertEndsAPause(WorkKind kind, int works) throws Exception {
+  private static void assertEndsAPause(CommandKind kind, int commands) throws Exception {
     long start = System.nanoTime();
     long hour = 3_600_000 * MS;
     var endless = new CommitPace(new PaceConfig(1e-9, 3_600_000, 0, 0), start);
     endless.committed(start, start + MS, MS, 1, 1);
-    var inbox = new Inbox(Host.system().clock(), new WorkMeters(), _ -> true);
+    var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
     inbox.expedite(Set.of(TENANT), start + hour);
-    inbox.put(work(TENANT, WorkKind.PUSH));
-    inbox.put(work(UUID.randomUUID(), WorkKind.ACK));
+    inbox.put(command(TENANT, CommandKind.PUSH));
+    inbox.put(command(UUID.randomUUID(), CommandKind.ACK));
     var pause =
         new FutureTask<Void>(
             () -> {
@@ -133,22 +133,22 @@ class CommitPaceTest {
     }
     assertFalse(pause.isDone());
 
-    for (int i = 0; i < works; i++) {
-      inbox.put(work(TENANT, kind));
+    for (int i = 0; i < commands; i++) {
+      inbox.put(command(TENANT, kind));
     }
 
     pause.get(1, TimeUnit.MINUTES);
   }
 
-  private static Command work(UUID tenant, WorkKind kind) {
+  private static Command command(UUID tenant, CommandKind kind) {
     return new Command(tenant) {
       @Override
-      public WorkKind kind() {
+      public CommandKind kind() {
         return kind;
       }
 
       @Override
-      public void answer() {}
+      public void respond() {}
 
       @Override
       public void refuse(EngineUnavailableException why) {}

@@ -11,27 +11,27 @@ class EmptyPollsTest {
 
   private final EmptyPolls polls = new EmptyPolls();
 
-  private long answeredOfAThousand(long nanoTime, long holdNanos) {
+  private long respondedOfAThousand(long nanoTime, long holdNanos) {
     return IntStream.range(0, 1_000).filter(_ -> !polls.holds(nanoTime, holdNanos)).count();
   }
 
   @Test
   void onlyPollsBeyondTheAllowanceAreHeld() {
     polls.served(0);
-    assertEquals(100, answeredOfAThousand(0, HOLD));
-    assertEquals(5, answeredOfAThousand(10 * MS, HOLD));
+    assertEquals(100, respondedOfAThousand(0, HOLD));
+    assertEquals(5, respondedOfAThousand(10 * MS, HOLD));
   }
 
   @Test
   void nothingIsHeldBeforeMessagesFlowOrAfterThem() {
-    assertEquals(1_000, answeredOfAThousand(0, HOLD));
+    assertEquals(1_000, respondedOfAThousand(0, HOLD));
     polls.served(0);
-    assertEquals(1_000, answeredOfAThousand(HOLD, HOLD));
+    assertEquals(1_000, respondedOfAThousand(HOLD, HOLD));
   }
 
   @Test
   void aHoldOfZeroHoldsNothing() {
     polls.served(0);
-    assertEquals(1_000, answeredOfAThousand(0, 0));
+    assertEquals(1_000, respondedOfAThousand(0, 0));
   }
 }

@@ -68,11 +68,11 @@ public class BodiesBench {
 
   @Benchmark
   public Object writePop() {
-    return PopAnswer.write(
+    return PopResponse.write(
         popped,
         "orders",
         "workers",
-        new PopAnswer.Chosen(0, 0),
+        new PopResponse.Chosen(0, 0),
         PayloadCipher.NONE,
         Timeline.STEADY);
   }

@@ -32,7 +32,7 @@ public class AccountBench {
 
   @Benchmark
   public Column oneMessage() {
-    stamp.answered = tracker.answeredThrough(0, 0);
+    stamp.confirmed = tracker.confirmedThrough(0, 0);
     stamp.sequence = tracker.issue(0, 0, 1);
     stamp.base = stamp.sequence;
     tracker.accept(0, 0, stamp.sequence);

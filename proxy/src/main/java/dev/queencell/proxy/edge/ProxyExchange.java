@@ -4,7 +4,7 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteClass;
 import dev.queencell.http.Headers;
-import dev.queencell.http.server.HttpExchange;
+import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
@@ -19,14 +19,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** One request and what is known of it by now. Confined to whoever serves it. */
-public final class Exchange implements Deadline {
+public final class ProxyExchange implements Deadline {
   /** The largest body of a request or an answer that is not streamed. */
   static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
   static final byte[] NO_BODY = new byte[0];
 
   public final Edge edge;
-  public final HttpExchange http;
+  public final ConnectionExchange http;
   public final Headers headers;
   final Wire wire;
   final long startedNs = System.nanoTime();
@@ -70,13 +70,13 @@ public final class Exchange implements Deadline {
   /** How long the client took to send a body that was read without a thread. */
   private long smallBodyMs;
 
-  Exchange(Edge edge, HttpExchange http, Route route) {
+  ProxyExchange(Edge edge, ConnectionExchange http, Route route) {
     this(edge, http, route, NativeWire.INSTANCE);
     this.credential = Credential.of(http, reads(), route.pops());
   }
 
   /** A request without a credential yet. */
-  public Exchange(Edge edge, HttpExchange http, Route route, Wire wire) {
+  public ProxyExchange(Edge edge, ConnectionExchange http, Route route, Wire wire) {
     this.edge = edge;
     this.wire = wire;
     this.http = http;
@@ -208,7 +208,7 @@ public final class Exchange implements Deadline {
   public long leftMs() {
     long sendingMs = smallBodyMs + (share == null ? 0 : share.readingMs());
     return Math.max(
-        0, edge.policy.deadlineMs() - EdgePolicy.ANSWER_MS_MIN + sendingMs - elapsedMs());
+        0, edge.policy.deadlineMs() - EdgePolicy.RESPONSE_MS_MIN + sendingMs - elapsedMs());
   }
 
   public long elapsedMs() {

@@ -11,7 +11,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.Answers;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.HandleOutcome;
@@ -38,9 +38,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Jobs that have come back and that no pop takes hold no memory, and behave as if they did. */
-class ShelvedMessagesTest {
+class OffloadedMessagesTest {
   /** A lease of 10 s, and the 5 s after which its messages are shelved. */
-  private static final int UNTIL_SHELVED = 16;
+  private static final int UNTIL_OFFLOADED = 16;
 
   private static final String FREES_SEGMENTS =
       "'retentionEnabled':true,'completedRetentionSeconds':60";
@@ -71,7 +71,7 @@ class ShelvedMessagesTest {
   private List<Received> leave(String... texts) {
     queue.push(texts);
     var got = IntStream.range(0, texts.length).mapToObj(_ -> queue.pop(1).getFirst()).toList();
-    pass(UNTIL_SHELVED);
+    pass(UNTIL_OFFLOADED);
     assertEquals(0, inMemory());
     return got;
   }
@@ -80,7 +80,7 @@ class ShelvedMessagesTest {
     var partitionId = message.handle().partitionId().toString();
     var item =
         new AckItem(message.frame().transactionId(), partitionId, status, null, null, false, -1);
-    return Answers.await(
+    return EngineResults.await(
             simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item)))
         .getFirst();
   }
@@ -143,7 +143,7 @@ class ShelvedMessagesTest {
     queue.configure("'retryLimit':1").push("poison");
     for (int lease = 0; lease < 6; lease++) {
       assertEquals(List.of("poison"), texts(queue.pop(1)));
-      pass(UNTIL_SHELVED);
+      pass(UNTIL_OFFLOADED);
       assertEquals(0, inMemory());
     }
 
@@ -154,7 +154,7 @@ class ShelvedMessagesTest {
   void theJobsOfAnExpiredBatchComeAgainOneByOne() {
     queue.push("good", "bad");
     queue.pop(2);
-    pass(UNTIL_SHELVED);
+    pass(UNTIL_OFFLOADED);
 
     assertEquals(List.of("good"), texts(queue.pop(2)));
     assertEquals(List.of("bad"), texts(queue.pop(2)));
@@ -197,7 +197,7 @@ class ShelvedMessagesTest {
   void aPopStepsOverShelvedJobsThatHaveOutlivedTheirTtl() {
     queue.configure("'ttl':12").push(numbers(100));
     queue.ack(queue.pop(100), RETRY);
-    pass(UNTIL_SHELVED);
+    pass(UNTIL_OFFLOADED);
     queue.push("new");
 
     assertEquals(List.of("new"), texts(queue.pop(1)));

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  * mode; until then, one pop takes one message. While a suspect is {@linkplain #isolate isolated},
  * no pop begins. Thread-safe.
  */
-final class Dispatcher {
+final class JobScheduler {
   /** What a thread does next. */
   sealed interface Turn {}
 
@@ -59,7 +59,7 @@ final class Dispatcher {
    *
    * @param splitsPops false where each thread pops for itself, as for a handler of batches
    */
-  Dispatcher(PopRequest request, boolean splitsPops) {
+  JobScheduler(PopRequest request, boolean splitsPops) {
     this.request = request;
     this.splitsPops = splitsPops;
     this.mode = splitsPops ? null : DeliveryMode.SPAN;

@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>Thread-safe.
  */
-final class Absence {
+final class StateOutage {
   /** Without a further question for so long, nobody knows whether the service is still away. */
   private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(30);
 
@@ -24,7 +24,7 @@ final class Absence {
   /**
    * @param pauseMs between two tries while it is away
    */
-  Absence(Ticker clock, long pauseMs) {
+  StateOutage(Ticker clock, long pauseMs) {
     this.clock = clock;
     this.pauseNs = TimeUnit.MILLISECONDS.toNanos(pauseMs);
   }

@@ -11,7 +11,7 @@ import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.json.JsonTexts;
 import dev.queencell.broker.json.Utf8;
-import dev.queencell.broker.message.PopAnswer.Chosen;
+import dev.queencell.broker.message.PopResponse.Chosen;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
@@ -29,7 +29,7 @@ import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-class PopAnswerTest {
+class PopResponseTest {
   private static final UUID LEASE = UUID.fromString("01890a5d-ac96-774b-bcce-b302099a8057");
   private static final UUID PARTITION = UUID.fromString("fedcba98-7654-3210-0123-456789abcdef");
   private static final UUID ID = UUID.fromString("0189ffff-0000-7000-8000-00000000000a");
@@ -43,16 +43,16 @@ class PopAnswerTest {
     }
     var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0, false);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
-    var answer =
-        PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
-    var text = new String(answer.toBytes(), StandardCharsets.US_ASCII);
+    var response =
+        PopResponse.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
+    var text = new String(response.toBytes(), StandardCharsets.US_ASCII);
     int at = 0;
     for (int i = 0; i < messages; i++) {
       at = text.indexOf("{\"id\":", at + 1);
-      assertEquals(i, answer.marked().within(at));
-      assertEquals(i + 1, answer.marked().within(at + 1));
+      assertEquals(i, response.marked().within(at));
+      assertEquals(i + 1, response.marked().within(at + 1));
     }
-    assertEquals(messages, answer.marked().within(answer.size()));
+    assertEquals(messages, response.marked().within(response.size()));
   }
 
   @Test
@@ -143,7 +143,7 @@ class PopAnswerTest {
         new PopResult(
             LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0, false))));
     var out =
-        PopAnswer.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
+        PopResponse.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
     var text = new String(out.toBytes(), UTF_8);
     int at = text.indexOf(",\"data\":") + 8;
     assertEquals(
@@ -180,7 +180,7 @@ class PopAnswerTest {
   private static JsonNode read(PopResult result, String queue, String group) {
     return Json.mapper()
         .readTree(
-            PopAnswer.write(
+            PopResponse.write(
                     result, queue, group, new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY)
                 .toBytes());
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class AnswerCountTest {
+class ResponseCountTest {
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -34,9 +34,9 @@ class AnswerCountTest {
         "nonsense | 0",
         "'' | 0",
       })
-  void aPushCountsWhatTheBrokerTook(String answer, long expected) {
+  void aPushCountsWhatTheBrokerTook(String response, long expected) {
     for (int piece : new int[] {1, 7, 10_000}) {
-      assertEquals(expected, count(new MemberCount(Operation.PUSH), answer, piece));
+      assertEquals(expected, count(new MemberCount(Operation.PUSH), response, piece));
     }
   }
 
@@ -52,9 +52,9 @@ class AnswerCountTest {
         "{\"x\":{\"success\":true}} | 0",
         "{\"success\":true,\"results\":[{\"duplicate\":true},{\"duplicate\":true},{\"duplicate\":true}]} | 0",
       })
-  void aTransactionCountsItsPushesOnceItIsCommitted(String answer, long expected) {
+  void aTransactionCountsItsPushesOnceItIsCommitted(String response, long expected) {
     for (int piece : new int[] {1, 10_000}) {
-      assertEquals(expected, count(new MemberCount(Operation.TRANSACTION, 2), answer, piece));
+      assertEquals(expected, count(new MemberCount(Operation.TRANSACTION, 2), response, piece));
     }
   }
 
@@ -88,10 +88,10 @@ class AnswerCountTest {
       @ForAll @From("statuses") List<String> statuses,
       @ForAll String transactionId,
       @ForAll @IntRange(min = 1, max = 64) int piece) {
-    var answer = Json.mapper().createArrayNode();
+    var response = Json.mapper().createArrayNode();
     statuses.forEach(
         status ->
-            answer
+            response
                 .addObject()
                 .put("index", 1)
                 .put("transaction_id", transactionId)
@@ -99,8 +99,9 @@ class AnswerCountTest {
                 .put("queueName", transactionId));
     long expected =
         statuses.stream().filter(s -> s.equals("queued") || s.equals("buffered")).count();
-    assertEquals(expected, count(new MemberCount(Operation.PUSH), answer.toString(), piece));
-    assertEquals(expected, count(new MemberCount(Operation.PUSH), answer.toPrettyString(), piece));
+    assertEquals(expected, count(new MemberCount(Operation.PUSH), response.toString(), piece));
+    assertEquals(
+        expected, count(new MemberCount(Operation.PUSH), response.toPrettyString(), piece));
   }
 
   @Provide
@@ -110,12 +111,12 @@ class AnswerCountTest {
         .ofMaxSize(50);
   }
 
-  private static long member(Operation what, String answer) {
-    return count(new MemberCount(what), answer, 3);
+  private static long member(Operation what, String response) {
+    return count(new MemberCount(what), response, 3);
   }
 
-  private static long count(AnswerCount count, String answer, int pieceBytes) {
-    var bytes = answer.getBytes(StandardCharsets.UTF_8);
+  private static long count(ResponseCount count, String response, int pieceBytes) {
+    var bytes = response.getBytes(StandardCharsets.UTF_8);
     for (int i = 0; i < bytes.length; i += pieceBytes) {
       count.feed(bytes, i, Math.min(pieceBytes, bytes.length - i));
     }

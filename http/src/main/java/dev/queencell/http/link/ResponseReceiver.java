@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
  * Receives the answer to a {@link Call}. One thread at a time calls it, and it must not block. By
  * default it does nothing.
  */
-public interface AnswerReceiver {
+public interface ResponseReceiver {
   /** Discards the answer, and ignores a failure. */
-  AnswerReceiver NOBODY = new AnswerReceiver() {};
+  ResponseReceiver NOBODY = new ResponseReceiver() {};
 
   /**
    * The status and the header fields of the answer have arrived.

@@ -31,15 +31,15 @@ import org.slf4j.LoggerFactory;
  * connection or a link on the selector's thread. Every request that reaches Jetty gets a virtual
  * thread of its own, on which handlers may block.
  */
-final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
-  private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
+final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Handler {
+  private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);
   private static final int POLL_INTERVAL_MS = 5;
 
   /** One for each selector of each proxy, and some that are about to end. */
   private static final int LINKS_MAX = 512;
 
   /** The threadless routes for HTTP connections; null for none. */
-  private final AsyncRoutes<? super HttpExchange> overHttp;
+  private final AsyncRoutes<? super ConnectionExchange> overHttp;
 
   /** The threadless routes for links; null when the server offers no links. */
   private final AsyncRoutes<AsyncExchange> overLinks;
@@ -61,7 +61,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   final LongAdder requestsOnThreads = new LongAdder();
   private volatile boolean stopping;
 
-  Dispatcher(HttpServer.Async async, Executor virtualThreads, BinaryOperator<String> names) {
+  RequestDispatcher(HttpServer.Async async, Executor virtualThreads, BinaryOperator<String> names) {
     this.names = names;
     // A server that calls others is the edge; only proxies are told whether a request was done.
     this.undone = async.client() == null ? Done.NO : null;
@@ -98,8 +98,8 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   }
 
   /** Refuses a request untouched: one that began now might be cut off before its answer. */
-  private void refuse(HttpExchange exchange) {
-    exchange.answerHeader("Connection", "close");
+  private void refuse(ConnectionExchange exchange) {
+    exchange.responseHeader("Connection", "close");
     var problem = HttpProblem.unavailable("the server is stopping", "stopping", undone);
     if (overHttp == null) {
       exchange.send(problem);
@@ -182,7 +182,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
 
   /** Serves a request by the blocking routes, on the request's virtual thread. */
   private void route(Request sent, Response bareResponse, Callback callback) {
-    Request bare = new UnreadBody.LeftToTheAnswer(SentMethod.of(sent));
+    Request bare = new UnreadBody.LeftToTheResponse(SentMethod.of(sent));
     var response = new UnreadBody.Draining(bare, bareResponse);
     try {
       var request = bare;
@@ -214,7 +214,7 @@ final class Dispatcher extends Handler.Wrapper implements LinkServer.Handler {
   }
 
   /** Waits until the open requests are answered or the timeout is over, then closes the links. */
-  void awaitAnswers(long timeoutMs) {
+  void awaitResponses(long timeoutMs) {
     long deadlineNanos = System.nanoTime() + timeoutMs * 1_000_000;
     try {
       while ((underWay.get() > 0 || links.stream().anyMatch(LinkServer::isNeeded))

@@ -19,12 +19,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class WaitingRoomTest {
+class OutageQueueTest {
   private static final long BYTES_MAX = 1_000;
 
   private final HttpCalls calls = new HttpCalls();
   private final Owners owners = new Owners(calls, replaced -> {});
-  private final WaitingRoom room = new WaitingRoom(owners, BYTES_MAX);
+  private final OutageQueue outageQueue = new OutageQueue(owners, BYTES_MAX);
   private final List<String> heard = Collections.synchronizedList(new ArrayList<>());
   private final AtomicReference<String> role = new AtomicReference<>("loading");
   private final AtomicReference<String> ownerUrl = new AtomicReference<>();
@@ -40,7 +40,7 @@ class WaitingRoomTest {
 
   @AfterEach
   void close() {
-    room.close();
+    outageQueue.close();
     broker.close();
     calls.close();
   }
@@ -68,14 +68,14 @@ class WaitingRoomTest {
         });
   }
 
-  private WaitingRoom.Ticket enter(String tenant, String name, boolean needsOwner, long waitMs) {
+  private OutageQueue.Ticket enter(String tenant, String name, boolean needsOwner, long waitMs) {
     return enter(tenant, name, needsOwner, waitMs, 100);
   }
 
-  private WaitingRoom.Ticket enter(
+  private OutageQueue.Ticket enter(
       String tenant, String name, boolean needsOwner, long waitMs, long bytes) {
-    return room.enter(
-        new WaitingRoom.Guest(
+    return outageQueue.enter(
+        new OutageQueue.Guest(
             address,
             tenant,
             true,
@@ -91,12 +91,12 @@ class WaitingRoomTest {
     for (var name : List.of("a1", "a2", "a3", "b1", "b2", "c1")) {
       assertNotNull(enter(name.substring(0, 1), name, true, 20_000));
     }
-    assertEquals(6, room.waiting());
+    assertEquals(6, outageQueue.waiting());
     role.set("owner");
     Await.until("all go", () -> heard.size() == 6);
     assertEquals(List.of("a1", "b1", "c1", "a2", "b2", "a3"), heard);
-    assertEquals(6, room.wentOn());
-    assertEquals(0, room.byteUse().used());
+    assertEquals(6, outageQueue.wentOn());
+    assertEquals(0, outageQueue.byteUse().used());
   }
 
   @Test
@@ -106,13 +106,13 @@ class WaitingRoomTest {
     enter("b", "push", false, 20_000);
     Await.until("the pushes go", () -> heard.size() == 2);
     assertEquals(List.of("push behind it", "push"), heard);
-    assertEquals(1, room.waiting());
+    assertEquals(1, outageQueue.waiting());
   }
 
   /** Comes back each time, as one does whose broker says that it is well and refuses it. */
   private void comeAndGo(int times, AtomicInteger went) {
-    room.enter(
-        new WaitingRoom.Guest(
+    outageQueue.enter(
+        new OutageQueue.Guest(
             address,
             "a",
             true,
@@ -165,7 +165,7 @@ class WaitingRoomTest {
   @Test
   void whoseTimeIsOverIsToldAndWhoLeftIsNot() {
     // The room's monitor keeps its sweep away until the guest has left.
-    synchronized (room) {
+    synchronized (outageQueue) {
       var left = enter("a", "gone", true, 1);
       assertTrue(left.leave());
       assertFalse(left.leave());
@@ -173,7 +173,7 @@ class WaitingRoomTest {
     enter("a", "pop", true, 1);
     Await.until("it is told", () -> !heard.isEmpty());
     assertEquals(List.of("pop is late"), heard);
-    assertEquals(0, room.waiting());
+    assertEquals(0, outageQueue.waiting());
   }
 
   @Test
@@ -193,7 +193,7 @@ class WaitingRoomTest {
     assertNotNull(small);
     large.leave();
     small.leave();
-    assertEquals(0, room.byteUse().used());
+    assertEquals(0, outageQueue.byteUse().used());
   }
 
   @Test
@@ -201,10 +201,10 @@ class WaitingRoomTest {
     for (var tenant : List.of("a", "a", "a", "a", "a", "b", "b", "c", "d", "f")) {
       assertNotNull(enter(tenant, "in", true, 20_000));
     }
-    assertEquals(BYTES_MAX, room.byteUse().used());
+    assertEquals(BYTES_MAX, outageQueue.byteUse().used());
     assertNull(enter("e", "out", true, 20_000));
-    assertEquals(1, room.refused());
-    room.close();
+    assertEquals(1, outageQueue.refused());
+    outageQueue.close();
     assertEquals(Collections.nCopies(10, "in is late"), heard);
     assertNull(enter("b", "out", true, 20_000));
   }

@@ -7,29 +7,29 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
 /** Blocks for the future of an engine's call, and unwraps its refusal. */
-public final class Answers {
-  private Answers() {}
+public final class EngineResults {
+  private EngineResults() {}
 
   /** Waits at most so long; after that the answer is the refusal that {@code late} supplies. */
   public static <T> T await(
-      CompletableFuture<T> answer, long nanosMax, Supplier<RuntimeException> late) {
+      CompletableFuture<T> response, long nanosMax, Supplier<RuntimeException> late) {
     try {
-      return answer.get(nanosMax, TimeUnit.NANOSECONDS);
+      return response.get(nanosMax, TimeUnit.NANOSECONDS);
     } catch (TimeoutException e) {
-      answer.completeExceptionally(late.get());
+      response.completeExceptionally(late.get());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw EngineUnavailableException.inDoubt("interrupted");
     } catch (ExecutionException e) {
       // The refusal is unwrapped below.
     }
-    return await(answer);
+    return await(response);
   }
 
   /** The answer, or the refusal that came instead. */
-  public static <T> T await(CompletableFuture<T> answer) {
+  public static <T> T await(CompletableFuture<T> response) {
     try {
-      return answer.get();
+      return response.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw EngineUnavailableException.inDoubt("interrupted");

@@ -29,7 +29,8 @@ import java.util.function.Supplier;
  * until the client has taken it. As an executor it is the thread that runs the steps; all other
  * methods are called on that thread.
  */
-public abstract sealed class Exchange implements Executor permits SelectorExchange, ThreadExchange {
+public abstract sealed class BrokerExchange implements Executor
+    permits SelectorExchange, ThreadExchange {
   /** Null while the exchange holds none. */
   Share share;
 
@@ -93,7 +94,7 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   /** Tells a proxy in shadow mode which of the {@link #caps} the request has exceeded, if any. */
   public final void nameExceededCap() {
     if (caps != null && caps.exceeded() != null) {
-      answerHeader(PlanHeaders.LIMITED, caps.exceeded().column());
+      responseHeader(PlanHeaders.LIMITED, caps.exceeded().column());
     }
   }
 
@@ -101,7 +102,7 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   public abstract boolean hasThread();
 
   /** Runs a route's first step. A step that throws fails the request. */
-  public abstract void serve(Consumer<Exchange> route);
+  public abstract void serve(Consumer<BrokerExchange> route);
 
   /**
    * Runs a step with the body, once that has its share of the {@link BodyBudget} and has arrived.
@@ -168,10 +169,10 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
   /** Whether the client has ended its side, although no {@link #watch} may have reported it yet. */
   public abstract boolean hasClientEnded();
 
-  public abstract void answerHeader(String name, String value);
+  public abstract void responseHeader(String name, String value);
 
   /** States the messages that a proxy bills for the answer; null leaves the counting to it. */
-  public void answerCount(MessageCount count) {}
+  public void responseCount(MessageCount count) {}
 
   public final void send(int status, JsonOut json) {
     var named = nameIgnored(json);
@@ -183,7 +184,7 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
     if (ignored.isEmpty()) {
       return false;
     }
-    answerHeader(IgnoredFields.HEADER, ignored.headerValue());
+    responseHeader(IgnoredFields.HEADER, ignored.headerValue());
     return true;
   }
 
@@ -202,11 +203,11 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
    *
    * @param onFailed is called when the answer could not be written
    */
-  public final void send(byte[] body, int length, Share answerShare, Runnable onFailed) {
+  public final void send(byte[] body, int length, Share responseShare, Runnable onFailed) {
     if (share != null) {
       share.close();
     }
-    share = answerShare;
+    share = responseShare;
     send(200, body, length, onFailed);
   }
 
@@ -227,7 +228,7 @@ public abstract sealed class Exchange implements Executor permits SelectorExchan
 
   /** Responds with the status and headers of a refusal, and a body in the route's own format. */
   public final void refuse(HttpProblem problem, byte[] body) {
-    problem.headers(this::answerHeader);
+    problem.headers(this::responseHeader);
     send(problem.status(), body, body.length);
   }
 

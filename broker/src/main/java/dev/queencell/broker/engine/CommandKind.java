@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 /** The kinds by which the metrics count the writer's work. */
-public enum WorkKind {
+public enum CommandKind {
   /** Pushes and transactions. */
   PUSH,
   POP,

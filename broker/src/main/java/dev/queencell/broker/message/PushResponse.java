@@ -10,7 +10,7 @@ import java.util.List;
  * Writes the answer of a push: an element per item, in request order. The names in snake case are
  * Queen MQ's; the camel-case ones repeat them for clients that expect those.
  */
-public final class PushAnswer {
+public final class PushResponse {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");
   private static final byte[] MESSAGE_ID = JsonOut.ascii(",\"message_id\":\"");
   private static final byte[] MESSAGE_ID_ALIAS = JsonOut.ascii("\",\"messageId\":\"");
@@ -26,7 +26,7 @@ public final class PushAnswer {
               .formatted(MessageHeaders.COUNT_MAX, MessageHeaders.BYTES_MAX));
   private static final int ITEM_BYTES = 320;
 
-  private PushAnswer() {}
+  private PushResponse() {}
 
   public static JsonOut write(List<PushItem> items, List<PushOutcome> outcomes) {
     return write(items, outcomes, false);

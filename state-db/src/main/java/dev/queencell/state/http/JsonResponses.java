@@ -16,32 +16,32 @@ import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
 /** Answers in JSON: records and rows as they are, under the names of their columns. */
-final class Answers {
+final class JsonResponses {
   /** Makes an answer of a request. */
   @FunctionalInterface
-  interface Answering {
-    Object answer(Context ctx) throws InterruptedException;
+  interface JsonHandler {
+    Object respond(Context ctx) throws InterruptedException;
   }
 
   /** The attribute of a request that holds the id of the operator who makes it. */
   static final String OPERATOR = "queencell.operator";
 
-  private Answers() {}
+  private JsonResponses() {}
 
   /**
    * A route that answers 200, with the status that was set meanwhile, or with a broker's status and
    * body.
    */
-  static Handler json(Answering answering) {
+  static Handler json(JsonHandler responding) {
     return worded(
         ctx -> {
           UUID operator = ctx.attribute(OPERATOR);
-          var answer = TransactionRunner.asOperator(operator, () -> answering.answer(ctx));
-          if (answer instanceof BrokerNamespace.Answer(int status, byte[] body)) {
+          var response = TransactionRunner.asOperator(operator, () -> responding.respond(ctx));
+          if (response instanceof BrokerNamespace.Response(int status, byte[] body)) {
             HttpServer.json(ctx, status, body);
           } else {
             UnreadInputs.of(ctx).report(ctx);
-            HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(answer));
+            HttpServer.json(ctx, ctx.statusCode(), Json.snakeCase().writeValueAsBytes(response));
           }
         });
   }
@@ -70,10 +70,10 @@ final class Answers {
   }
 
   /** Adds a warning to the response of an operator's call that has brought a common password. */
-  static ObjectNode warnIfCommon(ObjectNode answer, String password) {
+  static ObjectNode warnIfCommon(ObjectNode response, String password) {
     return password != null && CommonPasswords.contains(password)
-        ? answer.put("warning", "this password is common and easy to guess; replace it")
-        : answer;
+        ? response.put("warning", "this password is common and easy to guess; replace it")
+        : response;
   }
 
   /** A record as an object that takes more fields. */

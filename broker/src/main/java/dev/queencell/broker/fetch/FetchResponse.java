@@ -21,7 +21,7 @@ import java.util.UUID;
  * entry begin at its offset and have no gap. An entry ends behind a segment; a full answer ends
  * behind any record, and has at least one. Used by the request's thread.
  */
-final class FetchAnswer {
+final class FetchResponse {
   private static final int COLD_SEGMENTS_MAX = 4_096;
   private static final Slice NULL = Slice.utf8("null");
   private static final byte[] OFFSET = ascii("{\"offset\":");
@@ -43,7 +43,7 @@ final class FetchAnswer {
 
   private long entryBytesLeft;
 
-  FetchAnswer(WriterCalls calls, PayloadCipher cipher, UUID tenant, long bytesMax) {
+  FetchResponse(WriterCalls calls, PayloadCipher cipher, UUID tenant, long bytesMax) {
     this.calls = calls;
     this.timeline = calls.timeline();
     this.cipher = cipher;
@@ -55,7 +55,7 @@ final class FetchAnswer {
     var cold =
         ReadAhead.of(
             calls::readSegments,
-            views.stream().filter(FetchAnswer::startsCold).map(FetchAnswer::start).toList());
+            views.stream().filter(FetchResponse::startsCold).map(FetchResponse::start).toList());
     out.raw('{').field("entries").raw('[');
     for (var view : views) {
       out.comma().raw('{').field("queue").string(view.entry().queue());

@@ -13,7 +13,7 @@ import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.BufferUtil;
 
 /** Turns the pieces of one answer into HTTP/1.1: head, length or chunks, and body. */
-final class AnswerEncoder {
+final class ResponseEncoder {
   private static final int STATUS_MAX = 999;
   private static final int USUAL_FIELDS = 6;
 
@@ -39,7 +39,7 @@ final class AnswerEncoder {
   /** The announced bytes of the body that are still to come; -1 for an answer in chunks. */
   private long bytesLeft = -1;
 
-  AnswerEncoder(boolean closes) {
+  ResponseEncoder(boolean closes) {
     this.closes = closes;
   }
 

@@ -1,6 +1,6 @@
 package dev.queencell.client;
 
-import dev.queencell.client.Connection.Answer;
+import dev.queencell.client.Connection.Response;
 import dev.queencell.client.QueenTransportException.Failure;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -32,7 +32,7 @@ import org.apache.hc.core5.ssl.SSLContexts;
  * <p>There are no cookies, redirects, compression or retries. Thread-safe; blocks the calling
  * thread, which should be a virtual one.
  */
-final class HttpExchange implements AutoCloseable {
+final class HttpTransport implements AutoCloseable {
   private static final int ERROR_TEXT_MAX = 300;
 
   /** A body up to this size is copied behind the head, so that both leave in one write. */
@@ -78,11 +78,11 @@ final class HttpExchange implements AutoCloseable {
     }
   }
 
-  HttpExchange(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
+  HttpTransport(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
     this(baseUrl, options, isHttps(baseUrl) ? tlsOf(trusting(trusted)) : null);
   }
 
-  HttpExchange(URI baseUrl, QueenTransport.Options options, QueenTransport.Tls tls) {
+  HttpTransport(URI baseUrl, QueenTransport.Options options, QueenTransport.Tls tls) {
     var host = baseUrl.getHost();
     ownHost = new Headers().with("Host", host + ":" + portOf(baseUrl));
     prefix = baseUrl.getRawPath().replaceFirst("/+$", "");
@@ -92,7 +92,7 @@ final class HttpExchange implements AutoCloseable {
   /**
    * Connects to the server of {@code parent} with a pool of its own, which closes with the parent.
    */
-  HttpExchange(HttpExchange parent, QueenTransport.Options options) {
+  HttpTransport(HttpTransport parent, QueenTransport.Options options) {
     ownHost = parent.ownHost;
     prefix = parent.prefix;
     pool = new ConnectionPool(parent.pool, options);
@@ -148,13 +148,13 @@ final class HttpExchange implements AutoCloseable {
    * @throws QueenStatusException when the answer is no success
    * @throws QueenTransportException when no complete answer came
    */
-  Answer send(
+  Response send(
       String method, String path, Headers headers, byte[] body, int bodyLength, long timeoutMs) {
     return send(method, path, headers, body, bodyLength, timeoutMs, null);
   }
 
   /** The same for a request that a hangup may end early; null for none. */
-  Answer send(
+  Response send(
       String method,
       String path,
       Headers headers,
@@ -180,13 +180,13 @@ final class HttpExchange implements AutoCloseable {
     } else {
       request.raw(JSON).raw(LINE_END).raw(body, 0, joined);
     }
-    Answer answer;
+    Response response;
     Connection connection = null;
     try {
       connection = pool.lease(timeoutMs);
       try {
         Runnable whenSent = hangup == null ? () -> {} : attach(hangup, connection);
-        answer = connection.exchange(request, body, bodyLength - joined, timeoutMs, whenSent);
+        response = connection.exchange(request, body, bodyLength - joined, timeoutMs, whenSent);
       } finally {
         if (hangup != null) {
           hangup.released();
@@ -196,13 +196,13 @@ final class HttpExchange implements AutoCloseable {
     } catch (IOException e) {
       throw new QueenTransportException(method + " " + path, failureOf(e), e, connection != null);
     }
-    if (answer.status() >= 300) {
-      throw refusal(method + " " + path, answer);
+    if (response.status() >= 300) {
+      throw refusal(method + " " + path, response);
     }
-    if (answer.ignored() != null) {
-      warnings.fields(method, path, answer.ignored().getValue());
+    if (response.ignored() != null) {
+      warnings.fields(method, path, response.ignored().getValue());
     }
-    return answer;
+    return response;
   }
 
   void discardIdleConnections() {
@@ -243,24 +243,24 @@ final class HttpExchange implements AutoCloseable {
   }
 
   /** Turns a non-success answer into its exception, with the body's {@code error} and code. */
-  private static QueenStatusException refusal(String request, Answer answer) {
+  private static QueenStatusException refusal(String request, Response response) {
     var code = "";
     var reason = "";
     var error = "";
     try {
-      var node = Json.MAPPER.readTree(answer.body());
+      var node = Json.MAPPER.readTree(response.body());
       code = node.path("code").asText("").toLowerCase(Locale.ROOT);
       reason = node.path("reason").asText("");
       // State and timers repeat the code under "error".
       error = node.path(node.has("detail") ? "detail" : "error").asText("");
     } catch (IOException e) {
-      error = new String(answer.body(), StandardCharsets.UTF_8);
+      error = new String(response.body(), StandardCharsets.UTF_8);
     }
     if (error.length() > ERROR_TEXT_MAX) {
       error = error.substring(0, ERROR_TEXT_MAX) + "…";
     }
     return new QueenStatusException(
-        request, answer.status(), code, reason, error, answer.retryAfterSeconds());
+        request, response.status(), code, reason, error, response.retryAfterSeconds());
   }
 
   /** Requests so far that waited for a connection. */

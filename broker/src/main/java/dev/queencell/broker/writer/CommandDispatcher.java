@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * Hands each work to the room that decides it, and keeps the works that wait: for a read, for free
  * memory, or for their repetition. Used by the writer's thread.
  */
-final class Dispatcher implements WriterCommand.Processor {
+final class CommandDispatcher implements WriterCommand.Processor {
   private final WriterParts parts;
 
   private final ArrayDeque<Command> repeated = new ArrayDeque<>();
@@ -37,42 +37,42 @@ final class Dispatcher implements WriterCommand.Processor {
   /** The works that wait for a read or for room, so that the end of the term can refuse them. */
   private final Set<Command> held = new LinkedHashSet<>();
 
-  Dispatcher(WriterParts parts) {
+  CommandDispatcher(WriterParts parts) {
     this.parts = parts;
   }
 
-  void process(Command work) throws SQLException {
-    var refusal = parts.tenants.moveRefusal(work.tenant);
-    refusal = refusal == null ? parts.residency.refusal(work.tenant) : refusal;
+  void process(Command command) throws SQLException {
+    var refusal = parts.tenants.moveRefusal(command.tenant);
+    refusal = refusal == null ? parts.residency.refusal(command.tenant) : refusal;
     if (refusal != null && refusal.isForLoad() && !refusal.isForFailedLoad()) {
       parts.counters.loadRefusals.increment();
     }
-    if (refusal != null || work.lacksRoom(parts.disk)) {
-      parts.dedup.release(work);
-      work.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
+    if (refusal != null || command.lacksCapacity(parts.disk)) {
+      parts.dedup.release(command);
+      command.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
       return;
     }
-    if (parts.lookups.holds(work, this::goOn)) {
-      held.add(work);
+    if (parts.lookups.holds(command, this::goOn)) {
+      held.add(command);
       return;
     }
     try {
-      if (work instanceof PopCommand pop) {
+      if (command instanceof PopCommand pop) {
         if (pop.request.leaseId() != null) {
           parts.leases.releaseRepeated(pop.request);
         }
         parts.match.arrive(pop);
       } else {
-        decide((WriterCommand<?>) work);
+        decide((WriterCommand<?>) command);
       }
-      if (parts.tenants.state(work.tenant) == Tenant.State.LOADED) {
-        parts.tenants.storeLimits(work.tenant, parts.commit.rows());
+      if (parts.tenants.state(command.tenant) == Tenant.State.LOADED) {
+        parts.tenants.storeLimits(command.tenant, parts.commit.rows());
       }
     } catch (EngineUnavailableException e) {
       if (!e.isForMemory()) {
         throw e;
       }
-      lacksMemory(work, e);
+      lacksMemory(command, e);
     }
   }
 
@@ -80,43 +80,43 @@ final class Dispatcher implements WriterCommand.Processor {
    * Holds a work that the ledger has no room for until the next pass, before which silent tenants
    * are unloaded. The work is refused once no further tenant can leave.
    */
-  private void lacksMemory(Command work, EngineUnavailableException why) throws SQLException {
-    if (work.lackedAtStep != parts.eviction.steps()) {
-      work.lackedAtStep = parts.eviction.steps();
-      held.add(work);
-      parts.later.accept(() -> processHeld(work));
+  private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
+    if (command.lackedAtStep != parts.eviction.steps()) {
+      command.lackedAtStep = parts.eviction.steps();
+      held.add(command);
+      parts.later.accept(() -> processHeld(command));
       return;
     }
     parts.counters.memoryRefusals.increment();
-    if (work.settleForLess()) {
-      process(work);
+    if (command.settleForLess()) {
+      process(command);
     } else {
-      parts.dedup.release(work);
-      work.refuse(why);
+      parts.dedup.release(command);
+      command.refuse(why);
     }
   }
 
-  private void decide(WriterCommand<?> work) throws SQLException {
-    work.begin(this);
+  private void decide(WriterCommand<?> command) throws SQLException {
+    command.begin(this);
     try {
-      dispatch(work);
+      dispatch(command);
     } catch (OptionRefusedException | HttpProblem e) {
       if (e instanceof HttpProblem problem && !problem.isLimited()) {
         throw e;
       }
       // These refusals have changed nothing, so only this request fails and the term goes on.
-      parts.dedup.release(work);
-      work.future.completeExceptionally(e);
+      parts.dedup.release(command);
+      command.future.completeExceptionally(e);
       return;
     }
-    if (work.isWaiting()) {
-      held.add(work);
+    if (command.isWaiting()) {
+      held.add(command);
     }
   }
 
   /** Hands a work the parts that it uses. */
-  private void dispatch(WriterCommand<?> work) throws SQLException {
-    switch (work) {
+  private void dispatch(WriterCommand<?> command) throws SQLException {
+    switch (command) {
       case PushCommand push ->
           push.process(
               parts.capCheck(), parts.appends, parts.directory, parts.growth, parts.reader);
@@ -133,7 +133,7 @@ final class Dispatcher implements WriterCommand.Processor {
       case TransactionCommand transaction -> {
         var context =
             new ParticipantContext(
-                work,
+                command,
                 parts.commit,
                 parts.encryption,
                 parts.directory,
@@ -149,68 +149,71 @@ final class Dispatcher implements WriterCommand.Processor {
             parts.directory,
             parts.acks,
             parts.history,
-            parts.answers);
+            parts.responses);
       }
       case PopRepeat repeat ->
-          repeat.process(parts.commit, parts.leases, parts.reader, parts.answers);
+          repeat.process(parts.commit, parts.leases, parts.reader, parts.responses);
       case SqsMoveCommand move -> move.process(parts.appends, parts.directory, parts.growth);
       case ReplayCommand replay ->
           replay.process(
               parts.capCheck(), parts.appends, parts.directory, parts.growth, parts.commit);
       case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
       default ->
-          throw new IllegalArgumentException("no handler for the command " + work.getClass());
+          throw new IllegalArgumentException("no handler for the command " + command.getClass());
     }
   }
 
   @Override
-  public void finished(WriterCommand<?> work) {
+  public void finished(WriterCommand<?> command) {
     if (!held.isEmpty()) {
-      held.remove(work);
+      held.remove(command);
     }
-    parts.dedup.release(work);
-    parts.commit.answer(work);
+    parts.dedup.release(command);
+    parts.commit.respond(command);
   }
 
   @Override
-  public void abandon(WriterCommand<?> work) {
-    held.remove(work);
-    parts.dedup.release(work);
+  public void abandon(WriterCommand<?> command) {
+    held.remove(command);
+    parts.dedup.release(command);
   }
 
   @Override
-  public void resume(WriterCommand<?> work) {
-    goOn(work);
+  public void resume(WriterCommand<?> command) {
+    goOn(command);
   }
 
-  private void goOn(Command work) {
-    if (work instanceof WriterTask<?> task && task.flushes) {
-      held.remove(work);
-      repeated.add(work);
+  private void goOn(Command command) {
+    if (command instanceof WriterTask<?> task && task.flushes) {
+      held.remove(command);
+      repeated.add(command);
     } else {
-      processHeld(work);
+      processHeld(command);
     }
   }
 
-  private void processHeld(Command work) {
-    held.remove(work);
+  private void processHeld(Command command) {
+    held.remove(command);
     try {
-      process(work);
+      process(command);
     } catch (SQLException e) {
       throw new IllegalStateException("a command flushed the commit after it had waited", e);
     }
   }
 
   /** Queues an earlier term's work for a commit of its own; call before the thread starts. */
-  void repeat(Command work) {
-    repeated.add(work);
+  void repeat(Command command) {
+    repeated.add(command);
   }
 
   /** The first work to repeat whose tenant passes a test; null for none. */
   Command nextRepeated(Predicate<UUID> isServed) {
     return repeated.isEmpty()
         ? null
-        : repeated.stream().filter(work -> isServed.test(work.tenant)).findFirst().orElse(null);
+        : repeated.stream()
+            .filter(command -> isServed.test(command.tenant))
+            .findFirst()
+            .orElse(null);
   }
 
   boolean isWaitedFor(UUID tenant) {
@@ -219,14 +222,14 @@ final class Dispatcher implements WriterCommand.Processor {
 
   Stream<Command> waitingOf(UUID tenant) {
     return Stream.concat(held.stream(), repeated.stream())
-        .filter(work -> work.tenant.equals(tenant));
+        .filter(command -> command.tenant.equals(tenant));
   }
 
   /** Takes the first work to repeat whose tenant need not be loaded first; null for none. */
   Command takeRepeated() {
-    var work = nextRepeated(parts.residency::request);
-    repeated.remove(work);
-    return work;
+    var command = nextRepeated(parts.residency::request);
+    repeated.remove(command);
+    return command;
   }
 
   /** All works that wait here, as a new list. */

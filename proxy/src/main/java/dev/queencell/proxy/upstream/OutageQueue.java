@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Bounded by a number of requests and of bytes, each a {@link Budget}; waiting pops
  * have slots of their own elsewhere and don't count.
  */
-public final class WaitingRoom implements AutoCloseable {
+public final class OutageQueue implements AutoCloseable {
   /**
    * A request that waits.
    *
@@ -52,7 +52,7 @@ public final class WaitingRoom implements AutoCloseable {
       Runnable back,
       Runnable late) {}
 
-  private static final Logger LOG = LoggerFactory.getLogger(WaitingRoom.class);
+  private static final Logger LOG = LoggerFactory.getLogger(OutageQueue.class);
 
   private static final int REQUESTS_MAX = 10_000;
   private static final long PROBE_MS_MIN = 50;
@@ -92,7 +92,7 @@ public final class WaitingRoom implements AutoCloseable {
   /**
    * @param bytesMax that waiting requests may hold together
    */
-  public WaitingRoom(Owners owners, long bytesMax) {
+  public OutageQueue(Owners owners, long bytesMax) {
     this.owners = owners;
     this.memory = new Budget<>(bytesMax);
   }
@@ -219,8 +219,8 @@ public final class WaitingRoom implements AutoCloseable {
     while (Interrupts.await(() -> awaitWaiter(cell, queue)) && Interrupts.sleep(pauseMs)) {
       var state = probe(cell);
       boolean serves = state == Owners.State.SERVES;
-      boolean answers = serves || state == Owners.State.ANSWERS;
-      boolean released = answers && release(queue, serves);
+      boolean responses = serves || state == Owners.State.ANSWERS;
+      boolean released = responses && release(queue, serves);
       pauseMs =
           released ? Math.min(2 * pauseMs, PROBE_MS_MAX) : Math.max(PROBE_MS_MIN, pauseMs / 2);
     }

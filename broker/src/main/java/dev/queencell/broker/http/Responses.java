@@ -4,7 +4,7 @@ import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.http.server.HttpServer;
-import dev.queencell.http.server.StalledAnswer;
+import dev.queencell.http.server.StalledResponse;
 import dev.queencell.platform.Json;
 import io.javalin.http.Context;
 import java.io.IOException;
@@ -15,10 +15,10 @@ import tools.jackson.databind.node.ObjectNode;
  * Sends answers, each in one write of known length, or in pieces. A large one is cut when its
  * client stops reading.
  */
-public final class Answer {
+public final class Responses {
   static final String JSON = "application/json";
 
-  private Answer() {}
+  private Responses() {}
 
   public static void send(Context ctx, int status, JsonOut json) throws IOException {
     send(ctx, status, JSON, json.buffer(), json.size());
@@ -27,7 +27,7 @@ public final class Answer {
   static void send(Context ctx, int status, String type, byte[] body, int length)
       throws IOException {
     if (length > TenantShares.SMALL_BYTES) {
-      StalledAnswer.watch(ctx, Shares.STALL_MS_MAX);
+      StalledResponse.watch(ctx, Shares.STALL_MS_MAX);
     }
     var response = ctx.res();
     response.setStatus(status);
@@ -38,7 +38,7 @@ public final class Answer {
 
   /** Begins a successful answer of unknown length; returns where its pieces are written. */
   static OutputStream inPieces(Context ctx) throws IOException {
-    StalledAnswer.watch(ctx, Shares.STALL_MS_MAX);
+    StalledResponse.watch(ctx, Shares.STALL_MS_MAX);
     var response = ctx.res();
     response.setStatus(200);
     response.setContentType(JSON);

@@ -6,9 +6,9 @@ package dev.queencell.proxy.body;
  *
  * <p>Not thread-safe; one use.
  */
-public interface AnswerCount {
+public interface ResponseCount {
   /** The count that the broker has stated, so that the answer's body need not be read. */
-  record Stated(long count, long buffered) implements AnswerCount {
+  record Stated(long count, long buffered) implements ResponseCount {
     public Stated(long count) {
       this(count, 0);
     }

@@ -7,18 +7,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class AbsenceTest {
+class StateOutageTest {
   @Test
   void anUnansweredQuestionCountsUntilAnAnswerOrUntilItIsOld() {
     var nanos = new AtomicLong();
-    var absence = new Absence(nanos::get, 2_000);
-    assertFalse(absence.isRecent());
-    absence.began();
-    assertTrue(absence.isRecent());
-    absence.ended();
-    assertFalse(absence.isRecent());
-    absence.began();
+    var outage = new StateOutage(nanos::get, 2_000);
+    assertFalse(outage.isRecent());
+    outage.began();
+    assertTrue(outage.isRecent());
+    outage.ended();
+    assertFalse(outage.isRecent());
+    outage.began();
     nanos.addAndGet(TimeUnit.MINUTES.toNanos(1));
-    assertFalse(absence.isRecent());
+    assertFalse(outage.isRecent());
   }
 }

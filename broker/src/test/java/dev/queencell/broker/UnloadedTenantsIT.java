@@ -28,7 +28,7 @@ import tools.jackson.databind.JsonNode;
 
 /** What the API says of tenants that are not in memory, can't be loaded, or find memory full. */
 @Timeout(120)
-class AbsentTenantsIT {
+class UnloadedTenantsIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static StateFixture cell;
@@ -237,19 +237,19 @@ class AbsentTenantsIT {
     WriterMemory.charge(cell.engine.calls(), client.tenant(), moreBytes);
   }
 
-  private ApiFixture.Answer post(String path, String body) {
+  private ApiFixture.Response post(String path, String body) {
     return cell.api.postAs(client.tenant(), "/api/v1/" + path, body.replace('\'', '"'));
   }
 
-  private static void assertRefused(int status, String code, ApiFixture.Answer answer) {
-    assertEquals(status + " " + code, answer.status() + " " + fields(answer.json(), "code"));
-    assertNotNull(answer.header("Retry-After"));
+  private static void assertRefused(int status, String code, ApiFixture.Response response) {
+    assertEquals(status + " " + code, response.status() + " " + fields(response.json(), "code"));
+    assertNotNull(response.header("Retry-After"));
     // With this header, a proxy would take the broker to be away for all tenants.
-    assertNull(answer.header(HttpProblem.DONE_HEADER));
+    assertNull(response.header(HttpProblem.DONE_HEADER));
   }
 
   private void assertSqsIsUnavailable() {
-    var answer =
+    var response =
         cell.api.send(
             cell.api
                 .request("/")
@@ -257,8 +257,8 @@ class AbsentTenantsIT {
                 .header("Content-Type", "application/x-amz-json-1.0")
                 .header("X-Amz-Target", "AmazonSQS.CreateQueue")
                 .POST(BodyPublishers.ofString("{\"QueueName\":\"new\"}")));
-    assertEquals(503, answer.status(), answer.body());
-    assertEquals("ServiceUnavailable;Receiver", answer.header("x-amzn-query-error"));
+    assertEquals(503, response.status(), response.body());
+    assertEquals("ServiceUnavailable;Receiver", response.header("x-amzn-query-error"));
   }
 
   @Test

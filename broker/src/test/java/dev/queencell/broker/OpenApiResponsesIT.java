@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Answers of the real broker against the schemas that its own document gives for them. */
 @Timeout(120)
-class OpenApiAnswersIT {
+class OpenApiResponsesIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
   private static OwnerEngine engine;
@@ -123,10 +123,10 @@ class OpenApiAnswersIT {
     post("/api/v1/push", push.toString());
     client.push("n.t.q", "p", "t2", "t3");
     var path = "/api/v1/pop/queue/n.t.q?batch=2";
-    var answer = client.get(path);
-    check("get", "/api/v1/pop/queue/{queue}", answer);
+    var response = client.get(path);
+    check("get", "/api/v1/pop/queue/{queue}", response);
     var got = new ArrayList<WireClient.Message>();
-    answer.json().get("messages").forEach(json -> got.add(new WireClient.Message(json)));
+    response.json().get("messages").forEach(json -> got.add(new WireClient.Message(json)));
     var first = got.getFirst();
     post(
         "/api/v1/ack",
@@ -184,9 +184,9 @@ class OpenApiAnswersIT {
                 .method("DELETE", BodyPublishers.noBody())));
   }
 
-  private void check(String method, String route, ApiFixture.Answer answer) {
+  private void check(String method, String route, ApiFixture.Response response) {
     openApi
-        .problems(method, route, answer)
+        .problems(method, route, response)
         .forEach(problem -> problems.add(method + " " + route + " " + problem));
   }
 }

@@ -11,7 +11,7 @@ import dev.queencell.platform.Json;
  * Writes the answer of a pop from the frames of its segments. What all messages of a claim share is
  * written once and copied; payloads are copied from their segment, byte for byte.
  */
-final class PopAnswer {
+final class PopResponse {
   private static final byte[] HEAD = JsonOut.ascii("{\"success\":true,\"queue\":");
   private static final byte[] PARTITION = JsonOut.ascii(",\"partition\":");
   private static final byte[] PARTITION_ID = JsonOut.ascii(",\"partitionId\":");
@@ -50,7 +50,7 @@ final class PopAnswer {
   private final PayloadCipher cipher;
   private final Timeline timeline;
 
-  private PopAnswer(PopResult result, String group, PayloadCipher cipher, Timeline timeline) {
+  private PopResponse(PopResult result, String group, PayloadCipher cipher, Timeline timeline) {
     this.result = result;
     this.group = group;
     this.cipher = cipher;
@@ -72,12 +72,12 @@ final class PopAnswer {
       Chosen chosen,
       PayloadCipher cipher,
       Timeline timeline) {
-    return new PopAnswer(result, group, cipher, timeline).document(queue, chosen);
+    return new PopResponse(result, group, cipher, timeline).document(queue, chosen);
   }
 
   /** The empty answer for a group that conflates, or whose pop conflicts with its conflation. */
   static byte[] empty(PopResult.Policy policy, String queue, String group) {
-    var answer =
+    var response =
         Json.object()
             .put("success", true)
             .put("queue", queue)
@@ -86,18 +86,18 @@ final class PopAnswer {
             .put("leaseId", "")
             .put("consumerGroup", group)
             .put("partitionsClaimed", 0);
-    answer.putArray("messages");
+    response.putArray("messages");
     if (policy.conflation()) {
-      answer.put("conflation", true);
+      response.put("conflation", true);
     }
-    return Json.bytes(policy.conflict() ? answer.put("conflationConflict", true) : answer);
+    return Json.bytes(policy.conflict() ? response.put("conflationConflict", true) : response);
   }
 
   /** The answer to a consumer that asked for conflation while pops are paused. */
   static byte[] paused() {
-    var answer = Json.object();
-    answer.putArray("messages");
-    return Json.bytes(answer.put("paused", true).put("conflation", true));
+    var response = Json.object();
+    response.putArray("messages");
+    return Json.bytes(response.put("paused", true).put("conflation", true));
   }
 
   private JsonOut document(String queue, Chosen chosen) {

@@ -14,7 +14,7 @@ import java.util.concurrent.LinkedBlockingQueue;
  * What comes of one call of an {@link AsyncClient}. One that holds asks for the next piece only by
  * hand.
  */
-public final class CollectedAnswer implements AnswerReceiver {
+public final class CollectedResponse implements ResponseReceiver {
   final CompletableFuture<byte[]> outcome = new CompletableFuture<>();
   final BlockingQueue<Integer> pieces = new LinkedBlockingQueue<>();
   private final ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -25,7 +25,7 @@ public final class CollectedAnswer implements AnswerReceiver {
   private int inPiece;
   Call call;
 
-  public CollectedAnswer(boolean holds) {
+  public CollectedResponse(boolean holds) {
     this.holds = holds;
   }
 
@@ -57,7 +57,7 @@ public final class CollectedAnswer implements AnswerReceiver {
   }
 
   @Override
-  public void fails(AnswerReceiver.Failure failure) {
+  public void fails(ResponseReceiver.Failure failure) {
     outcome.completeExceptionally(new IOException(failure.name()));
   }
 

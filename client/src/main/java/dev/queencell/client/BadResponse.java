@@ -1,8 +1,8 @@
 package dev.queencell.client;
 
 /** Makes the exception for an answer that does not have the documented form. */
-final class BadAnswer {
-  private BadAnswer() {}
+final class BadResponse {
+  private BadResponse() {}
 
   static QueenTransportException of(String request, String what) {
     var cause = new IllegalStateException(what);

@@ -21,7 +21,7 @@ import org.eclipse.jetty.http.PreEncodedHttpField;
  * when it is begun on the selector's thread, a {@link JettyExchange} when it is served on a thread.
  * Writing never blocks: what a slow client does not take yet is sent later.
  */
-public abstract class HttpExchange implements AsyncExchange {
+public abstract class ConnectionExchange implements AsyncExchange {
   private static final HttpField JSON =
       new PreEncodedHttpField(HttpHeader.CONTENT_TYPE, MimeTypes.Type.APPLICATION_JSON.asString());
 
@@ -41,7 +41,7 @@ public abstract class HttpExchange implements AsyncExchange {
   private final Headers headers;
   private String subject;
 
-  HttpExchange(
+  ConnectionExchange(
       ServerConnection connection, String method, String path, String query, HttpFields fields) {
     this.connection = connection;
     this.method = method;
@@ -61,7 +61,7 @@ public abstract class HttpExchange implements AsyncExchange {
   public abstract InputStream body();
 
   /** The status of an answer that is written piece by piece. */
-  public abstract void answerStatus(int status);
+  public abstract void responseStatus(int status);
 
   /**
    * Writes a piece of an answer, the last one instead of {@link #send}.
@@ -82,7 +82,7 @@ public abstract class HttpExchange implements AsyncExchange {
   public abstract void writeLent(
       ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed);
 
-  abstract HttpFields.Mutable answerFields();
+  abstract HttpFields.Mutable responseFields();
 
   /** The thread that serves its connection. */
   public final SelectorThread selector() {
@@ -188,37 +188,37 @@ public abstract class HttpExchange implements AsyncExchange {
   }
 
   /** Adds another answer's fields to this answer, see {@link Headers#forward}. */
-  public final void answerHeaders(Headers from, Predicate<String> isForwarded) {
-    from.forward(isForwarded, answerFields());
+  public final void responseHeaders(Headers from, Predicate<String> isForwarded) {
+    from.forward(isForwarded, responseFields());
   }
 
   @Override
-  public final HttpExchange answerHeader(String name, String value) {
-    answerFields().put(name, value);
+  public final ConnectionExchange responseHeader(String name, String value) {
+    responseFields().put(name, value);
     return this;
   }
 
   @Override
   public final void send(int status, byte[] json, int length, Runnable onFailed) {
-    answerStatus(status);
-    var answer = answerFields();
-    if (!answer.contains(HttpHeader.CONTENT_TYPE)) {
-      answer.add(JSON);
+    responseStatus(status);
+    var response = responseFields();
+    if (!response.contains(HttpHeader.CONTENT_TYPE)) {
+      response.add(JSON);
     }
-    answer.put(HttpHeader.CONTENT_LENGTH, length);
+    response.put(HttpHeader.CONTENT_LENGTH, length);
     write(ByteBuffer.wrap(json, 0, length), true, null, onFailed);
   }
 
   @Override
   public final void send(HttpProblem problem) {
-    problem.headers(this::answerHeader);
-    answerFields().put(JSON);
+    problem.headers(this::responseHeader);
+    responseFields().put(JSON);
     refuse(problem.status(), problem.body());
   }
 
   @Override
   public final void sendNothing() {
-    answerStatus(HttpStatus.NO_CONTENT_204);
+    responseStatus(HttpStatus.NO_CONTENT_204);
     write(null, true, null, () -> {});
   }
 }

@@ -9,7 +9,7 @@ import java.util.List;
  * Writes the answer of an acknowledgement, always an array, as Queen MQ 1.x does. Older clients
  * would prefer an object for a single acknowledgement, but no document is both.
  */
-final class AckAnswer {
+final class AckResponse {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");
   private static final byte[] TRANSACTION_ID = JsonOut.ascii(",\"transactionId\":");
   private static final byte[] SUCCESS = JsonOut.ascii(",\"success\":");
@@ -20,7 +20,7 @@ final class AckAnswer {
   private static final byte[] CONFLATED = JsonOut.ascii(",\"conflated\":");
   private static final int ITEM_BYTES = 192;
 
-  private AckAnswer() {}
+  private AckResponse() {}
 
   static JsonOut write(List<AckItem> items, List<AckOutcome> outcomes) {
     var out = new JsonOut(items.size() * ITEM_BYTES);

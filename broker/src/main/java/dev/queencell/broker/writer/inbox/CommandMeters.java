@@ -1,15 +1,15 @@
 package dev.queencell.broker.writer.inbox;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Metering;
-import dev.queencell.broker.engine.WorkKind;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
 /** Counts by kind how long works wait for the writer, and how many share a commit. Thread-safe. */
-public final class WorkMeters {
-  private final Map<WorkKind, Counters> byKind = new EnumMap<>(WorkKind.class);
+public final class CommandMeters {
+  private final Map<CommandKind, Counters> byKind = new EnumMap<>(CommandKind.class);
 
   private static final class Counters {
     final LongAdder arrived = new LongAdder();
@@ -27,38 +27,38 @@ public final class WorkMeters {
     private long messages;
   }
 
-  public WorkMeters() {
-    for (var kind : WorkKind.values()) {
+  public CommandMeters() {
+    for (var kind : CommandKind.values()) {
       byKind.put(kind, new Counters());
     }
   }
 
   /** Counts a work that enters the inbox. */
-  void arrived(Command work, long nanoTime) {
-    work.arrivedNanos = nanoTime;
-    byKind.get(work.kind()).arrived.increment();
+  void arrived(Command command, long nanoTime) {
+    command.arrivedNanos = nanoTime;
+    byKind.get(command.kind()).arrived.increment();
   }
 
   /** Counts a work that the writer has taken from the inbox. */
-  void admitted(Command work, long nanoTime) {
-    var counters = byKind.get(work.kind());
+  void admitted(Command command, long nanoTime) {
+    var counters = byKind.get(command.kind());
     counters.admitted.increment();
-    counters.waitNanos.add(Math.max(0, nanoTime - work.arrivedNanos));
+    counters.waitNanos.add(Math.max(0, nanoTime - command.arrivedNanos));
   }
 
   /** Counts a work that was left in a closed inbox. */
-  void refused(Command work) {
-    byKind.get(work.kind()).refused.increment();
+  void refused(Command command) {
+    byKind.get(command.kind()).refused.increment();
   }
 
   /** Counts the works of a durable commit. */
-  public void committed(List<Command> works) {
+  public void committed(List<Command> commands) {
     // Summed up here first: a commit carries many works of few kinds.
-    var sums = new EnumMap<WorkKind, Sum>(WorkKind.class);
-    for (var work : works) {
-      var sum = sums.computeIfAbsent(work.kind(), any -> new Sum());
+    var sums = new EnumMap<CommandKind, Sum>(CommandKind.class);
+    for (var command : commands) {
+      var sum = sums.computeIfAbsent(command.kind(), any -> new Sum());
       sum.requests++;
-      sum.messages += work.messages();
+      sum.messages += command.messages();
     }
     sums.forEach(
         (kind, sum) -> {
@@ -69,11 +69,11 @@ public final class WorkMeters {
         });
   }
 
-  public Metering.Works read(WorkKind kind) {
+  public Metering.Commands read(CommandKind kind) {
     var counters = byKind.get(kind);
     // Departures are read before arrivals, so that the difference is never too low.
     long left = counters.admitted.sum() + counters.refused.sum();
-    return new Metering.Works(
+    return new Metering.Commands(
         Math.max(0, counters.arrived.sum() - left),
         counters.admitted.sum(),
         counters.waitNanos.sum(),
