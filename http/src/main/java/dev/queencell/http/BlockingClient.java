@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The HTTP/1.1 client for a service's occasional calls, for which a thread may wait. An interrupt
- * ends a call with {@link InterruptedIOException}, and the thread stays marked. Thread-safe.
+ * A blocking HTTP/1.1 client for a service's occasional calls. An interrupt ends a call with {@link
+ * InterruptedIOException}, and the thread's interrupt flag stays set. Thread-safe.
  */
 public final class BlockingClient implements AutoCloseable {
   private final HttpClient.Builder settings;
@@ -53,14 +53,16 @@ public final class BlockingClient implements AutoCloseable {
     return token == null ? request : request.header("Authorization", "Bearer " + token);
   }
 
-  /** Reads a whole answer; a larger answer fails. The timeout also covers a body that trickles. */
+  /**
+   * Reads a whole response, and fails if it exceeds the limit. The timeout also covers a slow body.
+   */
   public HttpResponse<byte[]> fetch(HttpRequest.Builder builder, int bytesMax) throws IOException {
     var request = builder.build();
     var whole = BodyHandlers.limiting(BodyHandlers.ofByteArray(), bytesMax);
     return await(request, client().sendAsync(request, whole));
   }
 
-  /** Waits for the head of an answer; the caller closes the body. */
+  /** Waits for the head of a response; the caller closes the body. */
   public HttpResponse<InputStream> stream(HttpRequest request) throws IOException {
     return await(request, start(request));
   }
@@ -86,7 +88,7 @@ public final class BlockingClient implements AutoCloseable {
     }
   }
 
-  /** Breaks off all calls. */
+  /** Aborts all calls. */
   @Override
   public synchronized void close() {
     isClosed = true;

@@ -8,8 +8,8 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.http.HttpHeader;
 
 /**
- * A read-only view of the header fields of a request or an answer, so that code outside this module
- * needs no type of Jetty. Nothing is copied. Names match in any case.
+ * A read-only view of the headers of a request or a response, so that code outside this module
+ * needs no type of Jetty. Nothing is copied. Names are case-insensitive.
  */
 public final class Headers {
   private final HttpFields fields;
@@ -56,7 +56,7 @@ public final class Headers {
     }
   }
 
-  /** Adds the same fields to an answer; a pre-encoded field is not encoded again. */
+  /** Adds the same fields to a response; a pre-encoded field is not encoded again. */
   public void forward(Predicate<String> isForwarded, HttpFields.Mutable to) {
     var connection = fields.getField(HttpHeader.CONNECTION);
     for (int i = 0; i < fields.size(); i++) {

@@ -1,6 +1,6 @@
 package dev.queencell.http;
 
-/** The HTTP status codes, and their classes, on which the proxy decides. */
+/** Constants and range checks for the HTTP status codes that the proxy acts on. */
 public final class Status {
   public static final int OK = 200;
   public static final int NO_CONTENT = 204;

@@ -6,9 +6,10 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * A valid W3C trace context.
+ * A validated W3C trace context: the {@code traceparent} and {@code tracestate} headers of
+ * distributed tracing.
  *
- * @param state the members of {@code tracestate} within their bounds; empty for none
+ * @param state the members of {@code tracestate} that fit its size limits; empty for none
  */
 public record TraceContext(String parent, String state) {
   /** The name of an HTTP header, of a message's header and of an item's field. */

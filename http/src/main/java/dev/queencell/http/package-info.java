@@ -1,7 +1,7 @@
 /**
- * Moves requests and answers. This package has headers, status codes and a blocking client.
+ * The HTTP layer of all services. This package has headers, status codes and a blocking client.
  * Dependencies point one way: {@code server}, {@code link}, {@code selector}, this package.
  *
- * <p>The module knows no route and no plan: those are in the module {@code api}.
+ * <p>The module contains no routes and no plans: those are in the module {@code api}.
  */
 package dev.queencell.http;

@@ -15,21 +15,20 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Calls other servers on the threads of an {@code HttpServer}: a request goes out on the thread
- * that asks for it, and its answer is handed on by the selector's thread that read it, so that
- * nothing is handed from thread to thread and nothing waits. HTTP/1.1 in the plain, one call at a
- * time on a connection, the one that was used last first.
+ * A non-blocking HTTP/1.1 client that runs on the selector threads of an {@code HttpServer}. A
+ * request is sent by the calling thread, and its response is delivered by the selector that read
+ * it, so there is no hand-off between threads. A connection carries one call at a time, without
+ * TLS, and the most recently used one is reused first.
  *
- * <p>Each selector has a {@link SelectorClient} of its own. An idle connection is watched, so that
- * one that its server closes is known at once; one that was idle for a minute is closed. When a
- * call finds a server gone, all idle connections to it are closed, since they are most likely dead
- * too. What is left is the instant in which a server closes a connection that is just being used: a
- * call that may be repeated and whose used connection ended without a byte of an answer is sent
- * once more, on a new one.
+ * <p>Each selector has its own {@link SelectorClient}. Idle connections are watched, so a close by
+ * the server is noticed at once, and are closed after a minute. When a call finds a server gone,
+ * all idle connections to it are closed, since they are most likely dead too. A server can still
+ * close a connection just as it is reused: a repeatable call that then gets no byte of a response
+ * is retried once, on a new connection.
  *
- * <p>No call has a timer of its own: one sweep, four times a second, times out the overdue calls.
+ * <p>Calls have no timers of their own: one sweep, four times a second, times out the overdue ones.
  *
- * <p>Thread-safe. Give it to one server.
+ * <p>Thread-safe. Attach it to one server only.
  */
 public final class AsyncClient {
   record Address(String host, int port) {}
@@ -51,7 +50,7 @@ public final class AsyncClient {
   private volatile Map<SelectorThread, SelectorClient> selectorClients = Map.of();
 
   /**
-   * @param links whether servers are asked for links
+   * @param links whether to upgrade connections to multiplexed links
    */
   public AsyncClient(boolean links) {
     this.links = links;
@@ -78,8 +77,8 @@ public final class AsyncClient {
    * Prepares a call, which {@link Call#send} sends.
    *
    * @param head writes the head each time that the call is sent, so a waiting call holds no bytes
-   * @param repeatable whether it may be sent once more
-   * @param timeoutMs how long the other side may be silent
+   * @param repeatable whether it may be retried once
+   * @param timeoutMs how long the server may be silent
    */
   public Call call(
       String host,
@@ -108,7 +107,7 @@ public final class AsyncClient {
         .sum();
   }
 
-  /** Calls that were sent once more. */
+  /** The number of calls that were retried. */
   public long repeats() {
     return repeats.get();
   }

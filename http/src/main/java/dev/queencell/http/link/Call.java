@@ -6,7 +6,10 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** One request of an {@link AsyncClient}, with its deadline and its progress. */
+/**
+ * One outgoing HTTP request of an {@link AsyncClient}, with its timeout and the state of its
+ * response.
+ */
 public final class Call {
   private static final byte[] NO_BODY = new byte[0];
 
@@ -22,7 +25,7 @@ public final class Call {
   boolean isHead;
   volatile boolean halfClosed;
 
-  // On a link: the call's number, and the bytes of the answer that are missing.
+  // On a link: the call's number, and the bytes of the response that are still to come.
   int number;
   int bytesToCome;
 
@@ -57,13 +60,13 @@ public final class Call {
     this.deadlineNanos = System.nanoTime() + timeoutNanos;
   }
 
-  /** Keeps the call off the link, where servers answer only a few kinds of requests. */
+  /** Keeps the call off the link, where servers handle only a few kinds of requests. */
   public Call overHttp() {
     overHttp = true;
     return this;
   }
 
-  /** Marks a HEAD request: the answer has no body, whatever length it announces. */
+  /** Marks a HEAD request: the response has no body, whatever length it declares. */
   public Call forHead() {
     isHead = true;
     return overHttp();
@@ -75,7 +78,7 @@ public final class Call {
     return this;
   }
 
-  /** Attaches a streamed body. The answer is not read before the whole body is sent. */
+  /** Attaches a streamed body. The response is not read before the whole body is sent. */
   public Call with(Upload body) {
     upload = body;
     held = true;
@@ -103,7 +106,7 @@ public final class Call {
   }
 
   /**
-   * Drops the body of a call that waits long for its answer; false while the call may still need
+   * Drops the body of a call that waits long for its response; false while the call may still need
    * it. On the selector's thread.
    */
   public boolean releaseBody() {
@@ -120,9 +123,8 @@ public final class Call {
   }
 
   /**
-   * Tells the server that the request is to wait no more, as the end of a sending side does. The
-   * answer still comes, and the call is not repeated. Before it is sent, or on its selector's
-   * thread.
+   * Signals a half-close, which makes the server end the request's wait. The response still comes,
+   * and the call is not retried. Call this before sending, or on the call's selector thread.
    */
   public Call halfClose() {
     var used = connection;
@@ -143,7 +145,7 @@ public final class Call {
     selectorClient.later(() -> fail(failure));
   }
 
-  /** Resumes an answer that the receiver has paused. */
+  /** Resumes a response that the receiver has paused. */
   public void resume() {
     deadlineNanos = System.nanoTime() + timeoutNanos;
     held = false;
@@ -172,8 +174,8 @@ public final class Call {
   }
 
   /**
-   * Runs the timeout while the server has a piece of the upload to read, and pauses it while the
-   * client has the next piece to send.
+   * Runs the timeout while the server has a chunk of the upload to read, and pauses it while the
+   * client has yet to send the next chunk.
    */
   void awaitsServer(boolean piece) {
     deadlineNanos = System.nanoTime() + timeoutNanos;
@@ -209,7 +211,7 @@ public final class Call {
 
   boolean more() {
     deadlineNanos = System.nanoTime() + timeoutNanos;
-    // Set before the receiver is asked, since another thread may resume the call at once.
+    // Set before the receiver is called, since another thread may resume the call at once.
     held = true;
     boolean goesOn = receiver.more();
     if (goesOn) {
@@ -218,7 +220,7 @@ public final class Call {
     return goesOn;
   }
 
-  /** The whole answer was read. */
+  /** The whole response was read. */
   void ended() {
     over = true;
     body = NO_BODY;

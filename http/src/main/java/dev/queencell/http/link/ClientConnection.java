@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection of a {@link SelectorClient}. Read by the selector's thread alone, which also watches
- * it while it is idle: any byte or end of stream then closes the connection.
+ * One outgoing HTTP/1.1 connection of a {@link SelectorClient}, which carries one call at a time.
+ * Only the selector's thread reads it, also while it is idle: any byte or end of stream then closes
+ * the connection.
  */
 final class ClientConnection extends AbstractConnection
     implements HttpParser.ResponseHandler, Transport {
@@ -53,10 +54,10 @@ final class ClientConnection extends AbstractConnection
   private volatile boolean reused;
   volatile long idleSinceNanos;
 
-  /** The request is not written completely; an answer at this time rules out reuse. */
+  /** The request is not written completely; a response at this time rules out reuse. */
   private volatile boolean sending;
 
-  /** Nothing of an answer is read before the request is whole. Of the selector's thread alone. */
+  /** No response is read before the whole request is sent. Confined to the selector's thread. */
   private boolean uploading;
 
   /** The socket became readable during the upload. */
@@ -134,9 +135,9 @@ final class ClientConnection extends AbstractConnection
   }
 
   /**
-   * Whether the server has closed this idle connection, which the selector may not know yet.
-   * Checked before a call that can't be retried. Under load no connection is idle long enough for
-   * the check.
+   * Whether the server has closed this idle connection, which the selector may not have noticed
+   * yet. Checked before a call that can't be retried. Under load no connection is idle long enough
+   * for the check.
    */
   boolean hasEnded() {
     if (!reused || System.nanoTime() - idleSinceNanos < VALIDATE_AFTER_IDLE_NANOS) {
@@ -259,7 +260,7 @@ final class ClientConnection extends AbstractConnection
     }
   }
 
-  /** The server has closed the connection, which may mark the end of an answer's body. */
+  /** The server has closed the connection, which may mark the end of a response's body. */
   private void atEnd() {
     parser.atEOF();
     if (current.get() instanceof Call call) {

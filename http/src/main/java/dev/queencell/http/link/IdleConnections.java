@@ -38,7 +38,7 @@ final class IdleConnections {
     connection.fillMore();
   }
 
-  /** Forgets a connection that has ended by itself. */
+  /** Removes a connection that has closed by itself. */
   synchronized void remove(ClientConnection connection) {
     var connections = kept.get(connection.address);
     if (connections != null) {

@@ -17,7 +17,10 @@ import org.eclipse.jetty.io.EndPoint;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The client's end of a link: it sends requests and reads their answers. */
+/**
+ * The client side of a link, the multiplexed connection from proxy to broker: it sends requests as
+ * frames, and passes each response to its call.
+ */
 final class LinkClient extends LinkEnd implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(LinkClient.class);
 
@@ -33,15 +36,16 @@ final class LinkClient extends LinkEnd implements Transport {
   private static final long LEFT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
-   * Bounds the memory that large pieces take: the room that the server has not used, together with
-   * what the selector's clients have yet to take. Beyond it answers come in small pieces.
+   * The flow-control window, which bounds the memory of large chunks: the server's unused credit
+   * plus the bytes that the selector's clients have yet to read. Beyond it responses come in small
+   * chunks.
    */
   static final int ROOM_BYTES = 1024 * 1024;
 
   private final SelectorClient selectorClient;
   private final boolean givesRoom;
 
-  /** The room that the server has not used yet. */
+  /** The flow-control credit that the server has not used yet. */
   private long roomBytes;
 
   private final Map<Integer, Call> calls = new HashMap<>();
@@ -89,7 +93,10 @@ final class LinkClient extends LinkEnd implements Transport {
     return true;
   }
 
-  /** Renews the server's room. Only along with another frame, so that it costs no write. */
+  /**
+   * Renews the server's flow-control credit. Only along with another frame, so that it costs no
+   * write.
+   */
   private void giveRoom() {
     long free = ROOM_BYTES - roomBytes - selector.unwrittenBytes();
     if (givesRoom && free >= LARGE_PIECE_BYTES_MAX) {
@@ -134,7 +141,7 @@ final class LinkClient extends LinkEnd implements Transport {
     }
   }
 
-  /** Forgets a call that gets no further frame from this link. */
+  /** Removes a call that gets no further frame from this link. */
   private void over(int number) {
     calls.remove(number);
     closeIfDrained();
@@ -209,7 +216,7 @@ final class LinkClient extends LinkEnd implements Transport {
       fields.add(JSON);
     }
     if (!isWhole) {
-      // Whoever passes the pieces on has to announce their sum.
+      // A receiver that streams the chunks on has to declare their total length.
       fields.add(HttpHeader.CONTENT_LENGTH, length);
     }
     int start = content.arrayOffset() + content.position();

@@ -19,70 +19,72 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One end of a link: a connection on which two of our own servers have any number of requests under
- * way at once. It begins as an HTTP/1.1 upgrade; then frames go both ways, each a length, a {@link
- * Kind}, the number of the request it belongs to, and what the kind says. A request is the very
- * bytes that HTTP would carry, so that it can go that way instead.
+ * The base class for both ends of a link: a multiplexed connection between proxy and broker that
+ * carries any number of concurrent requests. It begins as an HTTP/1.1 upgrade. Then both sides send
+ * frames, each with a length, a {@link Kind}, the number of its request, and content. A request's
+ * content is its plain HTTP bytes, so it can be sent over HTTP instead.
  *
- * <p>All frames of one turn of the selector go out in one write at the turn's end, and usually
- * arrive in one read. A link exists for that, and to spare both ends the HTTP parser. An answer is
- * sent piece by piece, the next one when it is asked for, so that a slow reader of one does not
- * hold up the others.
+ * <p>All frames of one iteration of the selector's event loop go out in one write, and usually
+ * arrive in one read. That batching, and skipping the HTTP parser, are the reasons for a link. The
+ * client pulls a response chunk by chunk, so a slow reader does not block other responses.
  *
- * <p>Used by the selector's thread alone.
+ * <p>Confined to the selector's thread.
  */
 abstract class LinkEnd extends AbstractConnection {
   /** The protocol that the upgrade names. */
   static final String PROTOCOL = "queencell-link-1";
 
-  /** The header of an upgrade by an end that knows {@link Kind#LAST}. */
+  /** The upgrade header of a client that supports {@link Kind#LAST}. */
   static final String KNOWS_LAST = "Queencell-Link-Last";
 
   /**
-   * The header of an upgrade, and of its answer, by an end that knows the kinds after {@link
+   * The header of an upgrade, and of its response, from an end that supports the kinds after {@link
    * Kind#LAST}. Those kinds are used only if both ends have sent the header.
    */
   static final String KNOWS_COUNTS = "Queencell-Link-Counts";
 
-  /** Where the upgrade is asked for. */
+  /** The path of the upgrade request. */
   static final String PATH = "/link";
 
-  /** The kind of a frame. */
+  /**
+   * The frame types of the link protocol between proxy and broker, each with its code on the wire.
+   */
   enum Kind {
     /** Head and body of a request, as in HTTP. */
     REQUEST(1),
     /**
-     * Nobody waits for the answer any more. One comes nevertheless, {@link #BROKEN} at least. With
-     * a byte of content it is a half-close: the request is to wait no more, and its answer is read.
+     * The client no longer wants the response. One comes nevertheless, {@link #BROKEN} at least.
+     * With a byte of content it is a half-close: the request must stop waiting, and its response is
+     * still read.
      */
     CANCEL(2),
-    /** The client asks for the next piece of a body. */
+    /** The client requests the next chunk of a body. */
     MORE(3),
-    /** Status, header fields, length of the body and its first piece. */
+    /** Status, headers, length of the body and its first chunk. */
     RESPONSE(4),
-    /** The next piece of a body. */
+    /** The next chunk of a body. */
     PIECE(5),
-    /** The request is to be sent over HTTP; nothing of it was done. */
+    /** The request was not executed, and must be sent over HTTP. */
     ELSEWHERE(6),
-    /** There is no answer. */
+    /** The request has ended without a response. */
     BROKEN(7),
     /** A heartbeat; belongs to no request. */
     ALIVE(8),
     /**
-     * The server is shutting down: it answers the open requests and takes no new one. Belongs to no
-     * request; sent only to a client that has announced {@link #KNOWS_LAST}.
+     * The server is shutting down: it completes the open requests and takes no new one. Belongs to
+     * no request; sent only to a client that has announced {@link #KNOWS_LAST}.
      */
     LAST(9),
     /**
-     * An {@link #RESPONSE} behind two numbers: the billed messages up to the end of this piece, and
-     * the spooled ones among them.
+     * An {@link #RESPONSE} preceded by two numbers: the billed messages up to the end of this
+     * chunk, and the spooled ones among them.
      */
     COUNTED_RESPONSE(10),
-    /** A {@link #PIECE} behind the same two numbers. */
+    /** A {@link #PIECE} preceded by the same two numbers. */
     COUNTED_PIECE(11),
     /**
-     * The client has room for so many more bytes of {@linkplain #excessBytes large frames}. Belongs
-     * to no request: the frame's number is the bytes.
+     * Flow-control credit for more bytes of {@linkplain #excessBytes large frames}. Belongs to no
+     * request: the frame's number is the bytes.
      */
     ROOM(12);
 
@@ -105,10 +107,10 @@ abstract class LinkEnd extends AbstractConnection {
 
   private static final Logger LOG = LoggerFactory.getLogger(LinkEnd.class);
 
-  /** The most bytes of an answer's body in one frame, unless the client has {@link Kind#ROOM}. */
+  /** The most bytes of a response's body in one frame without flow-control credit. */
   static final int PIECE_BYTES_MAX = 32 * 1024;
 
-  /** The same with room. */
+  /** The same with credit. */
   static final int LARGE_PIECE_BYTES_MAX = 192 * 1024;
 
   /** The size of a frame's kind and request number. */
@@ -123,7 +125,9 @@ abstract class LinkEnd extends AbstractConnection {
   /** A write buffer that a burst has grown beyond this is not reused. */
   private static final int BUFFER_BYTES_KEPT = 512 * 1024;
 
-  /** Back-pressure: with so many unsent bytes, further answers are not copied into the buffer. */
+  /**
+   * Backpressure: with this many unsent bytes, further responses are not copied into the buffer.
+   */
   private static final int FULL_BYTES = 1024 * 1024;
 
   /** The link is closed when the peer leaves so many bytes unread. */
@@ -153,7 +157,7 @@ abstract class LinkEnd extends AbstractConnection {
 
   private List<Runnable> sendingLost = new ArrayList<>();
 
-  /** Tasks that wait for room in {@link #out}. */
+  /** Tasks that wait for space in {@link #out}. */
   private final Queue<Runnable> waiting = new ArrayDeque<>();
 
   /**
@@ -191,7 +195,7 @@ abstract class LinkEnd extends AbstractConnection {
   /** Called once when the link has closed, for whatever reason. */
   abstract void ended();
 
-  /** How much {@link Kind#ROOM} a frame from the server takes, by the size of its content. */
+  /** The flow-control credit that a frame from the server uses, by the size of its content. */
   static int excessBytes(int contentBytes) {
     return Math.max(0, contentBytes - PIECE_BYTES_MAX);
   }
@@ -200,7 +204,7 @@ abstract class LinkEnd extends AbstractConnection {
     return closed;
   }
 
-  /** Whether a frame may not have reached the socket yet. Any thread may ask. */
+  /** Whether a frame may not have reached the socket yet. Any thread may call it. */
   final boolean hasUnwrittenFrames() {
     return flushing;
   }
@@ -215,7 +219,7 @@ abstract class LinkEnd extends AbstractConnection {
     writeFrame(kind, number, 0);
   }
 
-  /** Runs a task as soon as the write buffer has room, which usually is at once. */
+  /** Runs a task as soon as the write buffer has space, which usually is at once. */
   final void whenWritable(Runnable task) {
     if (closed || out.position() < FULL_BYTES) {
       task.run();
@@ -364,7 +368,7 @@ abstract class LinkEnd extends AbstractConnection {
     BufferUtil.compact(in);
   }
 
-  /** Makes room in the read buffer for a frame that has arrived in part. */
+  /** Makes space in the read buffer for a frame that has arrived in part. */
   private void makeRoom(int bytes) {
     if (in.capacity() < bytes) {
       in = ByteBuffer.allocate(bytes + BUFFER_BYTES).put(in).flip();

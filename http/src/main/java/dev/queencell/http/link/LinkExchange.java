@@ -16,8 +16,9 @@ import java.util.function.Consumer;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * An {@link AsyncExchange} that came over a link. Its head is kept as it came, and a field's value
- * is cut out when it is asked for.
+ * A request that arrived over a link, the multiplexed connection from the proxy, and the sending of
+ * its response. The request's headers are kept as raw text, and a value is extracted only when it
+ * is read.
  */
 final class LinkExchange implements AsyncExchange {
   /** Status, length of the header fields, whether the body is JSON, length of the body. */
@@ -42,21 +43,21 @@ final class LinkExchange implements AsyncExchange {
   private String subject;
   private String responseFields = "";
 
-  /** Null when the client has to count the answer's messages itself. */
+  /** Null when the client has to count the response's messages itself. */
   private MessageCount count;
 
-  // The answer, while pieces of it are still to be sent.
+  // The response, while chunks of it are still to be sent.
   private byte[] response;
   private int responseLength;
   private int sent;
   private Runnable onFailed;
   private Runnable onOver = () -> {};
 
-  // Stall detection: when the client last asked for a piece, and the next check.
+  // Stall detection: when the client last requested a chunk, and the next check.
   private long pieceNanos;
   private Scheduler.Task nextStallCheck;
 
-  /** A large piece may take as long as the small ones that it replaces. */
+  /** A large chunk may take as long as the small ones that it replaces. */
   private int stallsAllowed = 1;
 
   private boolean over;
@@ -299,7 +300,7 @@ final class LinkExchange implements AsyncExchange {
     }
   }
 
-  /** Sends the next piece of the answer, which the client has asked for. */
+  /** Sends the next chunk of the response, which the client has requested. */
   void sendPiece() {
     if (response == null) {
       return;
@@ -315,7 +316,7 @@ final class LinkExchange implements AsyncExchange {
     }
   }
 
-  /** Begins the frame of the body's next piece; only the first piece has a head. */
+  /** Begins the frame of the body's next chunk; only the first chunk has a head. */
   private ByteBuffer writeFrame(int headBytes, int pieceBytes) {
     sent += pieceBytes;
     stallsAllowed = Math.max(1, Math.ceilDiv(pieceBytes, LinkEnd.PIECE_BYTES_MAX));

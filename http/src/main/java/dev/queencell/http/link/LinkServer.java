@@ -18,19 +18,23 @@ import org.eclipse.jetty.http.HttpMethod;
 import org.eclipse.jetty.server.Connector;
 
 /**
- * The end of a link at which requests arrive. A request that {@link AsyncRoutes} do not begin is
- * sent back to be sent over HTTP.
+ * The server side of a link, the multiplexed connection from proxy to broker. It passes each
+ * request to the non-blocking {@link AsyncRoutes}; if they decline it, the client is instructed to
+ * resend it over plain HTTP.
  */
 public final class LinkServer extends LinkEnd {
-  /** The server that takes the requests of its links. */
+  /**
+   * The callbacks by which an HTTP server receives the requests of its multiplexed links, and
+   * tracks the opening and closing of those links.
+   */
   public interface Handler {
-    /** Begins a request; false when it is to come over HTTP instead. */
+    /** Begins a request; false when the client must resend it over HTTP. */
     boolean begin(AsyncExchange exchange);
 
     /** See {@link AsyncRoutes#burst}. */
     Runnable burst();
 
-    /** A request that was begun has been answered. */
+    /** A request that was begun has completed. */
     void ended();
 
     /** Chooses the selector that is to serve a new link. */
@@ -46,7 +50,7 @@ public final class LinkServer extends LinkEnd {
   final boolean knowsCounts;
   private volatile boolean shutdownAnnounced;
 
-  /** What is left of the client's {@link Kind#ROOM}; may be a little below 0. */
+  /** The remaining flow-control credit from the client; may be a little below 0. */
   private long roomBytes;
 
   private final Map<Integer, LinkExchange> open = new HashMap<>();
@@ -59,21 +63,24 @@ public final class LinkServer extends LinkEnd {
     this.knowsCounts = upgrade.contains(KNOWS_COUNTS);
   }
 
-  /** Whether a request asks for a link. */
+  /** Whether a request is an upgrade to a link. */
   public static boolean isAskedFor(String method, String path, HttpFields fields) {
     return HttpMethod.GET.is(method)
         && PATH.equals(path)
         && PROTOCOL.equals(fields.get(HttpHeader.UPGRADE));
   }
 
-  /** Answers a request for a link and makes its connection one; false when the client has gone. */
+  /**
+   * Accepts an upgrade request and turns its connection into a link; false when the client has
+   * gone.
+   */
   public static boolean upgrade(
       ClientEndPoint socket, SelectorConnector connector, HttpFields request, Handler handler) {
     var response =
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: %s\r\nConnection: Upgrade\r\n%s: 1\r\n\r\n"
             .formatted(PROTOCOL, KNOWS_COUNTS);
     try {
-      // A client that has read its earlier answers has room for these few bytes.
+      // These few bytes fit the socket's buffer if the client has read its earlier responses.
       if (!socket.flush(ByteBuffer.wrap(response.getBytes(StandardCharsets.US_ASCII)))) {
         return false;
       }
@@ -142,7 +149,7 @@ public final class LinkServer extends LinkEnd {
     }
   }
 
-  /** Tells the client that this server is shutting down. Any thread may call it. */
+  /** Announces to the client that this server is shutting down. Any thread may call it. */
   public void announceShutdown() {
     if (knowsLast) {
       shutdownAnnounced = true;
@@ -151,25 +158,25 @@ public final class LinkServer extends LinkEnd {
   }
 
   /**
-   * Whether closing the link now could lose an answer, or a request on its way. A client that knows
-   * of the shutdown closes the link itself after the last answer.
+   * Whether closing the link now could lose a response, or a request in flight. After the
+   * announcement of a shutdown, the client closes the link itself after the last response.
    */
   public boolean isNeeded() {
     return shutdownAnnounced || hasUnwrittenFrames();
   }
 
-  /** The most bytes of an answer's body that the next frame may carry. */
+  /** The most bytes of a response's body that the next frame may carry. */
   int pieceBytesMax() {
     return Math.clamp(PIECE_BYTES_MAX + roomBytes, PIECE_BYTES_MAX, LARGE_PIECE_BYTES_MAX);
   }
 
-  /** Begins the frame of an answer or of its next piece. */
+  /** Begins the frame of a response or of its next chunk. */
   ByteBuffer writePiece(Kind kind, int number, int contentBytes) {
     roomBytes -= excessBytes(contentBytes);
     return writeFrame(kind, number, contentBytes);
   }
 
-  /** A request has had its answer. */
+  /** A request has completed. */
   void responded(int number) {
     open.remove(number);
     handler.ended();

@@ -19,11 +19,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The links of a {@link SelectorClient}, one to each server that offers them. Calls wait for a link
- * that is being opened: thousands of them come together after a restart, and each would open a
- * connection of its own. They go over HTTP for a while after an attempt has failed.
+ * Opens and keeps the multiplexed links of one {@link SelectorClient}, one to each server that
+ * supports them. While a link is being opened, calls wait for it; otherwise the thousands that
+ * arrive after a restart would each open a connection. After a failed attempt, calls use plain HTTP
+ * for a while.
  *
- * <p>Used by the selector's thread alone.
+ * <p>Confined to the selector's thread.
  */
 final class Links {
   private static final Logger LOG = LoggerFactory.getLogger(Links.class);
@@ -48,7 +49,10 @@ final class Links {
     peers.computeIfAbsent(call.address, newPeer).send(call);
   }
 
-  /** The link to one server, or the state of the attempt to open it. */
+  /**
+   * The state of the link to one server: open, being opened while calls wait for it, or paused
+   * after a failed attempt.
+   */
   private final class Peer implements OutboundConnection {
     private final AsyncClient.Address address;
     private LinkClient link;
@@ -106,7 +110,7 @@ final class Links {
       }
     }
 
-    /** Asks for the upgrade; returns the status and its reason. */
+    /** Sends the upgrade request; returns the status and its reason. */
     private String requestUpgrade(SocketChannel channel) throws IOException {
       try {
         var socket = channel.socket();
@@ -130,7 +134,7 @@ final class Links {
       }
     }
 
-    /** Reads the head of the answer byte by byte, so that no frame after it is consumed. */
+    /** Reads the head of the response byte by byte, so that no frame after it is consumed. */
     private static String head(InputStream in) throws IOException {
       var head = new StringBuilder();
       while (head.indexOf("\r\n\r\n") < 0) {

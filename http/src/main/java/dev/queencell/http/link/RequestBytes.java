@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * The head of a {@link Call} as it goes over the network. A character that has no place in a head
- * is sent as a question mark, so that no value can end its line.
+ * Builds the request line and headers of an outgoing HTTP request as bytes. A character that is
+ * illegal there is replaced by a question mark, so that no value can inject a line break.
  *
  * <p>Not thread-safe.
  */

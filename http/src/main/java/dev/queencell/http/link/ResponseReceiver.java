@@ -4,25 +4,26 @@ import dev.queencell.http.Headers;
 import java.nio.ByteBuffer;
 
 /**
- * Receives the answer to a {@link Call}. One thread at a time calls it, and it must not block. By
- * default it does nothing.
+ * The callbacks through which an asynchronous HTTP {@link Call} delivers its response or failure.
+ * They are called by one thread at a time, and must not block. By default they do nothing.
  */
 public interface ResponseReceiver {
-  /** Discards the answer, and ignores a failure. */
+  /** Discards the response, and ignores a failure. */
   ResponseReceiver NOBODY = new ResponseReceiver() {};
 
   /**
-   * The status and the header fields of the answer have arrived.
+   * The status and the headers of the response have arrived.
    *
-   * @param lengthBytes of its body; -1 when that is not announced
+   * @param lengthBytes the length of its body; -1 when unknown
    */
   default void begins(int status, Headers headers, long lengthBytes) {}
 
   /**
-   * The server's own count of the answer's messages. Comes before each piece of the body, or never.
+   * The server's own count of the response's messages. Comes before each chunk of the body, or
+   * never.
    *
-   * @param messages from the start of the body to the end of that piece
-   * @param spooled those of them that wait on the broker's disk
+   * @param messages the count from the start of the body to the end of that chunk
+   * @param spooled how many of them the broker has spooled to its disk
    */
   default void counted(int messages, int spooled) {}
 
@@ -30,7 +31,7 @@ public interface ResponseReceiver {
   default void body(ByteBuffer bytes) {}
 
   /**
-   * A whole piece of the body. The buffer is valid until the call of {@link #more} or {@link #ends}
+   * A whole chunk of the body. The buffer is valid until the call of {@link #more} or {@link #ends}
    * that follows at once has returned.
    */
   default void piece(ByteBuffer bytes) {
@@ -46,20 +47,23 @@ public interface ResponseReceiver {
     return true;
   }
 
-  /** The answer is complete, and its connection is free for other calls. */
+  /** The response is complete, and its connection is free for other calls. */
   default void ends() {}
 
-  /** The call failed before or during its answer. No other callback follows. */
+  /** The call failed before or during its response. No other callback follows. */
   default void fails(Failure failure) {}
 
-  /** The call broke unanswered and is about to be sent once more, see {@link Call#retryWithin}. */
+  /**
+   * The connection broke before the response, and the call is about to be retried; see {@link
+   * Call#retryWithin}.
+   */
   default void repeats() {}
 
-  /** Why there is no answer. */
+  /** Why an HTTP call ended without a complete response. */
   enum Failure {
     /** No connection: nothing of the request was sent. */
     UNREACHABLE,
-    /** The connection broke: the server may have carried the request out. */
+    /** The connection broke: the server may have executed the request. */
     BROKEN,
     /** The server was silent for longer than the call's timeout. */
     TIMED_OUT,

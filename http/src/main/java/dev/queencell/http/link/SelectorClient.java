@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of an {@link AsyncClient} that belongs to one selector: its links and its idle
- * connections.
+ * The part of the non-blocking {@link AsyncClient} that belongs to one selector thread: its
+ * multiplexed links and its pool of idle HTTP connections.
  */
 final class SelectorClient {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorClient.class);
@@ -91,7 +91,10 @@ final class SelectorClient {
     Thread.ofVirtual().name("connect").start(new Connecting(call)::open);
   }
 
-  /** A connection that is opened for a call. */
+  /**
+   * An attempt to open a new HTTP connection for one call, which is sent as soon as the connection
+   * is open.
+   */
   private final class Connecting implements OutboundConnection {
     private final Call call;
     private ClientConnection connection;

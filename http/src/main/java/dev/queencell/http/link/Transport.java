@@ -1,14 +1,17 @@
 package dev.queencell.http.link;
 
-/** What carries calls of an {@link AsyncClient}: a connection one at a time, a link many. */
+/**
+ * The connection over which an {@link AsyncClient} sends a call: either plain HTTP, with one call
+ * at a time, or a multiplexed link, with many.
+ */
 sealed interface Transport permits ClientConnection, LinkClient {
-  /** Resumes reading a call's answer. */
+  /** Resumes reading a call's response. */
   void resume(Call call);
 
-  /** Cancels a call whose answer is no longer wanted. */
+  /** Cancels a call whose response is no longer wanted. */
   void drop(Call call);
 
-  /** Closes the sending side after a call's request; the answer is still read. */
+  /** Closes the sending side after a call's request; the response is still read. */
   void halfClose(Call call);
 
   /**

@@ -9,8 +9,9 @@ import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.util.Blocker;
 
 /**
- * The body of a call that is not held in memory: it is read from whoever sends it and passed on a
- * piece at a time, in chunks when its length is not known. Blocks the thread that sends it.
+ * A request body that is streamed instead of being held in memory: it is read from the client and
+ * written to the server chunk by chunk, with chunked encoding if its length is unknown. Blocks the
+ * sending thread.
  */
 public final class Upload {
   private static final int PIECE_BYTES = 32 * 1024;
@@ -28,7 +29,7 @@ public final class Upload {
     this.lengthBytes = lengthBytes;
   }
 
-  /** Names what runs on the sending thread once the whole body has passed. */
+  /** Sets the action that runs on the sending thread once the whole body is sent. */
   public Upload onSent(Runnable action) {
     onSent = action;
     return this;

@@ -7,10 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * A request of {@link AsyncRoutes} and its one answer. Methods return at once; of {@link #send},
- * {@link #sendNothing} and {@link #abandon} exactly one is called, on any thread. As an executor it
- * is the thread that serves its connection: what one commit has made ready is answered there one
- * after the other, for one wake-up in all.
+ * One HTTP request and its response, as the non-blocking {@link AsyncRoutes} see them. No method
+ * blocks. Exactly one of {@link #send}, {@link #sendNothing} and {@link #abandon} must be called,
+ * on any thread. As an executor it runs tasks on the selector thread of its connection, so all
+ * responses that one commit completes are written there after a single wake-up.
  */
 public interface AsyncExchange extends Executor {
   String method();
@@ -34,52 +34,53 @@ public interface AsyncExchange extends Executor {
   boolean repeats(String name);
 
   /**
-   * Gathers the body and hands it on, at once when it is here already.
+   * Reads the whole body and passes it to a callback, at once if it has already arrived.
    *
    * @param bytes from {@link #bodyBytes}
    * @param whole must not block
-   * @param onBroken is called instead when the connection ends inside it
+   * @param onBroken is called instead when the connection ends within the body
    */
   void readBody(int bytes, Consumer<byte[]> whole, Runnable onBroken);
 
-  /** Adds a header field to the answer. */
+  /** Adds a header to the response. */
   AsyncExchange responseHeader(String name, String value);
 
   /**
-   * States the messages of the answer that is about to be sent. Only a link carries the count.
+   * Attaches the message count to the response that is about to be sent. Only a link carries the
+   * count.
    *
-   * @param count null states nothing
+   * @param count null for none
    */
   default void responseCount(MessageCount count) {}
 
   /**
-   * Answers with JSON, or over HTTP with the {@code Content-Type} that was set before.
+   * Responds with JSON, or over HTTP with the {@code Content-Type} that was set before.
    *
-   * @param json must be left alone from here on
-   * @param onFailed is called when the answer could not be written
+   * @param json must not be modified afterwards
+   * @param onFailed is called when the response could not be written
    */
   void send(int status, byte[] json, int length, Runnable onFailed);
 
   /**
-   * Sets a stall timeout for a large answer that is about to be sent: the answer fails when the
+   * Sets a stall timeout for a large response that is about to be sent: the response fails when the
    * client reads nothing for so long.
    *
-   * @param onOver is called once when the answer has been written or has failed
+   * @param onOver is called once when the response has been written or has failed
    */
   void watchResponse(long stallMsMax, Runnable onOver);
 
-  /** Answers with a refusal. */
+  /** Responds with a refusal. */
   void send(HttpProblem problem);
 
-  /** Answers with a refusal in another form. The request's body need not have been read. */
+  /** Responds with a refusal in another format. The request's body need not have been read. */
   default void refuse(int status, byte[] body) {
     send(status, body, body.length, () -> {});
   }
 
-  /** Answers 204, without a body. */
+  /** Responds with 204, without a body. */
   void sendNothing();
 
-  /** Ends the request without an answer, because its client has disconnected. */
+  /** Ends the request without a response, because its client has disconnected. */
   void abandon();
 
   /**
@@ -89,7 +90,7 @@ public interface AsyncExchange extends Executor {
    */
   ClientWatch watch(Runnable onGone);
 
-  /** Records whose token the request came with, before a route begins it. */
+  /** Records the subject of the request's token, before a route begins the request. */
   void authenticatedAs(String subject);
 
   /** The subject of the request's token; null without one. */

@@ -4,46 +4,49 @@ import dev.queencell.platform.HttpProblem;
 import java.util.function.Predicate;
 
 /**
- * The few requests of a service that are so many that a thread for each is what they would cost
- * most. They are begun on the thread that read them from the network, and answered from whatever
- * thread has the answer; everything else goes the usual way, to Javalin's routes.
+ * The non-blocking handlers for a service's most frequent requests, for which a thread each would
+ * be the main cost. Such a request begins on the selector thread that read it, and any thread may
+ * send its response. All other requests go to Javalin's blocking routes.
  *
- * @param <E> how they come: over HTTP alone, or also over a link
+ * @param <E> the type of request: over HTTP alone, or also over a link
  */
 @FunctionalInterface
 public interface AsyncRoutes<E extends AsyncExchange> {
   /**
-   * Begins a request or leaves it to the routes, untouched. Must not block: other connections wait
+   * Begins a request, or declines it without side effects. Must not block: other connections wait
    * for this thread.
    *
-   * @return false: it is not one of these
+   * @return false when the request is declined
    */
   boolean begin(E exchange);
 
   /**
-   * Serves a request that was left alone, on a thread of its own, which may block.
+   * Serves a request that {@link #begin} has declined, on its own thread, which may block.
    *
-   * @return false: it is left to the routes, untouched
+   * @return false to leave it to Javalin's routes, without side effects
    */
   default boolean serve(E exchange) {
     return false;
   }
 
-  /** Refuses a request that came while the server stops, in the words of its protocol. */
+  /** Refuses a request that came while the server stops, in the error format of its protocol. */
   default void refuse(E exchange, HttpProblem problem) {
     exchange.send(problem);
   }
 
   /**
-   * Several requests have come together and begin now, one after the other.
+   * Is called before several requests that arrived together are begun, one after the other.
    *
-   * @return is to be run after the last one
+   * @return a task to run after the last one
    */
   default Runnable burst() {
     return () -> {};
   }
 
-  /** The same routes behind a gate, which must not block: what it turns down takes a thread. */
+  /**
+   * The same routes behind a filter, which must not block; a request that it declines takes a
+   * thread.
+   */
   default AsyncRoutes<E> onlyIf(Predicate<? super E> gate) {
     var routes = this;
     return new AsyncRoutes<>() {

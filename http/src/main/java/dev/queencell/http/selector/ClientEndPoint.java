@@ -7,7 +7,10 @@ import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Scheduler;
 
-/** A client's socket. Its callbacks that don't block run as a turn of its selector. */
+/**
+ * Jetty's end point for a client's socket, changed to run non-blocking callbacks directly on its
+ * selector's thread.
+ */
 public final class ClientEndPoint extends SocketChannelEndPoint {
   private final SelectorThread selector;
   private final SelectionKey key;

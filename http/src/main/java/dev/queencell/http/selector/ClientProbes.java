@@ -3,19 +3,19 @@ package dev.queencell.http.selector;
 import dev.queencell.platform.Settings;
 
 /**
- * How the kernel probes a client that stays silent, and when it takes it for gone: one whose
- * machine or network has vanished sends neither an end nor a reset. Its slot is free after {@code
- * afterSeconds} and {@code probes} times {@code intervalSeconds}, up to one interval less where the
- * client's last word was an answer to a probe.
+ * The TCP keep-alive settings that detect a client whose machine or network has vanished without
+ * closing the connection. The connection is dropped after {@code afterSeconds} plus {@code probes}
+ * times {@code intervalSeconds}, or up to one interval sooner if the client's last packet was a
+ * response to a probe.
  *
- * @param afterSeconds silence before the first probe
- * @param intervalSeconds between probes that stay unanswered
- * @param probes how many may stay unanswered
+ * @param afterSeconds the idle time before the first probe
+ * @param intervalSeconds the time between probes that get no response
+ * @param probes how many probes may get no response
  */
 public record ClientProbes(int afterSeconds, int intervalSeconds, int probes) {
   public static final ClientProbes DEFAULT = new ClientProbes(10, 1, 3);
 
-  /** What Linux takes. */
+  /** The maximum that Linux accepts. */
   private static final int SECONDS_MAX = 32_767;
 
   private static final int PROBES_MAX = 127;

@@ -4,14 +4,15 @@ import io.javalin.http.Context;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 
 /**
- * Tells a blocked handler that its client went away (FIN or RST), which the server by itself would
- * notice only when it writes the answer. Open one around a long wait, close it before answering.
+ * Notifies a waiting handler that its client has disconnected (FIN or RST), which the server would
+ * otherwise notice only when it writes the response. Open a watch around a long wait, and close it
+ * before responding.
  *
- * <p>A FIN may also come from a client that has only ended its sending side and still reads. The
- * request is therefore still answered.
+ * <p>A FIN may also come from a client that has only closed its sending side and still reads. The
+ * request therefore still gets a response.
  *
- * <p>A client that sends its next request early loses nothing: bytes that the watch meets are kept
- * for the connection. While watched, a connection is exempt from the idle timeout.
+ * <p>Bytes of a pipelined next request are kept for the connection. While watched, a connection is
+ * exempt from the idle timeout.
  */
 public interface ClientWatch extends AutoCloseable {
 
@@ -35,7 +36,10 @@ public interface ClientWatch extends AutoCloseable {
     return (Source) request.getConnectionMetaData().getConnection().getEndPoint();
   }
 
-  /** The end point of a request that Javalin serves. */
+  /**
+   * The connection of a request that Javalin serves, as a source of notifications that the client
+   * has disconnected.
+   */
   interface Source {
     ClientWatch watch(Runnable onGone);
 

@@ -1,6 +1,9 @@
 package dev.queencell.http.selector;
 
-/** Whether the client of one request has ended its side, and who is told. Thread-safe. */
+/**
+ * Records whether the client of one request has closed or half-closed its connection, and notifies
+ * a registered callback once. Thread-safe.
+ */
 public final class Disconnect implements ClientWatch {
   private boolean happened;
 

@@ -3,11 +3,11 @@ package dev.queencell.http.selector;
 import java.util.Arrays;
 
 /**
- * The billed messages of a broker's answer. A link carries the count beside the answer, so that the
- * proxy need not read the answer's body. Immutable.
+ * The number of billable messages in a broker's response. The link to the proxy carries this count
+ * beside the response, so that the proxy need not scan the body. Immutable.
  */
 public final class MessageCount {
-  /** Null when the messages count however much of the answer arrives. */
+  /** Null when the messages count however much of the response arrives. */
   private final int[] starts;
 
   private final int total;
@@ -22,17 +22,17 @@ public final class MessageCount {
   /**
    * The messages that a push has stored.
    *
-   * @param spooled those of them that wait on the broker's disk
+   * @param spooled how many of them the broker has spooled to its disk
    */
   public static MessageCount stored(int total, int spooled) {
     return new MessageCount(null, total, spooled);
   }
 
   /**
-   * The messages that an answer delivers. A message counts when its first byte is sent.
+   * The messages that a response delivers. A message counts when its first byte is sent.
    *
    * @param starts its first {@code total} elements are the messages' offsets in the body,
-   *     ascending; must be left alone from here on
+   *     ascending; must not be modified afterwards
    */
   public static MessageCount delivered(int[] starts, int total) {
     return new MessageCount(starts, total, 0);

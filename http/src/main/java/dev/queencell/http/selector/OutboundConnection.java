@@ -8,11 +8,14 @@ import java.util.concurrent.Executor;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 
-/** A connection to another server, opened here, that a {@link SelectorConnector} is to serve. */
+/**
+ * The callbacks for registering an outgoing connection to another server with a {@link
+ * SelectorConnector}, whose selector threads then serve it.
+ */
 public interface OutboundConnection {
   int CONNECT_TIMEOUT_MS = 2_000;
 
-  /** Opens one, blocking still. Takes as long as the name and the other side need. */
+  /** Opens a socket in blocking mode. Blocks for the DNS lookup and the connect. */
   static SocketChannel connect(String host, int port) throws IOException {
     var channel = SocketChannel.open();
     try {

@@ -36,15 +36,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A listener whose clients' connections are probed while they are silent. Its selectors take new
- * connections in turn. They also serve connections to other servers; they don't count for the limit
- * on those of clients.
+ * A Jetty connector that enables TCP keep-alive on client connections, and assigns new connections
+ * to its selectors round robin. The selectors also serve outgoing connections to other servers,
+ * which don't count towards the connection limit.
  */
 public final class SelectorConnector extends ServerConnector {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorConnector.class);
 
   /**
-   * A thread that accepts. Without one Jetty accepts in its selector, and there a limit that is
+   * One acceptor thread. Without one Jetty accepts in its selector, and there a limit that is
    * reached and left again within one turn of the selector closes the listener for good.
    */
   private static final int ACCEPTORS = 1;
@@ -57,7 +57,7 @@ public final class SelectorConnector extends ServerConnector {
   private static final int OPENING_MAX = 256;
 
   /**
-   * The same for clients that have waited through the start: cold code should answer some first.
+   * The same for clients that connected during start-up: cold code should serve some of them first.
    */
   private static final int EARLY_OPENING_MAX = 16;
 
@@ -67,8 +67,8 @@ public final class SelectorConnector extends ServerConnector {
   private static final long OPENING_WAIT_NANOS_MAX = 100_000_000;
 
   /**
-   * The same for a client that has waited through the start. A server that has just started makes
-   * few turns, and the last of those clients would time out behind the first.
+   * The same for a client that connected during start-up. A server that has just started makes few
+   * turns, and the last of those clients would time out behind the first.
    */
   private static final long EARLY_WAIT_NANOS_MAX = 1_000_000;
 
@@ -93,7 +93,10 @@ public final class SelectorConnector extends ServerConnector {
   private volatile boolean isHandedOver;
   private volatile boolean respondsWithClose;
 
-  /** Makes the connection of a client's socket that comes from another selector. */
+  /**
+   * The attachment of a client's socket that moves to another selector: a factory for its new
+   * connection there.
+   */
   private record Moved(Function<ClientEndPoint, Connection> connection) {}
 
   /** A listener that calls {@code onStart} as soon as its selectors run. */
@@ -156,12 +159,15 @@ public final class SelectorConnector extends ServerConnector {
     }
   }
 
-  /** Names, before the start, connections that are accepted already. */
+  /** Sets, before the start, the connections that were already accepted. */
   public void takeFirst(Queue<SocketChannel> connections) {
     accepted = connections;
   }
 
-  /** Says, before the start, that the next process of this service gets the same listener. */
+  /**
+   * Declares, before the start, that the next process of this service inherits the listening
+   * socket.
+   */
   public void shareListener() {
     isListenerShared = true;
   }
@@ -175,7 +181,7 @@ public final class SelectorConnector extends ServerConnector {
     return isListenerShared;
   }
 
-  /** Ends each connection with its next answer. */
+  /** Closes each connection after its next response. */
   public void endKeepAlive() {
     respondsWithClose = true;
   }
@@ -204,7 +210,7 @@ public final class SelectorConnector extends ServerConnector {
     var _ = acceptorEnded.await(2L * SHARED_ACCEPT_TIMEOUT_MS, TimeUnit.MILLISECONDS);
   }
 
-  /** Jetty sends {@code Connection: close} with every answer of a connector that is shut down. */
+  /** Jetty sends {@code Connection: close} with every response of a connector that is shut down. */
   @Override
   public boolean isShutdown() {
     return respondsWithClose || super.isShutdown();
@@ -249,9 +255,8 @@ public final class SelectorConnector extends ServerConnector {
   }
 
   /**
-   * The closed listener ends the thread that accepts. An interrupt would lose the connection that
-   * it is just accepting: nobody would serve it, and nobody close it. Only a thread that waits for
-   * the limit needs one.
+   * Closing the listener ends the acceptor thread. An interrupt would leak the connection that it
+   * is just accepting. Only a thread that waits for the connection limit needs one.
    */
   @Override
   protected void interruptAcceptors() {

@@ -14,10 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One of a listener's selectors. A connection stays with its selector, so its state needs no lock;
- * only a socket that becomes a link may move, and gets a new connection then. Jetty lends the
- * selector's thread from its pool, so work on it runs as a <em>turn</em>, by which code knows where
- * it is. A turn must not block.
+ * One event loop of the HTTP server, built on Jetty's selector. A connection stays with its
+ * selector, so its state needs no lock; only a socket that is upgraded to a link may move, and gets
+ * a new connection object then. Jetty borrows the selector's thread from a pool, so each task or
+ * callback is marked as a <em>turn</em>, which lets code check that it runs on this event loop. A
+ * turn must not block.
  */
 public final class SelectorThread extends ManagedSelector {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorThread.class);
@@ -31,7 +32,7 @@ public final class SelectorThread extends ManagedSelector {
    */
   private final Queue<Runnable> ownTasks = new ArrayDeque<>();
 
-  /** Null for a selector that never lets requests gather. */
+  /** Null for a selector that never delays its turns to batch requests. */
   private final TurnPace pace;
 
   /** Whether new connections wait. Each takes several turns, and newcomers queue behind a flood. */
@@ -44,7 +45,7 @@ public final class SelectorThread extends ManagedSelector {
 
   private final ByteBuffer writeBuffer = ByteBuffer.allocateDirect(64 * 1024);
 
-  /** Null between turns. Need not be volatile: a thread only asks whether it wrote the value. */
+  /** Null between turns. Need not be volatile: a thread only checks whether it wrote the value. */
   private Thread inTurn;
 
   SelectorThread(SelectorManager manager, int id, TurnPace pace, BooleanSupplier isOpening) {
@@ -78,7 +79,7 @@ public final class SelectorThread extends ManagedSelector {
     return readBuffer;
   }
 
-  /** The buffer for the head and a small body of an answer, valid until the next answer. */
+  /** The buffer for the head and a small body of a response, valid until the next response. */
   public ByteBuffer writeBuffer() {
     return writeBuffer;
   }
@@ -88,7 +89,7 @@ public final class SelectorThread extends ManagedSelector {
     return Thread.currentThread().equals(inTurn);
   }
 
-  /** The bytes of relayed answers that this selector's clients have yet to take. */
+  /** The bytes of relayed responses that this selector's clients have yet to read. */
   public int unwrittenBytes() {
     return unwrittenBytes.get();
   }
@@ -98,7 +99,7 @@ public final class SelectorThread extends ManagedSelector {
     unwrittenBytes.addAndGet(bytes);
   }
 
-  /** Runs a task in a later turn; any thread may ask. */
+  /** Runs a task in a later turn; any thread may call it. */
   public void later(Runnable task) {
     if (isCurrent()) {
       ownTasks.add(task);

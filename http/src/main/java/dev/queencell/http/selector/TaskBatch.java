@@ -5,7 +5,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Collects the tasks that one thread has for selectors, so that it wakes each selector once. */
+/**
+ * Collects the tasks that one thread submits to selector threads, so that each selector is woken
+ * once for all of them.
+ */
 public final class TaskBatch {
   private static final ThreadLocal<TaskBatch> OPEN = new ThreadLocal<>();
 
@@ -13,7 +16,9 @@ public final class TaskBatch {
 
   private TaskBatch() {}
 
-  /** Runs work on the caller's thread; the tasks that it submits are handed over at its end. */
+  /**
+   * Runs an action on the caller's thread; the tasks that it submits are handed over at its end.
+   */
   public static void together(Runnable submitting) {
     if (OPEN.get() != null) {
       submitting.run();

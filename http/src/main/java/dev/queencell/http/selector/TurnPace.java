@@ -3,12 +3,13 @@ package dev.queencell.http.selector;
 import dev.queencell.platform.share.Throttle;
 
 /**
- * Decides how long a selector waits before its next turn. Thousands of clients that each send
- * seldom would wake the selector, the link and the broker for nearly every request. So a selector
- * that takes more than its share of the CPUs lets their requests gather.
+ * Decides how long a selector waits before the next iteration (turn) of its event loop, in order to
+ * batch requests. Thousands of clients that each send seldom would wake the selector and the broker
+ * for nearly every request. So a selector that uses more than its share of the CPUs waits briefly,
+ * and lets requests accumulate.
  *
- * <p>The longest wait grows with the number of connections. A few clients that each await their
- * answer would bring nothing to gather, and are never made to wait.
+ * <p>The longest wait grows with the number of connections. With few connections a selector never
+ * waits, since clients that each await their response give nothing to batch.
  */
 final class TurnPace {
   /** The part of the process's CPUs that a selector may keep busy without waiting. */

@@ -1,5 +1,5 @@
 /**
- * Serves sockets, and requests without a thread of their own, on a server's selector threads.
- * Extends Jetty's connector. Never blocks a selector.
+ * The event loops of the HTTP server, which extend Jetty's connector: they serve sockets, and the
+ * requests that need no thread of their own. Nothing here blocks a selector.
  */
 package dev.queencell.http.selector;

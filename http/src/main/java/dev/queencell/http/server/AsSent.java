@@ -5,8 +5,8 @@ import dev.queencell.platform.token.Sha256;
 import org.eclipse.jetty.server.Request;
 
 /**
- * A request as its client sent it, which is what a signature covers. All other views of a request
- * show its path in the plain spelling, and its body unpacked, with headers to match.
+ * A view of a request exactly as its client sent it, for verifying its signature. All other views
+ * of a request show its path normalised and its body decompressed, with headers to match.
  */
 public final class AsSent {
   private final ConnectionExchange exchange;
@@ -48,9 +48,9 @@ public final class AsSent {
   }
 
   /**
-   * The SHA-256 of the body. To be asked once.
+   * The SHA-256 of the body as it was sent. Call this only once.
    *
-   * @param read the whole body, as the exchange gave it
+   * @param read the whole body, as the exchange returned it
    */
   public byte[] bodyHash(byte[] read) {
     return plainBody == null ? Sha256.of(read) : plainBody.sentHash();

@@ -8,15 +8,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a request's headers say about the web page that caused it. Programs send none of these
- * headers, and so are never foreign.
+ * Detects cross-origin browser requests from their headers, to prevent cross-site request forgery.
+ * Programs send none of these headers, and so never count as cross-origin ("foreign").
  *
- * <p>Browsers send {@code Sec-Fetch-Site} over TLS and to loopback only. Elsewhere {@code Origin}
- * tells, which they send with everything but a plain GET, and last {@code Referer}. A page of
+ * <p>Browsers send {@code Sec-Fetch-Site} only over TLS and to loopback. Elsewhere {@code Origin}
+ * decides, which they send with everything but a plain GET, and lastly {@code Referer}. A page of
  * another origin can't set the {@code X-Forwarded-} headers without a preflight, so these are
- * believed from everybody.
+ * trusted from any client.
  *
- * @param header the value of a header by its name; null when it is absent
+ * @param header returns the value of a header by its name; null when it is missing
  */
 public record BrowserHeaders(UnaryOperator<String> header) {
   private static final String SITE = "Sec-Fetch-Site";
@@ -24,7 +24,10 @@ public record BrowserHeaders(UnaryOperator<String> header) {
   private static final String REFERER = "Referer";
   private static final String LANGUAGE = "Accept-Language";
 
-  /** What a proxy that has judged a request removes, so that it is not judged by another host. */
+  /**
+   * The headers that a proxy removes after its check, so that the next server does not check them
+   * against its own host name.
+   */
   public static final List<String> NAMES =
       Stream.of(SITE, ORIGIN, REFERER, LANGUAGE).map(BrowserHeaders::lowerCase).toList();
 
@@ -49,10 +52,10 @@ public record BrowserHeaders(UnaryOperator<String> header) {
   }
 
   /**
-   * Whether a page of another origin asked for the request.
+   * Whether a page of another origin caused the request.
    *
    * @param isChangingGet true for a GET that changes something. An image can cause it, over plain
-   *     HTTP without any word of its origin; so a browser has to name a page of this origin
+   *     HTTP without any header about its origin; so a browser has to name a page of this origin
    */
   public boolean isForeign(boolean isChangingGet) {
     var site = header.apply(SITE);
@@ -82,7 +85,7 @@ public record BrowserHeaders(UnaryOperator<String> header) {
     return has(LANGUAGE) && value("User-Agent").startsWith("mozilla/");
   }
 
-  /** Whether a URL names the host and port that the browser asked, before any reverse proxy. */
+  /** Whether a URL names the host and port that the browser called, before any reverse proxy. */
   private boolean isOwn(String url) {
     var parts = URL.matcher(lowerCase(url));
     if (!parts.matches()) {

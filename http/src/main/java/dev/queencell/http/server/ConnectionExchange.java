@@ -17,9 +17,10 @@ import org.eclipse.jetty.http.MimeTypes;
 import org.eclipse.jetty.http.PreEncodedHttpField;
 
 /**
- * An {@link AsyncExchange} that came over HTTP on a connection of its own: a {@link DirectExchange}
- * when it is begun on the selector's thread, a {@link JettyExchange} when it is served on a thread.
- * Writing never blocks: what a slow client does not take yet is sent later.
+ * The base class for a request and its response on a plain HTTP connection, as opposed to a
+ * multiplexed link. {@link DirectExchange} is used for a request on the selector's thread, {@link
+ * JettyExchange} for one on its own thread. Writing never blocks: bytes that a slow client has yet
+ * to read are sent later.
  */
 public abstract class ConnectionExchange implements AsyncExchange {
   private static final HttpField JSON =
@@ -51,33 +52,33 @@ public abstract class ConnectionExchange implements AsyncExchange {
     this.headers = new Headers(fields);
   }
 
-  /** The announced length of the body: 0 for no body, -1 for a chunked one. */
+  /** The declared length of the body: 0 for no body, -1 for a chunked one. */
   public abstract long announcedBytes();
 
   /** True for {@code Expect: 100-continue}: the client sends the body only when asked to. */
   public abstract boolean waitsForGoAhead();
 
-  /** The body, unpacked, for a thread that may wait for the client. */
+  /** The decompressed body, as a stream whose reads may block. */
   public abstract InputStream body();
 
-  /** The status of an answer that is written piece by piece. */
+  /** Sets the status of a response that is written chunk by chunk. */
   public abstract void responseStatus(int status);
 
   /**
-   * Writes a piece of an answer, the last one instead of {@link #send}.
+   * Writes a chunk of a response, the last one instead of {@link #send}.
    *
-   * @param piece must be left alone until it has been written; null for no bytes
-   * @param last ends the answer
-   * @param onWritten is called when the client's side has taken a piece that is not the last one,
-   *     perhaps before this returns
+   * @param piece must not be modified until it has been written; null for no bytes
+   * @param last ends the response
+   * @param onWritten is called when a chunk that is not the last one has been written, perhaps
+   *     before this returns
    * @param onFailed is called instead when the connection has broken, which ends the exchange
    */
   public abstract void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed);
 
   /**
-   * Like {@link #write}, for a piece that is valid only until this method returns. What the client
-   * does not take at once is copied, and counts as {@link SelectorThread#unwrittenBytes} until the
-   * client has taken it. Only on the selector's thread.
+   * Like {@link #write}, for a chunk that is valid only until this method returns. What the socket
+   * does not take at once is copied, and counts as {@link SelectorThread#unwrittenBytes} until it
+   * is written. Only on the selector's thread.
    */
   public abstract void writeLent(
       ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed);
@@ -94,12 +95,12 @@ public abstract class ConnectionExchange implements AsyncExchange {
     connection.selector.later(task);
   }
 
-  /** Keeps one value for the later requests of this connection. */
+  /** Caches one value for the later requests of this connection. */
   public final void remember(Object value) {
     connection.remembered = value;
   }
 
-  /** What an earlier request of this connection has remembered; null for nothing. */
+  /** The value that an earlier request of this connection has cached; null for none. */
   public final Object remembered() {
     return connection.remembered;
   }
@@ -159,7 +160,10 @@ public abstract class ConnectionExchange implements AsyncExchange {
     return connection.peer;
   }
 
-  /** True when {@link ConnectionShares} wants the connection gone: a refusal must not wait. */
+  /**
+   * True when {@link ConnectionShares} has marked the connection for closing: a refusal must not be
+   * delayed.
+   */
   public final boolean isSurplus() {
     return connection.isSurplus;
   }
@@ -170,8 +174,8 @@ public abstract class ConnectionExchange implements AsyncExchange {
   }
 
   /**
-   * Lets a read or write that waits for the client fail after a silence: others wait for what the
-   * request holds. Lasts until {@link #restoreIdleTimeout} or the end of the answer.
+   * Shortens the timeout of reads and writes that wait for the client, since other requests wait
+   * for this one's resources. Lasts until {@link #restoreIdleTimeout} or the end of the response.
    */
   public final void shortenIdleTimeout(long silenceMsMax) {
     connection.shortenIdleTimeout(silenceMsMax);
@@ -187,7 +191,7 @@ public abstract class ConnectionExchange implements AsyncExchange {
     return bodyTimedOut;
   }
 
-  /** Adds another answer's fields to this answer, see {@link Headers#forward}. */
+  /** Adds another response's headers to this response, see {@link Headers#forward}. */
   public final void responseHeaders(Headers from, Predicate<String> isForwarded) {
     from.forward(isForwarded, responseFields());
   }

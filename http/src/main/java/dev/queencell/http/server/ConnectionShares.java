@@ -23,20 +23,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shares a listener's connections among tenants, so that there is always room for one more client,
- * a probe included. A connection belongs to the tenant of its last request, and to "unknown" until
- * it has carried one.
+ * Shares a server's connection limit among tenants by closing connections, so that one more client,
+ * such as a health check, can always connect. A connection belongs to the tenant of its last
+ * request, and to "unknown" before its first.
  *
- * <p>A tenant over its own limit loses idle connections. When the listener is nearly full, the
- * holders of more than an equal share lose their idle connections first, then anybody does, and
- * only then the largest holder loses connections with a request under way. A {@code Budget} would
- * refuse a taker, but a connection's tenant is known only after it was accepted.
+ * <p>A tenant over its own limit loses idle connections. When the server is nearly full, tenants
+ * with more than an equal share lose their idle connections first, then all tenants do, and only
+ * then the largest loses connections with a request in flight. A {@code Budget} would refuse
+ * instead, but a connection's tenant is known only after it was accepted.
  *
- * <p>Beyond twice a tenant's limit a connection is surplus, and ends with its refusal at once.
- * Thousands that stayed for a second or two would outlive a garbage collection, which stops all
- * tenants while it copies them, and fill the old generation until a full collection is due.
+ * <p>Beyond twice a tenant's limit a connection is surplus: its refusal is sent without delay, and
+ * it is closed. Thousands that stayed for a second or two would survive a garbage collection, which
+ * pauses all tenants while it copies them, and fill the old generation until a full collection is
+ * due.
  *
- * <p>A request on a connection that keeps its tenant costs one look into a map. Thread-safe.
+ * <p>A request on a connection that keeps its tenant costs one map lookup. Thread-safe.
  */
 public final class ConnectionShares implements Connection.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionShares.class);
@@ -47,21 +48,24 @@ public final class ConnectionShares implements Connection.Listener {
   private static final long SWEEP_INTERVAL_MS = 200;
   private static final long LOG_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
-  /** This part of the listener's connections is kept free. */
+  /** One in this many of the listener's connections is kept free. */
   private static final int FREE_PARTS = 16;
 
-  /** Unknown clients may keep this part. */
+  /** Unknown clients may keep one in this many. */
   private static final int UNKNOWN_PARTS = 4;
 
   /**
-   * So many of a tenant's connections count as surplus, at once and then each second. The rest are
-   * those of clients that come back after each refusal, which only a late answer slows down.
+   * The burst and rate at which a tenant's connections count as surplus. The rest belong to clients
+   * that reconnect after each refusal, which only a delayed response slows down.
    */
   private static final int SURPLUS_BURST = 5_000;
 
   private static final int SURPLUS_PER_SECOND = 50;
 
-  /** Whose connections count together. Guarded by the monitor of the shares. */
+  /**
+   * The open connections of one tenant, or of all unknown clients, and their limit. Guarded by the
+   * monitor of the enclosing instance.
+   */
   private static final class Holder {
     final String name;
     final Set<Connection> connections = new HashSet<>();
@@ -79,7 +83,10 @@ public final class ConnectionShares implements Connection.Listener {
     }
   }
 
-  /** Which connections are closed first. */
+  /**
+   * The eviction priority of a connection when there are too many: earlier constants are closed
+   * first.
+   */
   private enum Rank {
     ENDED,
     IDLE_OVER_SHARE,
@@ -118,7 +125,7 @@ public final class ConnectionShares implements Connection.Listener {
     return connectionsMax;
   }
 
-  /** Connections of clients that are open. */
+  /** The number of open client connections. */
   public int open() {
     return holders.size();
   }
@@ -127,7 +134,7 @@ public final class ConnectionShares implements Connection.Listener {
     return new BudgetUse(open(), connectionsMax);
   }
 
-  /** Connections that were closed to make room. */
+  /** The number of connections that were closed to free capacity. */
   public long closed() {
     return closed.sum();
   }

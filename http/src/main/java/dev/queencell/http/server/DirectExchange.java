@@ -18,13 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A request that its {@link ServerConnection} serves by itself, without Jetty's request, response
- * and channel. Any thread may answer; reading and writing happen on the selector's thread.
+ * A request on the fast path: its {@link ServerConnection} reads it and writes its response
+ * directly, without Jetty's request, response and channel objects. Any thread may respond; reading
+ * and writing happen on the selector's thread.
  */
 final class DirectExchange extends ConnectionExchange {
   private static final Logger LOG = LoggerFactory.getLogger(DirectExchange.class);
 
-  /** Takes the bytes of all bodies that nobody wants. Never read. */
+  /** Receives the bytes of all discarded bodies. Never read. */
   private static final byte[] DISCARDED = new byte[16 * 1024];
 
   final String sentPath;
@@ -41,7 +42,8 @@ final class DirectExchange extends ConnectionExchange {
   private Runnable onOver;
 
   /**
-   * Who waits for the body.
+   * A pending read of a request's body: the target array, and the callbacks for success and
+   * failure.
    *
    * @param bytes null when the body is discarded
    */
@@ -165,7 +167,7 @@ final class DirectExchange extends ConnectionExchange {
     }
   }
 
-  /** A silence fails a read or a write. It is not held against a client that waits for us. */
+  /** The idle timeout fails a pending read or write, but not a client that waits for the server. */
   void onIdle() {
     if (reader != null) {
       bodyTimedOut = true;
@@ -175,7 +177,7 @@ final class DirectExchange extends ConnectionExchange {
     }
   }
 
-  /** Whether a piece of the answer waits for the client. */
+  /** Whether a chunk of the response waits for the client to read. */
   boolean isWriting() {
     return isWriting;
   }
@@ -220,8 +222,8 @@ final class DirectExchange extends ConnectionExchange {
   }
 
   /**
-   * Half a request would make the connection unusable, see {@link UnreadBody}. A reader that still
-   * waits for the body is told after the answer that the body broke off.
+   * Half a request would make the connection unusable, see {@link UnreadBody}. A pending read of
+   * the body fails after the response.
    */
   private void discardBody(Runnable responding) {
     var overtaken = reader;
@@ -277,7 +279,7 @@ final class DirectExchange extends ConnectionExchange {
     }
   }
 
-  /** Copies what the socket has not taken of the selector's buffer and of a lent piece. */
+  /** Copies what the socket has not taken of the selector's buffer and of a borrowed chunk. */
   private void writeRest(
       ByteBuffer[] buffers, boolean isLent, boolean last, Runnable onWritten, Runnable onFailed) {
     int lentBytes = isLent ? (int) BufferUtil.remaining(buffers) : 0;

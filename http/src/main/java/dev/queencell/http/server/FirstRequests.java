@@ -9,23 +9,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * The first requests of one selector's new connections, served in turns by sender. The kernel's
- * accept queue is first come, first served, and serving a request costs several times as much as
- * opening its connection. Without turns a new connection would wait until a whole flood before it
- * is served; with them it waits only until the flood is opened.
+ * Schedules the first requests of one selector's new connections fairly, round robin by credential
+ * or IP address. The kernel's accept queue is FIFO, and serving a request costs several times as
+ * much as opening its connection. Without this scheduling a new client would wait until a whole
+ * flood of connections before it is served; with it, only until they are opened.
  *
- * <p>While connections keep coming, a backlog is served with pauses: the flood's requests would use
- * up the cell's CPU cap, which the opening needs. A pause also waits for the virtual threads that
- * are ready to run. After a start, the keys of the first requests are thus looked up before their
- * senders' other requests take a thread each for the same answer.
+ * <p>While connections keep arriving, the backlog is served with pauses, because the flood's
+ * requests would use up the CPU that the opening needs. A pause also waits for runnable virtual
+ * threads. After a start, each API key is thus looked up and cached before its other requests each
+ * take a thread for the same lookup.
  *
  * <p>Holds at most one request for each connection. Confined to the selector's thread.
  */
 final class FirstRequests {
   /**
    * A round has one request for each waiting sender, within these bounds, and then the sockets have
-   * their turn. A busy selector makes few rounds, while its late answers make clients open further
-   * connections.
+   * their turn. A busy selector makes few rounds, while its late responses make clients open
+   * further connections.
    */
   private static final int ROUND_MIN = 16;
 

@@ -5,7 +5,10 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.thread.Invocable;
 
-/** Reads a body of known length into one array, without a thread. Serves one request. */
+/**
+ * Reads a request body of known length into one array, without blocking a thread. One instance per
+ * request.
+ */
 final class GatheredBody implements Invocable.Task {
   private final JettyExchange exchange;
   private final Request request;

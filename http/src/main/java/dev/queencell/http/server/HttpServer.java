@@ -46,12 +46,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one way a service here speaks HTTP: Javalin on Jetty with a virtual thread per request, set
- * up for small messages at high rates. No compression of answers, no {@code Server} header, bodies
- * read whole into one exact array and never beyond a cap, every refusal in one JSON shape.
+ * The HTTP server of every service: Javalin on Jetty with a virtual thread per request, tuned for
+ * small messages at high rates. Responses are not compressed and have no {@code Server} header.
+ * Bodies are read whole into one array, up to a size limit, and every error has the same JSON
+ * format.
  *
  * <p>Handlers may block. {@link #close()} refuses new requests, lets running ones finish within the
- * stop deadline, then cuts the rest.
+ * stop timeout, then aborts the rest.
  */
 public final class HttpServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
@@ -61,7 +62,9 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int SELECTORS_MAX = 8;
 
-  /** How long a stop waits for connections to close, after the last answer or the stop timeout. */
+  /**
+   * How long a stop waits for connections to close, after the last response or the stop timeout.
+   */
   private static final long CONNECTIONS_END_MS_MAX = 500;
 
   private static final long THREADS_END_MS_MAX = 1_000;
@@ -91,12 +94,12 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * The work that is done without a thread for each request.
+   * The non-blocking parts of a server, which run on its selector threads instead of a thread per
+   * request.
    *
-   * @param routes requests that need no thread; null for none
-   * @param linked the same of requests that come over links, see {@link LinkServer}; null: there
-   *     are no links
-   * @param client calls others on this server's threads; null for none
+   * @param routes the non-blocking routes for HTTP; null for none
+   * @param linked the same for requests over links, see {@link LinkServer}; null to accept no links
+   * @param client the HTTP client that shares this server's selectors; null for none
    */
   public record Async(
       AsyncRoutes<? super ConnectionExchange> routes,
@@ -122,7 +125,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Starts answering on a port, which the server closes at its end.
+   * Starts serving on a port, which the server closes at its end.
    *
    * @param stopTimeoutMs how long {@link #close()} waits for running requests
    */
@@ -182,7 +185,7 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Batches the answers of {@link AsyncRoutes} that a task gives: they are handed to their
+   * Batches the responses of {@link AsyncRoutes} that a task sends: they are handed to their
    * selectors at the task's end, which wakes each selector once.
    */
   public static void together(Runnable responding) {
@@ -211,11 +214,11 @@ public final class HttpServer implements AutoCloseable {
     return dispatcher.requestsOnThreads.sum();
   }
 
-  /** A method and the path that it was registered with, its parameters in braces. */
+  /** A registered route: its HTTP method and its path pattern, with parameters in braces. */
   public record Route(String method, String path) {}
 
   /**
-   * HEAD is answered by what answers GET: the server itself leaves the body out. A route whose GET
+   * Registers each GET handler for HEAD too; the server leaves the body out. A route whose GET
    * changes something has a HEAD of its own.
    */
   private static void responseHeads(Javalin javalin) {
@@ -244,12 +247,12 @@ public final class HttpServer implements AutoCloseable {
 
   /**
    * Begins a stop that no client notices, if the next process inherits the listening socket. For a
-   * second every answer closes its connection, so that busy clients keep none. From then on new
+   * second every response closes its connection, so that busy clients keep none. From then on new
    * connections wait for the next process, and those that were just accepted get another second to
    * send their request. {@link #drain} then refuses no request.
    *
-   * <p>Accepting ends sooner if new connections pile up. A TLS handshake for each request of a
-   * crowd would only delay the next process.
+   * <p>Accepting ends sooner if new connections pile up. A TLS handshake for each request of so
+   * many clients would only delay the next process.
    */
   public void handOver() {
     var connector = connector();
@@ -287,7 +290,7 @@ public final class HttpServer implements AutoCloseable {
     return (SelectorConnector) javalin.jettyServer().server().getConnectors()[0];
   }
 
-  /** Refuses new requests with 503 {@code stopping}; those that were begun are answered. */
+  /** Refuses new requests with 503 {@code stopping}; those that were begun are completed. */
   public void refuse() {
     dispatcher.refuse();
   }
@@ -326,8 +329,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Gives the last answers time to leave. With a stop timeout Jetty would wait in the same way, but
-   * Javalin would log each connection that outlasts it as an error.
+   * Gives the last responses time to leave. With a stop timeout Jetty would wait in the same way,
+   * but Javalin would log each connection that outlasts it as an error.
    */
   private void endConnections() {
     try {
@@ -370,7 +373,7 @@ public final class HttpServer implements AutoCloseable {
     return HttpProblem.badRequest("bad body: the connection closed before the body was complete");
   }
 
-  /** The refusal of a body that stood still, or came too slowly. */
+  /** The refusal of a body that stalled, or came too slowly. */
   public static HttpProblem bodyTimedOut() {
     return new HttpProblem(
         408, "bad body: it timed out; the upload stalled or was too slow", "request_timeout");
@@ -414,7 +417,7 @@ public final class HttpServer implements AutoCloseable {
         .peer;
   }
 
-  /** Sends another server's answer. The servlet API would respell its {@code Content-Type}. */
+  /** Sends another server's response. The servlet API would respell its {@code Content-Type}. */
   public static void relay(
       Context ctx, int status, List<Map.Entry<String, String>> headers, byte[] body)
       throws IOException {
@@ -429,7 +432,7 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
-  /** Sends JSON bytes as they are; the length is known, so that one write carries the answer. */
+  /** Sends JSON bytes as they are; the length is known, so that one write carries the response. */
   public static void json(Context ctx, int status, byte[] body) throws IOException {
     var response = ctx.res();
     response.setStatus(status);
@@ -442,7 +445,7 @@ public final class HttpServer implements AutoCloseable {
     return new HttpProblem(413, "body is larger than " + maxBytes + " bytes", "payload_too_large");
   }
 
-  /** Answers with a refusal; for handlers of exceptions, since everybody else throws it. */
+  /** Responds with a refusal; for exception handlers, since all other code throws it. */
   public static void write(HttpProblem problem, Context ctx) {
     problem.headers(ctx.res()::setHeader);
     try {

@@ -6,9 +6,10 @@ import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.util.BufferUtil;
 
 /**
- * The bytes that a client has sent and no request has consumed yet. They are read into the
- * selector's buffer, and only what is left at the end of a turn is copied. So an idle connection
- * and a parked pop hold no buffer. Confined to the selector's thread.
+ * The input buffer of one client connection: the received bytes that no request has consumed yet.
+ * They are read into a buffer that all connections of a selector share, and only what is left after
+ * a turn of its event loop is copied. So an idle connection and a long poll hold no buffer.
+ * Confined to the selector's thread.
  */
 final class Input {
   private final EndPoint endPoint;
@@ -39,7 +40,7 @@ final class Input {
     return ended;
   }
 
-  /** Any thread may ask. */
+  /** Any thread may call it. */
   long bytesRead() {
     return bytesRead;
   }

@@ -21,12 +21,13 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable;
 
 /**
- * The end point on which Jetty's own HTTP connection serves one request of a {@link
- * ServerConnection}. Jetty reads the bytes of that request and no others, and writes straight to
- * the client. When Jetty asks for the next request, the connection goes on by itself.
+ * An adapter end point through which Jetty's own HTTP connection serves one request of a {@link
+ * ServerConnection}, when the fast path can't. Jetty reads only the bytes of that request, and
+ * writes straight to the client. When Jetty tries to read the next request, the {@code
+ * ServerConnection} takes over again.
  *
- * <p>A parser finds the end of the request. A malformed request has no end, so Jetty's answer to it
- * is the last one of the connection. Thread-safe.
+ * <p>A parser finds the end of the request. A malformed request has no end, so Jetty's response to
+ * it is the last one of the connection. Thread-safe.
  */
 final class JettyBridge extends AbstractEndPoint implements ClientWatch.Source {
   /** A selector that takes longer for one read has stopped. */
@@ -145,8 +146,9 @@ final class JettyBridge extends AbstractEndPoint implements ClientWatch.Source {
   }
 
   /**
-   * Jetty closes as soon as its last answer is out. With unread bytes that would reset the
-   * connection, and cost a client that still sends its answer. So the connection lingers instead.
+   * Jetty closes as soon as its last response is out. With unread bytes that would reset the
+   * connection, and a client that is still sending would lose the response. So the connection
+   * lingers instead.
    */
   @Override
   protected void doClose() {
@@ -187,7 +189,7 @@ final class JettyBridge extends AbstractEndPoint implements ClientWatch.Source {
     return client;
   }
 
-  /** Stops the parser at the end of a request, and keeps nothing. */
+  /** An HTTP parser handler that only detects the end of a request, and ignores its content. */
   private static final class EndOfRequest implements HttpParser.RequestHandler {
     @Override
     public void startRequest(String method, String target, HttpVersion version) {}

@@ -17,7 +17,10 @@ import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A request that Jetty has parsed. Its body may be chunked, compressed or still unasked for. */
+/**
+ * A request that Jetty has parsed, and its response: the general path, on a thread of its own. The
+ * body may be chunked or compressed, or may wait for {@code 100 Continue}.
+ */
 final class JettyExchange extends ConnectionExchange {
   private static final Logger LOG = LoggerFactory.getLogger(JettyExchange.class);
 
@@ -39,7 +42,7 @@ final class JettyExchange extends ConnectionExchange {
     this.request = request;
     this.response = response;
     this.callback = callback;
-    // A silence while the server itself waits is not held against the client.
+    // The idle timeout does not apply while the client waits for the server.
     request.addIdleTimeoutListener(_ -> false);
   }
 
@@ -66,7 +69,10 @@ final class JettyExchange extends ConnectionExchange {
     return new Sent(Content.Source.asInputStream(request));
   }
 
-  /** Reports a malformed chunk as a body that breaks off. */
+  /**
+   * The stream of a request's body, which reports malformed chunked encoding as an {@code
+   * IOException}, like a truncated body.
+   */
   private final class Sent extends FilterInputStream {
     Sent(InputStream body) {
       super(body);
@@ -109,7 +115,7 @@ final class JettyExchange extends ConnectionExchange {
     write(piece, 0, last ? callback::succeeded : onWritten, last, onFailed);
   }
 
-  /** Jetty may write later, so the piece is copied. */
+  /** Jetty may write later, so the chunk is copied. */
   @Override
   public void writeLent(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
     var copy = ByteBuffer.allocate(piece.remaining()).put(piece).flip();
@@ -145,7 +151,7 @@ final class JettyExchange extends ConnectionExchange {
 
   @Override
   public void abandon() {
-    // Closed first: to a client that still reads, the server would answer the failure with 500.
+    // Closed first: otherwise a client that still reads would get a 500.
     bridge.close();
     callback.failed(new EofException("the client has disconnected"));
   }

@@ -26,12 +26,13 @@ import org.eclipse.jetty.server.NetworkConnectionLimit;
 import org.eclipse.jetty.server.Server;
 
 /**
- * An open port of a server, set up for many connections with small messages.
+ * A server's listening socket and its connection settings, tuned for many connections with small
+ * messages.
  *
  * @param tls null for plain HTTP
- * @param connectionsMax a connection above this waits until another one ends
- * @param shares closes connections before that number is reached; null for nobody
- * @param accepted connections of an {@link EarlyAcceptor}, which the server takes first
+ * @param connectionsMax a connection above this limit waits until another one ends
+ * @param shares closes connections before that limit is reached; null for none
+ * @param accepted the connections of an {@link EarlyAcceptor}, which the server takes first
  * @param idleTimeoutMs after which a connection without a request is closed
  */
 public record Listener(
@@ -59,8 +60,8 @@ public record Listener(
   private static final int CROWD = 1_024;
 
   /**
-   * Header fields that a connection remembers: none. Jetty keeps them in a trie that takes a
-   * hundred bytes of heap for each byte of this, on every connection.
+   * The size of a connection's header cache: none. Jetty keeps it in a trie that takes a hundred
+   * bytes of heap for each byte of this, on every connection.
    */
   private static final int HEADER_CACHE_BYTES = 0;
 
@@ -68,7 +69,7 @@ public record Listener(
 
   private static final long SILENT_CONNECTION_END_MS = 50;
 
-  /** Takes as many connections as the heap and the file descriptors have room for. */
+  /** Takes as many connections as the heap and the file descriptors allow. */
   public Listener(ServerSocketChannel socket, Tls tls, ClientProbes probes) {
     this(socket, tls, probes, ServerHeapPlan.OWN.connectionsMax(tls != null));
   }
@@ -98,8 +99,8 @@ public record Listener(
   }
 
   /**
-   * The listening socket that this process was given as its standard input. Whoever gave the socket
-   * keeps it open for the next process. Never close it: that closes standard output and error too.
+   * The listening socket that this process inherited as its standard input. The parent keeps it
+   * open for the next process. Never close it: that closes standard output and error too.
    */
   public static Optional<ServerSocketChannel> inherited() {
     try {
@@ -112,8 +113,8 @@ public record Listener(
   }
 
   /**
-   * Opens a port. From here on clients may connect and ask; they are answered once a server is
-   * started on it.
+   * Opens a port. From here on clients may connect and send requests, which are served once a
+   * server is started on it.
    *
    * @param port 0 takes a free one
    * @throws IllegalStateException when the address can't be bound
@@ -143,7 +144,7 @@ public record Listener(
       Server server, int selectors, RequestDispatcher dispatcher, AsyncClient client) {
     var http = new HttpConfiguration();
     http.setSendServerVersion(false);
-    // Rendered once a second for all answers.
+    // Rendered once a second for all responses.
     http.setSendDateHeader(true);
     http.setRequestHeaderSize(REQUEST_HEADER_BYTES_MAX);
     var factory = new Connections(http, dispatcher);
@@ -165,7 +166,8 @@ public record Listener(
       connector.shareListener();
     }
     if (client != null) {
-      // What gathers here crosses a link together, and shares the next server's wake-ups too.
+      // Requests that are batched here cross a link together, and share the next server's wake-ups
+      // too.
       connector.paceTurns();
     }
     connector.takeFirst(accepted);
@@ -185,7 +187,10 @@ public record Listener(
     return connector;
   }
 
-  /** Makes the clients' connections, and Jetty's for the requests that they leave to it. */
+  /**
+   * The factory of a {@link ServerConnection} for each client, and of Jetty's own connection for
+   * each request that the fast path can't serve.
+   */
   private static final class Connections extends HttpConnectionFactory {
     private final RequestDispatcher dispatcher;
 

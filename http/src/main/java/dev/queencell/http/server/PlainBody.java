@@ -25,9 +25,9 @@ import org.eclipse.jetty.io.Content;
 import org.eclipse.jetty.server.Request;
 
 /**
- * A request whose body comes compressed, or as text in another charset than UTF-8. Whoever reads it
- * behind this sees a plain body of unannounced length, and bounds it as any other: what a small one
- * unpacks to is never held beyond the cap for bodies. Reading blocks.
+ * A request wrapper that decompresses the body (gzip or deflate), and converts it to UTF-8 from
+ * another charset. Readers see a plain body of unknown length and apply the usual size limit, so a
+ * small compressed body can't expand beyond it. Reading blocks.
  */
 final class PlainBody extends Request.Wrapper implements AutoCloseable {
   private static final Pattern CHARSET =
@@ -57,9 +57,9 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   }
 
   /**
-   * The request with its body as it was meant.
+   * Wraps a request to decode its body.
    *
-   * @throws HttpProblem 415 when nobody here can read it
+   * @throws HttpProblem 415 for an unsupported encoding or charset
    */
   PlainBody(Request request) {
     super(request);
@@ -146,7 +146,7 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
     return new InflaterInputStream(packed, inflater);
   }
 
-  /** The next piece; null at the end. */
+  /** The next chunk; null at the end. */
   private ByteBuffer nextBytes() throws IOException {
     var piece = new byte[PIECE_LENGTH];
     int count = bytes.read(piece);
@@ -172,7 +172,7 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
     task.run();
   }
 
-  /** Frees the inflater, and leaves the packed body as it is. */
+  /** Frees the inflater, and leaves the compressed body as it is. */
   @Override
   public void close() {
     if (inflater != null) {
@@ -184,7 +184,7 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
     return new HttpProblem(415, text, "unsupported_media_type");
   }
 
-  /** How the body is packed; null for not at all. */
+  /** The body's compression; null for none. */
   private static String encoding(HttpFields fields) {
     var named = fields.getField(HttpHeader.CONTENT_ENCODING);
     if (named == null) {
@@ -198,7 +198,7 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
     };
   }
 
-  /** The charset of the body where it is none whose text is UTF-8 anyway. */
+  /** The charset of the body; null for none, UTF-8 and ASCII. */
   private static String charset(HttpFields fields) {
     var type = fields.getField(HttpHeader.CONTENT_TYPE);
     if (type == null || type.getValue().indexOf(';') < 0) {

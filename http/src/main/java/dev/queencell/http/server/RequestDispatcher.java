@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts a server's requests and gives each its way. {@link AsyncRoutes} may begin a request of a
- * connection or a link on the selector's thread. Every request that reaches Jetty gets a virtual
- * thread of its own, on which handlers may block.
+ * Dispatches a server's requests and counts those in flight. A request from a connection or a link
+ * is first offered to the non-blocking {@link AsyncRoutes}, on the selector's thread. Every request
+ * that reaches Jetty gets its own virtual thread, on which handlers may block.
  */
 final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);
@@ -63,7 +63,7 @@ final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Hand
 
   RequestDispatcher(HttpServer.Async async, Executor virtualThreads, BinaryOperator<String> names) {
     this.names = names;
-    // A server that calls others is the edge; only proxies are told whether a request was done.
+    // A server that calls others is the proxy, whose clients don't get the x-queen-done header.
     this.undone = async.client() == null ? Done.NO : null;
     this.overHttp = async.routes();
     this.overLinks = async.linked();
@@ -82,7 +82,7 @@ final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Hand
     var path = request.getHttpURI().getPath();
     if (overLinks != null
         && LinkServer.isAskedFor(request.getMethod(), path, request.getHeaders())) {
-      // Its connection would have taken the link if there were room for one.
+      // Its connection would have been upgraded if the server took another link.
       Response.writeError(request, response, callback, 503);
       return true;
     }
@@ -97,7 +97,7 @@ final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Hand
     return true;
   }
 
-  /** Refuses a request untouched: one that began now might be cut off before its answer. */
+  /** Refuses a request without processing it: the shutdown might cut it off before its response. */
   private void refuse(ConnectionExchange exchange) {
     exchange.responseHeader("Connection", "close");
     var problem = HttpProblem.unavailable("the server is stopping", "stopping", undone);
@@ -213,7 +213,7 @@ final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Hand
     }
   }
 
-  /** Waits until the open requests are answered or the timeout is over, then closes the links. */
+  /** Waits until the open requests are complete or the timeout is over, then closes the links. */
   void awaitResponses(long timeoutMs) {
     long deadlineNanos = System.nanoTime() + timeoutMs * 1_000_000;
     try {

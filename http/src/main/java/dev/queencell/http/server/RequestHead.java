@@ -13,10 +13,11 @@ import org.eclipse.jetty.http.HttpVersion;
 import org.eclipse.jetty.server.HttpConfiguration;
 
 /**
- * Reads the heads of a connection's requests with Jetty's parser, and decides which are ordinary: a
- * GET, POST, PUT or DELETE of HTTP/1.1 whose body is plain, of known length and sent without being
- * asked for. Nothing is refused here. Any other request, a malformed one too, is left to Jetty,
- * which parses the same bytes again and answers by its own rules.
+ * Parses the request line and headers of each request on a connection, with Jetty's parser, and
+ * decides whether the request is ordinary enough for the fast path: an HTTP/1.1 GET, POST, PUT or
+ * DELETE whose body is uncompressed, of known length and without {@code Expect}. Nothing is refused
+ * here. Any other request, including a malformed one, is left to Jetty, which parses the same bytes
+ * again and responds by its own rules.
  */
 final class RequestHead implements HttpParser.RequestHandler {
   private static final Set<String> ORDINARY_METHODS = Set.of("GET", "POST", "PUT", "DELETE");
@@ -31,7 +32,7 @@ final class RequestHead implements HttpParser.RequestHandler {
 
   String method;
 
-  /** In its plain spelling, see {@link RequestPath}. */
+  /** Normalised, see {@link RequestPath}. */
   String path;
 
   /** The path as the client spelled it. */

@@ -7,14 +7,13 @@ import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.server.Request;
 
 /**
- * The path of a request in its one plain spelling: what is no plain character of a path is
- * percent-encoded, and so is a slash inside a name, which the service's function {@code names}
- * finds. Clients write names into paths in many ways: encoded, as URLs of browsers leave them
- * ({@code | ^ [ ] ;} as they are), or simply as they are. Whoever reads a path behind this sees
- * segments that stand for one name each.
+ * Normalises the path of a request. Clients write queue and other names into paths in many ways:
+ * fully encoded, as browsers do ({@code | ^ [ ] ;} unencoded), or not encoded at all. Here every
+ * character that is not allowed in a path is percent-encoded, and so is a slash inside a name,
+ * which the service's function {@code names} finds. Each segment of the result stands for one name.
  *
- * <p>This is why the server takes every path that can be told apart at all, instead of Jetty's
- * choice of those that are safe to map to files; nothing here maps a path to a file.
+ * <p>The server therefore accepts every path that can be parsed, not only those that Jetty
+ * considers safe to map to files; no path here is mapped to a file.
  */
 final class RequestPath {
   private static final String PLAIN = "/-._~!$&'()*+,=:@%";
@@ -22,7 +21,7 @@ final class RequestPath {
 
   private RequestPath() {}
 
-  /** The request with its path in the plain spelling; itself where that is so. */
+  /** The request with its path normalised; the same object if nothing changes. */
   static Request plain(Request request, BinaryOperator<String> names) {
     var uri = request.getHttpURI();
     var path = uri.getPath();
@@ -35,7 +34,7 @@ final class RequestPath {
         : new Respelled(request, HttpURI.build(uri, plain, null, uri.getQuery()));
   }
 
-  /** The plain spelling of a path whose escapes are whole; the same text where that is it. */
+  /** Normalises a path whose escapes are valid; returns the same text if nothing changes. */
   static String plain(String method, String path, BinaryOperator<String> names) {
     return names.apply(method, isPlain(path) ? path : encode(path));
   }

@@ -12,12 +12,15 @@ import org.eclipse.jetty.http.HttpHeaderValue;
 import org.eclipse.jetty.http.HttpStatus;
 import org.eclipse.jetty.util.BufferUtil;
 
-/** Turns the pieces of one answer into HTTP/1.1: head, length or chunks, and body. */
+/**
+ * Encodes one response as HTTP/1.1, chunk by chunk: status line and headers, then the body, with a
+ * {@code Content-Length} or with chunked encoding.
+ */
 final class ResponseEncoder {
   private static final int STATUS_MAX = 999;
   private static final int USUAL_FIELDS = 6;
 
-  /** A piece up to this size is copied behind the head; a larger one is written from its place. */
+  /** A chunk up to this size is copied behind the head; a larger one is written without a copy. */
   private static final int COPIED_BYTES_MAX = 16 * 1024;
 
   private static final byte[][] STATUS_LINES =
@@ -36,14 +39,14 @@ final class ResponseEncoder {
   private boolean closes;
   private boolean isBegun;
 
-  /** The announced bytes of the body that are still to come; -1 for an answer in chunks. */
+  /** The declared bytes of the body that are still to come; -1 for a chunked response. */
   private long bytesLeft = -1;
 
   ResponseEncoder(boolean closes) {
     this.closes = closes;
   }
 
-  /** Makes this answer the last one of its connection. */
+  /** Makes this response the last one of its connection. */
   void closeConnection() {
     closes = true;
   }
@@ -53,10 +56,10 @@ final class ResponseEncoder {
   }
 
   /**
-   * The buffers to write for the next piece; the first one is {@code out}.
+   * The buffers to write for the next chunk; the first one is {@code out}.
    *
    * @param piece null for none
-   * @throws IOException when the body does not have its announced length
+   * @throws IOException when the body does not have its declared length
    */
   ByteBuffer[] encode(ByteBuffer out, HttpField date, ByteBuffer piece, boolean last)
       throws IOException {
@@ -89,7 +92,7 @@ final class ResponseEncoder {
   }
 
   /**
-   * @param lengthBytes of the body unless a field announces it; -1 when it is not known
+   * @param lengthBytes the body's length unless a header declares it; -1 when it is not known
    */
   private void putHead(ByteBuffer out, HttpField date, long lengthBytes) {
     out.put(STATUS_LINES[status]);

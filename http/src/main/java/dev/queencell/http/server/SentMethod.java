@@ -4,8 +4,8 @@ import org.eclipse.jetty.http.HttpFields;
 import org.eclipse.jetty.server.Request;
 
 /**
- * A request without the header that names another method than the one it was sent with. The routes
- * would follow it, while whoever decides what a request may do looks at its method.
+ * A request wrapper that removes the header {@code X-HTTP-Method-Override}. Javalin's routing would
+ * honour that header, while access control checks the real method.
  */
 final class SentMethod extends Request.Wrapper {
   private static final String OVERRIDE = "X-HTTP-Method-Override";

@@ -20,12 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's HTTP connection, with or without Jetty's TLS below it. It reads each request's head
- * and offers an ordinary request to the routes without a thread, as a {@link DirectExchange}. Jetty
- * serves every other request through a {@link JettyBridge}. Either way the next request starts
- * here.
+ * A client's HTTP connection, with or without TLS. It parses each request's head, and offers an
+ * ordinary request to the non-blocking routes as a {@link DirectExchange}. Jetty serves every other
+ * request through a {@link JettyBridge}. Either way the next request starts here.
  *
- * <p>The connection goes on reading while a request is under way, up to one buffer. So it notices a
+ * <p>The connection keeps reading while a request is in flight, up to one buffer. So it notices a
  * disconnect, and the socket's registration with the selector never changes: a request costs one
  * read and one write.
  *
@@ -41,9 +40,9 @@ final class ServerConnection extends AbstractConnection {
     DIRECT,
     /** Jetty reads a request through {@link #bridge}. */
     JETTY_READS,
-    /** Jetty has read its request, and answers it. */
+    /** Jetty has read its request, and is responding. */
     JETTY_RESPONDS,
-    /** The last answer is out; bytes are discarded until the client closes, up to a bound. */
+    /** The last response is out; bytes are discarded until the client closes, up to a bound. */
     CLOSING
   }
 
@@ -51,7 +50,7 @@ final class ServerConnection extends AbstractConnection {
   final SelectorConnector connector;
   final Input input;
 
-  /** Null when the socket has closed before it was asked. */
+  /** Null when the socket closed before its address was read. */
   final InetAddress peer;
 
   /** See {@link ConnectionExchange#remember}. */
@@ -197,7 +196,7 @@ final class ServerConnection extends AbstractConnection {
         || (socket.getConnection() instanceof TlsConnection tls && tls.hasDeferredAlert());
   }
 
-  /** Watches the client again, after a piece of its answer had to wait. */
+  /** Resumes reading from the client, after a chunk of its response had to wait. */
   void readOn() {
     if (wantsBytes() && getEndPoint().isOpen()) {
       awaitBytes();
@@ -208,7 +207,7 @@ final class ServerConnection extends AbstractConnection {
     return !input.hasEnded()
         && !awaitsTurn
         && state != State.JETTY_READS
-        // Each read would begin the time-out of a stalled answer anew.
+        // Each read would restart the timeout of a stalled response.
         && !(state == State.DIRECT && exchange.isWriting())
         && (input.hasCapacity() || (state == State.HEAD && head.headBytes() == unreadBytes()));
   }
@@ -249,7 +248,7 @@ final class ServerConnection extends AbstractConnection {
     }
   }
 
-  /** Whether the first request waits among the {@link FirstRequests}. Any thread may ask. */
+  /** Whether the first request waits among the {@link FirstRequests}. Any thread may call it. */
   boolean awaitsTurn() {
     return awaitsTurn;
   }
@@ -275,7 +274,7 @@ final class ServerConnection extends AbstractConnection {
       return false;
     }
     input.skip(head.headBytes());
-    // The protocol forbids bytes before the answer to the upgrade.
+    // The protocol forbids bytes before the response to the upgrade.
     if (!input.isEmpty() || !LinkServer.upgrade(socket, connector, head.fields, dispatcher)) {
       close();
     }
@@ -301,7 +300,7 @@ final class ServerConnection extends AbstractConnection {
     }
   }
 
-  /** Jetty has answered its request. Later calls for the same bridge do nothing. */
+  /** Jetty has responded to its request. Later calls for the same bridge do nothing. */
   void endBridge(JettyBridge ended) {
     if (ended.equals(bridge)) {
       // Tasks from different threads may overtake each other.
@@ -312,7 +311,7 @@ final class ServerConnection extends AbstractConnection {
     }
   }
 
-  /** The answer of {@link #exchange} is out, or has failed. */
+  /** The response of {@link #exchange} is out, or has failed. */
   void endExchange(boolean closes, boolean isBodyRead) {
     exchange = null;
     dispatcher.ended();
@@ -323,7 +322,8 @@ final class ServerConnection extends AbstractConnection {
     responses = requests;
     bytesAtLastResponse = input.bytesRead();
     restoreIdleTimeout();
-    // With unread bytes, a close would reset the connection and could take the answer with it.
+    // With unread bytes, a close would reset the connection, and the client could lose the
+    // response.
     if (closes && isSurplus && isBodyRead && input.isEmpty()) {
       close();
     } else if (closes) {

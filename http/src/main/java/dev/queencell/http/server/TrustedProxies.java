@@ -6,13 +6,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The proxies before this one whose word about their clients counts. Immutable.
+ * The reverse proxies that are trusted to report a client's address and scheme. Immutable.
  *
- * <p>Each appends the address that it was called from to {@code X-Forwarded-For}. What stands to
- * the left of the last entry by a trusted one is the client's own word, and is never used.
+ * <p>Each proxy appends its peer's address to {@code X-Forwarded-For}. The header is read from the
+ * right, up to the first address that is not a trusted proxy; entries to the left of that may be
+ * forged, and are never used.
  */
 public final class TrustedProxies {
-  /** Addresses that begin with the same bits. */
+  /** A CIDR range: the IP addresses that share a prefix of the given number of bits. */
   private record Network(byte[] address, int bits) {
     boolean contains(byte[] other) {
       if (other.length != address.length) {
@@ -35,10 +36,10 @@ public final class TrustedProxies {
   }
 
   /**
-   * Reads a list.
+   * Parses a list.
    *
-   * @param list addresses and networks such as {@code 10.0.0.0/8}, with commas between; empty
-   *     trusts nobody
+   * @param list comma-separated addresses and networks such as {@code 10.0.0.0/8}; empty trusts no
+   *     proxy
    * @throws IllegalArgumentException naming the entry that is neither
    */
   public static TrustedProxies parse(String list) {
@@ -66,7 +67,7 @@ public final class TrustedProxies {
         "'%s' is not an IP address or a CIDR range".formatted(entry));
   }
 
-  /** The client's address, by who holds the connection and the headers of the request. */
+  /** The client's address, from the connection's peer and the headers of the request. */
   public InetAddress client(InetAddress peer, Headers headers) {
     return networks.isEmpty()
         ? peer
@@ -76,9 +77,10 @@ public final class TrustedProxies {
   /**
    * The client's address.
    *
-   * @param peer who holds the connection
+   * @param peer the address at the other end of the connection
    * @param forwardedFor all values of {@code X-Forwarded-For}, in their order
-   * @param realIp the value of {@code X-Real-IP}, or null; counts where there is none of the others
+   * @param realIp the value of {@code X-Real-IP}, or null; used only without {@code
+   *     X-Forwarded-For}
    */
   InetAddress client(InetAddress peer, List<String> forwardedFor, String realIp) {
     if (forwardedFor.isEmpty() && realIp == null) {
@@ -124,7 +126,7 @@ public final class TrustedProxies {
     return colon > 0 && colon == entry.lastIndexOf(':') ? entry.substring(0, colon) : entry;
   }
 
-  /** Never asks a name service. */
+  /** Never does a DNS lookup. */
   private static InetAddress literal(String text) {
     try {
       return InetAddress.ofLiteral(text);

@@ -13,13 +13,13 @@ import org.eclipse.jetty.util.thread.Invocable;
 import org.eclipse.jetty.util.thread.Scheduler;
 
 /**
- * The rest of a request's body when its answer is ready before it: a refusal needs no body, and
- * many clients send the head and the body apart.
+ * Reads and discards the rest of a request's body before its response is sent. A refusal is often
+ * ready before the body has arrived, since many clients send head and body separately.
  *
- * <p>By itself Jetty sends such an answer and ends the connection, without a word when the answer
- * has been begun: the client's next request on it is lost, and what it still sends may cost it the
- * answer. So the rest is read and thrown away first, within limits; beyond them the answer says
- * that the connection ends.
+ * <p>By default Jetty sends such a response and closes the connection, unannounced if the response
+ * has begun. The client then loses its next request on that connection, and may lose the response
+ * while it is still sending. Discarding is limited in size and time; beyond that the response has
+ * {@code Connection: close}.
  */
 final class UnreadBody implements Invocable.Task {
   static final long BYTES_MAX = 8 * 1024 * 1024;
@@ -41,10 +41,10 @@ final class UnreadBody implements Invocable.Task {
   }
 
   /**
-   * Answers once the body has been read, at once when it has been already.
+   * Responds once the body has been read, at once if it already has.
    *
-   * @param responseHeaders of the answer, which must not have been begun
-   * @param response begins it, on any thread; must not block
+   * @param responseHeaders the headers of the response, which must not have begun
+   * @param response begins the response, on any thread; must not block
    */
   private static void skip(Request request, HttpFields.Mutable responseHeaders, Runnable response) {
     new UnreadBody(request, responseHeaders, response).run();
@@ -121,7 +121,10 @@ final class UnreadBody implements Invocable.Task {
     responseHeaders.put(HttpHeader.CONNECTION, HttpHeaderValue.CLOSE.asString());
   }
 
-  /** A request whose {@link Draining} answer looks after the rest of its body. */
+  /**
+   * A request wrapper that keeps Jetty from closing the connection over an unread body, because the
+   * {@link Draining} response discards that body.
+   */
   static final class LeftToTheResponse extends Request.Wrapper {
     LeftToTheResponse(Request request) {
       super(request);
@@ -134,7 +137,9 @@ final class UnreadBody implements Invocable.Task {
     }
   }
 
-  /** An answer that skips the rest of the body before its first write. */
+  /**
+   * A response wrapper that discards the unread rest of the request's body before its first write.
+   */
   static final class Draining extends Response.Wrapper {
     private boolean begun;
 

@@ -1,5 +1,6 @@
 /**
- * The HTTP server of every service: listening and stopping, one spelling of paths and methods,
- * compressed and unread bodies, and which thread serves a request. Never defines a route.
+ * The HTTP server of every service: listening and stopping, normalising paths and methods,
+ * compressed and unread bodies, and the choice of the thread that serves a request. Never defines a
+ * route.
  */
 package dev.queencell.http.server;

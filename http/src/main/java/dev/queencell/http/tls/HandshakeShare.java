@@ -3,8 +3,8 @@ package dev.queencell.http.tls;
 import dev.queencell.platform.share.Throttle;
 
 /**
- * Bounds the CPU time of new TLS connections. They may take half of the CPUs for about ten seconds,
- * which lets all clients reconnect after a restart, and a fifth from then on.
+ * Limits the CPU time spent on TLS handshakes. They may take half of the CPUs for about ten
+ * seconds, which lets all clients reconnect after a restart, and a fifth from then on.
  */
 final class HandshakeShare {
   private static final double PEAK_SHARE = 0.5;

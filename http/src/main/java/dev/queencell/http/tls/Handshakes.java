@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the key exchanges of a listener on one thread, within a {@link HandshakeShare}. No API key
- * is known yet, so the clients' networks take turns: a client that connects for each request waits
- * behind its own handshakes.
+ * Runs the TLS key exchanges of a server on one thread, within the CPU limit of a {@link
+ * HandshakeShare}. No API key is known yet, so handshakes are served round robin by client network:
+ * a client that connects for each request waits behind its own handshakes.
  *
  * <p>Holds at most one step for each open connection. Thread-safe.
  */
@@ -19,7 +19,8 @@ final class Handshakes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);
 
   /**
-   * The work for the bytes that one client has sent.
+   * A queued step of one client's TLS handshake, which processes the bytes that the client has
+   * sent.
    *
    * @param peer null when the socket has closed
    */

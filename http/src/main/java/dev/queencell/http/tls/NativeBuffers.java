@@ -17,7 +17,7 @@ final class NativeBuffers extends BufferAllocator {
 
   private final Queue<Lent> free = new ConcurrentLinkedQueue<>();
 
-  /** A buffer until it is closed. */
+  /** A pooled direct buffer, which returns to the pool when it is closed. */
   final class Lent extends AllocatedBuffer implements AutoCloseable {
     private final ByteBuffer buffer = ByteBuffer.allocateDirect(BYTES);
 

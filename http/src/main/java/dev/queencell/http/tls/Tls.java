@@ -24,10 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * TLS of a listener, from two PEM files. The files are read every second, since a renewal may swap
- * links or whole folders. New connections get a renewed certificate, and open ones go on. While the
- * files are unusable, for example between the writing of the two, the last good pair stays. The log
- * tells the end of each certificate, and warns daily once its renewal is overdue.
+ * The TLS configuration of a server, from a certificate and a key in two PEM files. The files are
+ * polled every second, since a renewal may swap symbolic links or whole folders. New connections
+ * get a renewed certificate, and open ones continue. While the files are unusable, for example when
+ * only one has been replaced, the last good pair stays in use. Each certificate's expiry is logged,
+ * with a daily warning once its renewal is overdue.
  *
  * <p>Thread-safe.
  */
@@ -70,12 +71,12 @@ public final class Tls implements AutoCloseable {
     var _ = renewal.scheduleWithFixedDelay(this::renew, 1, 1, TimeUnit.SECONDS);
   }
 
-  /** The start of the certificate in use. */
+  /** The start of the current certificate's validity. */
   public Instant notBefore() {
     return notBefore;
   }
 
-  /** The end of the certificate in use. */
+  /** The expiry of the current certificate. */
   public Instant notAfter() {
     return notAfter;
   }

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Jetty's TLS on one socket. It leaves the key exchange to {@link Handshakes}, and frees a native
- * engine when the socket closes; Conscrypt would leave that of an aborted connection to a
- * finalizer.
+ * A TLS connection on one socket, extending Jetty's. It runs the key exchange on the thread of
+ * {@link Handshakes}, not on a selector. It also frees a native engine when the socket closes;
+ * Conscrypt would leave that of an aborted connection to a finalizer.
  */
 public final class TlsConnection extends SslConnection {
   private static final Logger LOG = LoggerFactory.getLogger(TlsConnection.class);

@@ -1,5 +1,5 @@
 /**
- * TLS for a listener: the certificate and its renewal, the choice of the library, and the CPU time
- * of handshakes. Knows nothing of requests.
+ * TLS for the HTTP server: loading and renewing the certificate, choosing the TLS library, and
+ * limiting the CPU time of handshakes. Does not handle requests.
  */
 package dev.queencell.http.tls;
