@@ -19,22 +19,22 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Everything that can be set, checked before the first socket opens.
+ * All settings of the proxy, read from the environment and validated before the first socket opens.
  *
- * @param tlsCert file of the certificate chain; null, as {@code tlsKey}, for plain HTTP
+ * @param tlsCert the file of the certificate chain; null, like {@code tlsKey}, for plain HTTP
  * @param nativeTls whether BoringSSL is preferred to the JDK's TLS
- * @param adminHost address of the metrics, which name tenants and ask for no key
- * @param state address of the tenant-state service
- * @param edgeToken opens it; has no default
- * @param known how long clusters and keys are known
- * @param spoolFolder of usage that is not told yet and of what is known of the tenants; null for a
+ * @param adminHost the address that serves the metrics, which name tenants and need no key
+ * @param state the URL of the tenant-state service
+ * @param edgeToken the proxy's token for that service; has no default
+ * @param known how long cached clusters and keys are valid
+ * @param spoolFolder holds unreported usage and the snapshot of the tenant directory; null for a
  *     temporary one
- * @param meterFlushMs between two batches of usage
- * @param batchRows of usage at most
- * @param drainMs how long a stop tries to tell all usage
- * @param reconcileMs between two looks at what brokers have
- * @param replicas proxies that share their limits; 1 for none but this
- * @param links whether pushes, pops and acknowledgements go to brokers over links
+ * @param meterFlushMs the time between two batches of usage
+ * @param batchRows the most rows in a batch of usage
+ * @param drainMs how long a shutdown tries to report all usage
+ * @param reconcileMs the time between two reads of the brokers' inventories
+ * @param replicas the number of proxies that share their rate limits, including this one
+ * @param links whether pushes, pops and acknowledgements go to brokers over multiplexed links
  */
 record ProxyConfig(
     String host,
@@ -72,7 +72,7 @@ record ProxyConfig(
   static ProxyConfig read(Settings settings) {
     var host = settings.text("QUEEN_PROXY_BIND_ADDR", "127.0.0.1");
     int port = settings.integer("QUEEN_PROXY_PORT", 6711, 0, PORT_MAX);
-    // A port that the system chooses has no neighbour to count on.
+    // If the system chooses the port, the next one may not be free.
     int adminPort =
         settings.integer("QUEENCELL_PROXY_ADMIN_PORT", port == 0 ? 0 : port + 1, 0, PORT_MAX);
     var tlsCert = path(settings, "QUEEN_PROXY_TLS_CERT");

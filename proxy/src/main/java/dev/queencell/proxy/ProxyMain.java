@@ -42,7 +42,10 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts the edge of a cell, or says in one line why it can't. */
+/**
+ * The entry point of the proxy: creates and starts its components, and closes them at shutdown. A
+ * failed start prints its reason in one line.
+ */
 public final class ProxyMain implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ProxyMain.class);
 
@@ -54,7 +57,7 @@ public final class ProxyMain implements AutoCloseable {
 
   private ProxyMain() {}
 
-  /** Runs until the process is told to stop. */
+  /** Runs until the process is stopped. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
     DnsCache.shorten();
@@ -168,7 +171,7 @@ public final class ProxyMain implements AutoCloseable {
     var accepted = early.finish();
     int waitingClients = accepted.size();
     tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
-    // Last, so that its health answer also says that the tenants' port serves.
+    // Last, so that its health response also means that the tenants' port serves.
     startAdminAndWarmUp(config, metrics, tls, edge.enforcement, waitingClients);
   }
 

@@ -10,15 +10,18 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The folder that this process alone writes to, held by a lock until it is closed. */
+/**
+ * The proxy's working folder for unreported usage and the directory snapshot. A file lock keeps
+ * other processes out until it is closed.
+ */
 record SpoolFolder(Path path, FileChannel lock, boolean isTemporary) implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SpoolFolder.class);
 
   /**
-   * Takes the folder, and makes it if it is not there.
+   * Locks the folder, and creates it if necessary.
    *
    * @param wanted null for a temporary one
-   * @throws IllegalStateException when it can't be had
+   * @throws IllegalStateException when it can't be created or locked
    */
   static SpoolFolder take(Path wanted) {
     try {
@@ -31,7 +34,7 @@ record SpoolFolder(Path path, FileChannel lock, boolean isTemporary) implements 
           return new SpoolFolder(path, lock, wanted == null);
         }
       } catch (OverlappingFileLockException e) {
-        // Told below, like one that another process has.
+        // Reported below, like a lock of another process.
       }
       lock.close();
       throw new IllegalStateException(

@@ -13,15 +13,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The memory that request bodies take together. A body takes it as its bytes come, so that a client
- * which announces much and sends little holds little, and keeps it until its request is done.
+ * Limits the total heap that request bodies use in the proxy. A body reserves memory as its bytes
+ * arrive, so a client that declares a large body and sends little holds little. The memory is
+ * released when the request ends.
  *
- * <p>Tenants share it as a {@link Budget}, so that a tenant's stalled uploads hold up that tenant
- * alone. A body that gets no memory waits. One waiting body of each tenant may take all that it
- * still needs from an <em>overflow</em>, tenants in turn: so there is always a body that ends and
- * gives its memory back, and a slow one leaves room for others. A stalled body is given up.
+ * <p>Tenants share the memory as a {@link Budget}, so stalled uploads delay only their own tenant.
+ * A body that gets no memory waits. Tenants take turns to let one waiting body reserve all that it
+ * still needs from a separate <em>overflow</em> pool. So some body can always finish and free its
+ * memory, and a slow one does not block the others. A stalled upload times out.
  *
- * <p>Tiny bodies are not counted: connections bound them. Thread-safe.
+ * <p>Tiny bodies are not counted: the connection limit bounds them. Thread-safe.
  */
 public final class BodyMemory {
   /** A body up to this size is not counted: the heap per connection allows for it. */
@@ -29,7 +30,7 @@ public final class BodyMemory {
 
   private static final int FIRST_BYTES = 16 * 1024;
 
-  /** After this many bytes a body gets all its memory at once, and is copied no more. */
+  /** After this many bytes a body reserves all its memory at once, and is not copied again. */
   private static final int PROVEN_BYTES = 1024 * 1024;
 
   private static final int GROWTH = 8;
@@ -47,10 +48,10 @@ public final class BodyMemory {
   private final Budget<String> budget;
   private long overflowUsedBytes;
 
-  /** The bodies that wait. One in the overflow stays first in its tenant's line until it ends. */
+  /** The waiting bodies. One in the overflow stays first in its tenant's queue until it ends. */
   private final FairQueue<String, Share> waiting = new FairQueue<>(share -> share.tenant);
 
-  /** Takes the bytes of the budget and of the overflow, which always has room for one body. */
+  /** Takes the sizes of the budget and of the overflow. The overflow always admits one body. */
   public BodyMemory(long bytes, LongSupplier overflow) {
     this(bytes, overflow, WAIT_MS_MAX);
   }
@@ -61,7 +62,7 @@ public final class BodyMemory {
     this.waitMsMax = waitMsMax;
   }
 
-  /** The memory of one request; for one thread at a time. */
+  /** The body memory that one request has reserved. For one thread at a time. */
   public final class Share implements AutoCloseable {
     private String tenant;
     private long heldBytes;
@@ -69,7 +70,7 @@ public final class BodyMemory {
     private long overflowBytes;
     private long waitLeftNs = TimeUnit.MILLISECONDS.toNanos(waitMsMax);
 
-    /** Only the time spent reading is the client's; a wait for memory is not. */
+    /** Only the time spent reading counts against the client; a wait for memory does not. */
     private long readingNs;
 
     private Share(String tenant) {
@@ -77,9 +78,9 @@ public final class BodyMemory {
     }
 
     /**
-     * Takes memory for so many bytes more, without waiting.
+     * Reserves more memory without waiting.
      *
-     * @return false when the tenant may take none
+     * @return false when the tenant's budget does not allow it
      */
     public boolean tryTake(long bytes) {
       return bytes <= UNCOUNTED_BYTES_MAX || grant(this, bytes);
@@ -100,7 +101,7 @@ public final class BodyMemory {
       return TimeUnit.NANOSECONDS.toMillis(readingNs);
     }
 
-    /** Counts what is held for another tenant from now on. */
+    /** Charges the reserved memory to another tenant from now on. */
     public void passTo(String owner) {
       if (heldBytes > 0) {
         synchronized (BodyMemory.this) {
@@ -112,7 +113,7 @@ public final class BodyMemory {
       tenant = owner;
     }
 
-    /** Takes memory for so many bytes more, and may wait; 503 when there is none in time. */
+    /** Reserves more memory, and may wait for it; throws 503 on timeout. */
     public void take(long bytes) {
       take(bytes, bytes);
     }
@@ -131,7 +132,7 @@ public final class BodyMemory {
     }
   }
 
-  /** A request's share, which holds nothing yet. */
+  /** Creates an empty reservation for a request. */
   public Share share(String tenant) {
     return new Share(tenant);
   }
@@ -140,7 +141,6 @@ public final class BodyMemory {
     return budget.use();
   }
 
-  /** Bytes that are not taken at this moment. */
   public long freeBytes() {
     return budget.free();
   }
@@ -151,7 +151,7 @@ public final class BodyMemory {
     return granted;
   }
 
-  /** Waits for bytes of the budget, or for the body's rest in the overflow; false when too late. */
+  /** Waits for bytes of the budget, or for the body's rest in the overflow; false on timeout. */
   private synchronized boolean await(Share share, long bytes, long rest)
       throws InterruptedException {
     long endNs = System.nanoTime() + share.waitLeftNs;
@@ -185,7 +185,7 @@ public final class BodyMemory {
     return !share.overflows && (overflowUsedBytes == 0 || share.overflowBytes <= freeBytes);
   }
 
-  /** Shrinks a share to so many bytes. */
+  /** Shrinks a reservation to the given size. */
   private synchronized void keep(Share share, long bytes) {
     if (share.heldBytes > bytes) {
       budget.giveBack(share.tenant, share.heldBytes - bytes);
@@ -207,12 +207,12 @@ public final class BodyMemory {
   /**
    * Reads a body.
    *
-   * @param announced its length; -1 for unknown
-   * @param bytesMax of a body whose length is unknown
-   * @return the body, longer than {@code bytesMax} when there was more of it; shorter than
-   *     announced when it broke off
-   * @throws HttpProblem 503 when there was no memory for it in time
-   * @throws IOException when the connection broke, or the body came to a stand
+   * @param announced the declared length; -1 for unknown
+   * @param bytesMax the limit for a body of unknown length
+   * @return the body; longer than {@code bytesMax} if it exceeds the limit, shorter than declared
+   *     if it ended early
+   * @throws HttpProblem 503 when no memory became free in time
+   * @throws IOException when the connection failed, or the upload stalled
    */
   public byte[] read(InputStream in, long announced, long bytesMax, Share share)
       throws IOException {

@@ -3,7 +3,9 @@ package dev.queencell.proxy.body;
 import dev.queencell.api.route.Operation;
 
 /**
- * Counts the messages that a broker took or delivered, from what single members of its answer say.
+ * Counts the messages that a broker stored or delivered by scanning its JSON response. The
+ * operation decides which fields count, such as each item of a push with {@code "status":
+ * "queued"}.
  */
 public final class MemberCount extends ScalarScan {
   private static final int LIST_DEPTH = 2;
@@ -22,7 +24,7 @@ public final class MemberCount extends ScalarScan {
   }
 
   /**
-   * @param pushes messages that the request of a transaction carried
+   * @param pushes the number of messages in a transaction's request
    */
   public MemberCount(Operation what, long pushes) {
     this.what = what;
@@ -51,7 +53,7 @@ public final class MemberCount extends ScalarScan {
           count += onDisk || valueIs("queued") ? 1 : 0;
         }
       }
-      // All that was pushed but each duplicate and schedule, if it succeeded.
+      // If it succeeded: all pushed messages except duplicates and schedules.
       case TRANSACTION -> {
         if (depth == 1 && keyIs("success")) {
           failed = !valueIs("true");
@@ -61,10 +63,10 @@ public final class MemberCount extends ScalarScan {
       }
       case DLQ_REPLAY, DLQ_RETRY ->
           count += depth == 1 && keyIs("result") && valueIs("moved") ? 1 : 0;
-      // The letters that a job is started for.
+      // The dead letters that the job will replay.
       case DLQ_REPLAY_JOB -> count += depth == 1 && keyIs("total") ? valueNumber() : 0;
       case EPHEMERAL_PUSH -> count += depth == 1 && keyIs("pushed") ? valueNumber() : 0;
-      // Each timer that was set, but for schedules.
+      // Each timer that was set, except schedules.
       case TIMERS_BATCH -> {
         if (depth == LIST_DEPTH || depth == RESULT_DEPTH) {
           count -= isOfSetSchedule() ? 1 : 0;
@@ -88,8 +90,8 @@ public final class MemberCount extends ScalarScan {
   }
 
   /**
-   * Follows the members of a result, and is true at the {@code "cron"} of a timer that was set. To
-   * set a schedule stores no message; its runs are billed from the broker's count.
+   * Tracks the fields of a result, and is true at the {@code "cron"} of a timer that was set.
+   * Setting a schedule stores no message; its runs are billed from the broker's count.
    */
   private boolean isOfSetSchedule() {
     if (keyIs("status")) {

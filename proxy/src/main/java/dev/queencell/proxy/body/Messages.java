@@ -1,9 +1,10 @@
 package dev.queencell.proxy.body;
 
 /**
- * The messages that one request wants to store, as far as limits care.
+ * The number of messages in one request and the size of their largest payload, for checking against
+ * the plan's limits.
  *
- * @param largestIndex of the message with the largest payload; -1 without messages
+ * @param largestIndex the index of the message with the largest payload; -1 without messages
  */
 public record Messages(long count, int largestIndex, long largestBytes) {
   static final Messages NONE = new Messages(0, -1, -1);

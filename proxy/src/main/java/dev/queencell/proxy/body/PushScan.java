@@ -8,21 +8,22 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * One pass over a produce body: counts the pushed messages, and measures each payload in bytes as
- * it stands in the body. It reads with the broker's own {@link JsonScan}, so a body that it can't
- * read is one that the broker refuses.
+ * Scans the JSON body of a request that stores messages, in one pass: counts the messages, and
+ * measures each payload's length in the body. It uses the broker's own {@link JsonScan}, so the
+ * broker rejects every body that can't be read here.
  *
- * <p>Of a repeated field or list the last one counts, as at the broker. So each list is counted by
- * an instance of its own, which is not thread-safe.
+ * <p>If a field or list is repeated, the last one counts, as at the broker. So each list is counted
+ * by its own instance. Not thread-safe.
  */
 public final class PushScan {
-  /** Where the messages of a body are. */
+  /** The kinds of request body, each with the names of the JSON arrays that hold its items. */
   @SuppressWarnings("ImmutableEnumChecker") // The scan takes an array, and never changes it.
   public enum Shape {
     /** {@code {"items": […]}}. */
     PUSH("items"),
     /**
-     * {@code {"operations": […]}} with flat and nested pushes and acks, and the lists of riders.
+     * {@code {"operations": […]}} with flat and nested pushes and acks, plus key-value and timer
+     * operations.
      */
     TRANSACTION("operations", "kv", "timers"),
     /** {@code {"push_items": […]}} of a stream's cycle. */
@@ -31,7 +32,7 @@ public final class PushScan {
     EPHEMERAL("messages"),
     /** Operations on keys or locks, as {@code {"operations": […]}} or a bare list: no messages. */
     KV("operations"),
-    /** Operations on timers, likewise: each schedule is a message. */
+    /** Operations on timers, in the same two forms: each timer that is set counts as a message. */
     TIMERS("operations");
 
     private final String[] lists;
@@ -41,15 +42,17 @@ public final class PushScan {
     }
   }
 
-  /** The result of a scan. */
+  /**
+   * The result of scanning a request body: its messages, and its key-value and timer operations.
+   */
   public record Found(Messages messages, State state) {
     private static final Found NOTHING = new Found(Messages.NONE, State.NONE);
   }
 
   /**
-   * The operations on keys and timers in a body.
+   * Whether a request body contains key-value or timer operations, and whether they can add data.
    *
-   * @param grows true unless every operation is known to leave the tenant's data as it is, or to
+   * @param grows false only if every operation is known to leave the tenant's data unchanged or to
    *     shrink it
    */
   public record State(boolean hasKv, boolean hasTimers, boolean grows) {
@@ -86,7 +89,7 @@ public final class PushScan {
   /**
    * Scans a body.
    *
-   * @return what was found, or null when the body is not JSON and the broker has to say so
+   * @return the result, or null when the body is not JSON, which the broker will report
    * @throws HttpProblem 400 for a body in UTF-16 or UTF-32, 415 for a binary push
    */
   public static Found scan(byte[] body, Shape shape) {
@@ -127,7 +130,7 @@ public final class PushScan {
     return found;
   }
 
-  /** Counts the next value, if it is a list that means something under this name. */
+  /** Counts the next value if it is an array with a known name. */
   private Found list(String name) {
     if (name.isEmpty() || scan.kind() != Kind.ARRAY) {
       scan.skip();
@@ -188,7 +191,7 @@ public final class PushScan {
       return;
     }
     if (nested >= 0) {
-      // The type decides what the list means, and may stand behind it.
+      // The type decides what the list means, and may come after it.
       int end = scan.mark();
       scan.back(nested);
       items(false);
@@ -235,7 +238,7 @@ public final class PushScan {
     return grows;
   }
 
-  /** The size of what a text in base64, with or without padding, stands for; 0 for null. */
+  /** The decoded size of a base64 text, with or without padding; 0 for null. */
   private static long decodedBytes(String base64) {
     if (base64 == null) {
       return 0;
@@ -276,7 +279,7 @@ public final class PushScan {
     items++;
   }
 
-  /** Names the encoding as the fault of a body in UTF-16 or UTF-32. */
+  /** Rejects a body in UTF-16 or UTF-32 with an error that names the encoding. */
   private static void refuseWideEncodings(byte[] body) {
     for (int i = 0; i < Math.min(body.length, 4); i++) {
       if (body[i] == 0 || body[i] == (byte) 0xfe || body[i] == (byte) 0xff) {

@@ -1,13 +1,16 @@
 package dev.queencell.proxy.body;
 
 /**
- * Counts what a broker's answer says was done, piece by piece as it streams by: nothing is kept and
- * nothing is built up.
+ * Counts the messages that a broker's response reports as stored or delivered, for billing. The
+ * response is fed in chunk by chunk as it streams to the client, and is not buffered.
  *
- * <p>Not thread-safe; one use.
+ * <p>Not thread-safe; one instance per response.
  */
 public interface ResponseCount {
-  /** The count that the broker has stated, so that the answer's body need not be read. */
+  /**
+   * A message count that the broker has sent along with its response, so that the response's body
+   * need not be scanned.
+   */
   record Stated(long count, long buffered) implements ResponseCount {
     public Stated(long count) {
       this(count, 0);
@@ -17,13 +20,13 @@ public interface ResponseCount {
     public void feed(byte[] bytes, int offset, int length) {}
   }
 
-  /** Looks at the next piece of the answer. */
+  /** Scans the next chunk of the response. */
   void feed(byte[] bytes, int offset, int length);
 
-  /** Messages so far; final once the whole answer was fed. */
+  /** The messages counted so far; final once the whole response was fed. */
   long count();
 
-  /** Of a push, the messages that wait on the broker's disk. */
+  /** The messages of a push that the broker has spooled to its disk. */
   default long buffered() {
     return 0;
   }

@@ -3,11 +3,11 @@ package dev.queencell.proxy.body;
 import dev.queencell.api.json.JsonGrammar;
 
 /**
- * Walks JSON and reports every member of an object whose value is a string, a number, {@code true}
- * or {@code false}: its depth, its key and its value, as far as they are short. Splits into pieces
- * don't matter, nothing is allocated, and what is not JSON reports nothing of worth.
+ * A streaming JSON scanner that reports each object field with a short scalar value (string, number
+ * or boolean) to its subclass: depth, key and value. The input may be split into chunks anywhere.
+ * The scanner allocates nothing and does not validate, so invalid JSON gives meaningless reports.
  *
- * <p>Not thread-safe; one use.
+ * <p>Not thread-safe; one instance per document.
  */
 abstract class ScalarScan implements ResponseCount {
   /** The longest key or value that a subclass can match. */

@@ -1,5 +1,5 @@
 /**
- * Scans bodies without building trees, for the number and size of pushed messages and the number of
- * popped ones, and bounds the memory of bodies. Never changes a byte.
+ * Scans request and response bodies for the number and size of their messages, without building
+ * JSON trees, and limits the memory that request bodies use. Never modifies a body.
  */
 package dev.queencell.proxy.body;

@@ -13,31 +13,38 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Keeps the directory true: follows the change feed, reads what the feed names, and loads all
- * clusters and keys in pages at the start and after a gap. One thread does both in turn. So
- * whatever it applies was read after everything that it applied before, and a revocation waits for
- * one page at most.
+ * Keeps the proxy's cache of clusters and API keys (the {@link Directory}) up to date. It
+ * long-polls the tenant-state service's change feed and rereads what has changed, and it loads all
+ * entries page by page at start-up and after a gap in the feed. One thread does both in turn, so
+ * updates are applied in the order in which they were read, and a revocation waits for one page at
+ * most.
  *
- * <p>While the service is away it tries again and again; the feed remembers what it said meanwhile,
- * and says {@code reset} when it doesn't. Each poll tells the service how far the feed is applied.
+ * <p>While the service is unavailable it keeps retrying. The feed retains the changes meanwhile, or
+ * else reports {@code reset}. Each poll reports to the service how far the feed is applied.
  */
 public final class ChangeFollower implements AutoCloseable {
-  /** Is told what changed, after the directory has taken it in. Must not wait for a request. */
+  /**
+   * Is notified of a change to a cluster, key, session or setting, after the directory has applied
+   * it. Must not wait for a request.
+   */
   @FunctionalInterface
   public interface Listener {
     /** The kind of a change of everything: the feed has a gap. */
     String ALL = "all";
 
     /**
-     * Something changed.
+     * Reports one change.
      *
-     * @param kind the feed's word for it
-     * @param clusterId whose, or empty
+     * @param kind the feed's name for the kind of change
+     * @param clusterId the affected cluster, or empty
      */
     void changed(String kind, String clusterId);
   }
 
-  /** Where the next page of a load begins. */
+  /**
+   * The pagination cursor of a full load of the directory: the last cluster slug and key hash that
+   * were loaded.
+   */
   private record Cursor(String afterSlug, String afterHash) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(ChangeFollower.class);
@@ -88,10 +95,10 @@ public final class ChangeFollower implements AutoCloseable {
   private boolean settingsKnown;
 
   /**
-   * Asks the feed for what the directory has missed. Waits for the service unless the directory
-   * knows some clusters.
+   * Reads the changes that the directory has missed. Waits for the service unless some clusters are
+   * cached.
    *
-   * @throws IllegalStateException when the service does not come
+   * @throws IllegalStateException when the service stays unavailable
    */
   public ChangeFollower(StateClient service, Directory directory) {
     this.service = service;
@@ -122,10 +129,11 @@ public final class ChangeFollower implements AutoCloseable {
   }
 
   /**
-   * Brings the directory up to date if the service is there, and follows the feed from then on.
+   * Brings the directory up to date if the service is available, and follows the feed from then on.
    *
    * @param afterPage runs whenever a page of the feed is applied
-   * @param clientsWait ends the load before the start; their names are then asked for
+   * @param clientsWait true ends the initial load early; the waiting clients' entries are then
+   *     looked up on demand
    */
   public void start(Listener told, Runnable afterPage, BooleanSupplier clientsWait) {
     listener = told;
@@ -136,17 +144,17 @@ public final class ChangeFollower implements AutoCloseable {
     thread.start();
   }
 
-  /** True while the feed answers. */
+  /** True while the feed responds. */
   public boolean isConnected() {
     return connected;
   }
 
-  /** True while the feed answers, and for so long afterwards. */
+  /** True while the feed responds, and for so long afterwards. */
   public boolean wasConnectedWithin(long ms) {
     return connected || TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lostAtNanos) < ms;
   }
 
-  /** The ages in the tenant state's database, as of the feed's last answer. */
+  /** The ages in the tenant state's database, as of the feed's last response. */
   public DatabaseAges ages() {
     return ages;
   }
@@ -203,7 +211,7 @@ public final class ChangeFollower implements AutoCloseable {
     }
   }
 
-  /** Short against the time to live, since entries age from the feed's last answer. */
+  /** Short compared with the time to live, since entries age from the feed's last response. */
   private long pollMs() {
     long pauseMs = loading == null ? POLL_MS_MAX : Math.min(POLL_MS_MAX, PAUSE_FACTOR * pageMs);
     return behind || !connected
@@ -279,7 +287,7 @@ public final class ChangeFollower implements AutoCloseable {
     try {
       var page = service.directoryPage(from.afterSlug(), from.afterHash());
       if (page.isEmpty()) {
-        // An older tenant state: each name is asked for when it is used.
+        // An older tenant state: each name is looked up when it is used.
         directory.recall();
         loading = null;
         return;

@@ -4,7 +4,10 @@ import dev.queencell.api.plan.PlanLimit;
 import java.util.Arrays;
 import tools.jackson.databind.JsonNode;
 
-/** A cluster's limits in force; {@link #UNLIMITED} where there is none. Immutable. */
+/**
+ * The effective values of a cluster's plan limits; {@link #UNLIMITED} for a limit that is not set.
+ * Immutable.
+ */
 public final class ClusterLimits {
   public static final long UNLIMITED = -1;
 

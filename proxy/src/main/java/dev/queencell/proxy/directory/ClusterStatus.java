@@ -1,12 +1,15 @@
 package dev.queencell.proxy.directory;
 
-/** What a cluster may do, merged from its own and its tenant's status. */
+/**
+ * Whether a cluster is active, may only consume, or is suspended; combines the cluster's own status
+ * with its tenant's.
+ */
 public enum ClusterStatus {
   ACTIVE,
   PUSH_BLOCKED,
   SUSPENDED;
 
-  /** A word that this build doesn't know is taken as suspended. */
+  /** An unknown status counts as suspended. */
   static ClusterStatus of(String wireName) {
     return switch (wireName) {
       case "active" -> ACTIVE;

@@ -14,14 +14,16 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A cluster as the edge applies it.
+ * The proxy's immutable copy of one tenant's cluster: its ids, status, plan limits and features,
+ * and the brokers that serve it.
  *
- * @param brokerTenantUuid what the broker knows the tenant by
+ * @param brokerTenantUuid the tenant's id at the broker
  * @param planCode empty for a code that no header can carry
- * @param isMonthUsedUp the monthly quota stops pushes
- * @param brokers of its cell
+ * @param isMonthUsedUp whether the monthly quota blocks pushes
+ * @param brokers the brokers of its cell
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
- * @param terms the tenant state's own text of all but the names; holds the cell's secret
+ * @param terms the tenant-state service's JSON of everything but the ids and the slug; holds the
+ *     cell's secret
  */
 public record ClusterView(
     String id,
@@ -92,7 +94,7 @@ public record ClusterView(
         terms);
   }
 
-  /** Gives the headers by which a broker knows the tenant and trusts the proxy. */
+  /** Writes the headers that identify the tenant and authenticate the proxy at a broker. */
   public void identify(boolean tenantHeader, BiConsumer<String, String> header) {
     if (tenantHeader) {
       header.accept(InternalHeader.TENANT.field, brokerTenantUuid);

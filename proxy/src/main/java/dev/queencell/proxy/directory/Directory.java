@@ -18,28 +18,34 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Clusters, keys and sessions by the names that requests carry. Clusters and keys are a {@link
- * Replica} that the {@link ChangeFollower} loads and keeps true, so they cost the tenant state
- * nothing while they don't change. Sessions are asked for at their first use, and {@link
- * Remembered} for a time.
+ * The proxy's cache of clusters, API keys and sessions, by the names that requests carry. Clusters
+ * and keys are a {@link Replica} that the {@link ChangeFollower} loads and keeps up to date, so
+ * they cost the tenant-state service nothing while they don't change. Sessions are looked up at
+ * their first use, and cached for a time in {@link Remembered}.
  *
- * <p>Thread-safe. A lookup that may ask the service can throw {@link StateAwayException}; any other
- * one throws {@link NotRememberedException} where it would have to ask.
+ * <p>Thread-safe. A lookup that may block on the service can throw {@link StateAwayException}; one
+ * that may not throws {@link NotRememberedException} on a cache miss.
  */
 public final class Directory {
   /**
-   * How long what the service said is used without the change feed.
+   * How long cached data of the tenant-state service may be used while its change feed is not
+   * followed.
    *
-   * @param ttlMs without asking again
-   * @param graceMs beyond that, while the service is away
-   * @param retryMs between two tries while it is away
+   * @param ttlMs the time to live, after which an entry is looked up again
+   * @param graceMs the further time for which a stale entry is used while the service is
+   *     unavailable
+   * @param retryMs the time between two attempts while it is unavailable
    */
   public record Times(long ttlMs, long graceMs, long retryMs) {}
 
-  /** A first contact: a name, and the kind of name that it is. */
+  /**
+   * A lookup of one name that is not cached: a cluster's slug or id, or a key's hash.
+   *
+   * @param kind selects which of these the name is
+   */
   private record Question(Function<Names, Set<String>> kind, String name) {}
 
-  /** The {@link #revision} while the change feed is not followed: nothing may be remembered. */
+  /** The {@link #revision} while the change feed is not followed: callers may cache nothing. */
   public static final long NO_REVISION = -1;
 
   private static final long CLUSTERS_MAX = ProxyHeapPlan.OWN.clustersMax();
@@ -54,13 +60,13 @@ public final class Directory {
   final Replica<ClusterView> byId;
   final Replica<KeyView> keys;
 
-  /** Up to where the feed is applied; null while that is not known. */
+  /** How far the feed is applied; null while that is not known. */
   volatile StateClient.Position position;
 
   /** Whether all clusters and keys have been loaded once. */
   volatile boolean isLoaded;
 
-  /** Hears of all changes; null for a directory that is not kept on disk. */
+  /** Is notified of all changes; null for a directory that is not kept on disk. */
   volatile Snapshot snapshot;
 
   /** The hashes of keys by their ids. Whether a key is live is decided in {@link #keys} alone. */
@@ -100,12 +106,15 @@ public final class Directory {
                 CompletableFuture.supplyAsync(
                     () -> orRecall(() -> service.keyHash(id)), Thread::startVirtualThread),
             (_, _) -> {});
-    // Apart: what a session asks, and how that fails, is up to whoever sent it.
+    // Its own circuit breaker: a client controls its session's lookup, and can make it fail.
     sessions =
         new Remembered<>(times, SESSIONS_MAX, clock, new StateOutage(clock, times.retryMs()));
   }
 
-  /** Clusters and keys that were looked up after this call hold while it gives the same number. */
+  /**
+   * Clusters and keys that were looked up after this call stay valid while it returns the same
+   * number.
+   */
   public long revision() {
     return freshness.revision();
   }
@@ -123,12 +132,14 @@ public final class Directory {
     return keys.get(hash, mayAsk);
   }
 
-  /** The hash of the key with an id. The key may have ended: {@link #keyByHash} says so. */
+  /**
+   * The hash of the key with an id. The key may have been revoked: {@link #keyByHash} shows that.
+   */
   public Optional<String> keyHashById(String id, boolean mayAsk) {
     return keyHashes.get(id, mayAsk);
   }
 
-  /** What a session may do, or why it may not. No answer outlives the session's own end. */
+  /** A session's permissions, or its refusal. No cached result outlives the session's expiry. */
   public SessionView session(SessionQuestion question, boolean mayAsk) {
     if (!mayAsk) {
       throw NotRememberedException.INSTANCE;
@@ -148,8 +159,8 @@ public final class Directory {
   }
 
   /**
-   * The newest view of a cluster that can be had without waiting. Where the tenant state must be
-   * asked, that happens in the background and the caller keeps its view for now.
+   * The newest view of a cluster that is available without waiting. On a cache miss the lookup runs
+   * in the background, and the caller keeps its view for now.
    */
   public ClusterView newest(ClusterView known) {
     try {
@@ -163,17 +174,17 @@ public final class Directory {
     }
   }
 
-  /** Every cluster that is held. */
+  /** Every cached cluster. */
   public Stream<ClusterView> allClusters() {
     return byId.values();
   }
 
-  /** How many clusters are held. */
+  /** The number of cached clusters. */
   public long clusters() {
     return Math.max(bySlug.size(), byId.size());
   }
 
-  /** A full directory forgets clusters that are in use, and asks the tenant state for them. */
+  /** A full directory evicts clusters that are in use, and has to look them up again. */
   public BudgetUse clusterUse() {
     return new BudgetUse(clusters(), CLUSTERS_MAX);
   }
@@ -182,12 +193,12 @@ public final class Directory {
     return new BudgetUse(keys(), KEYS_MAX);
   }
 
-  /** How many keys are held. */
+  /** The number of cached keys. */
   public long keys() {
     return keys.size();
   }
 
-  /** Takes in clusters and keys that were read at the time of a stamp. */
+  /** Stores clusters and keys that were read at the time of a stamp. */
   void take(Listing listing, Freshness.Stamp stamp) {
     for (var listed : listing.byId().values()) {
       var cluster = shared(listed);
@@ -201,10 +212,10 @@ public final class Directory {
   }
 
   /**
-   * Reads some changed clusters and keys anew. A changed key has mostly been revoked, so it stops
-   * working before the tenant state is asked; a cluster works on until the answer is there.
+   * Rereads some changed clusters and keys. A changed key has usually been revoked, so it is
+   * evicted before the lookup; a cluster stays in use until the response arrives.
    *
-   * @throws StateAwayException after the names are forgotten
+   * @throws StateAwayException after the entries are evicted
    */
   void renew(Names changed) {
     changed.keyHashes().forEach(keys::forget);
@@ -227,14 +238,14 @@ public final class Directory {
     }
   }
 
-  /** Has the snapshot stand in for what is not loaded yet. Takes seconds in a large cell. */
+  /** Fills in from the snapshot what is not loaded yet. Takes seconds in a large cell. */
   public void recall() {
     if (snapshot != null) {
       snapshot.recall();
     }
   }
 
-  /** Takes in what an earlier process knew, but for the names that have changed since. */
+  /** Restores the entries of an earlier process, except those that have changed since. */
   synchronized void restore(Listing kept, Freshness.Stamp stamp, Names changed) {
     if (!isLoaded) {
       kept.bySlug().forEach((slug, one) -> bySlug.restore(slug, one, stamp, changed.slugs()));
@@ -255,21 +266,24 @@ public final class Directory {
     }
   }
 
-  /** Doubts everything until {@link #renewed}: the feed has a gap, or something touched all. */
+  /**
+   * Marks everything as stale until {@link #renewed}: the feed has a gap, or a change affects all
+   * entries.
+   */
   void doubtAll() {
     outage.ended();
     freshness.gap();
     sessions.doubtAll();
   }
 
-  /** All clusters and keys have been loaded since the last doubt. */
+  /** All clusters and keys have been reloaded since the last {@link #doubtAll}. */
   synchronized void renewed() {
     isLoaded = true;
     List.of(bySlug, byId, keys, keyHashes).forEach(Replica::forgetOutdated);
     freshness.renewed();
   }
 
-  /** From now on the listener hears when a held cluster or key changes or goes. */
+  /** Sets the listener that is notified when a cached cluster or key changes or is removed. */
   void listen(ChangeFollower.Listener changes) {
     listener = changes;
   }
@@ -332,7 +346,7 @@ public final class Directory {
         .forEach(name -> replica.put(name, null, stamp));
   }
 
-  /** Whether questions fail at present. They also do while the feed answers without a database. */
+  /** Whether lookups fail at present. They also do while the feed responds without a database. */
   public boolean isStateFailing() {
     return outage.isRecent();
   }

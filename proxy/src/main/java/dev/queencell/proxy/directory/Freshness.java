@@ -5,15 +5,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Whether what the directory holds is still true. While the change feed is followed, an entry is
- * fresh however old it is. When the feed is lost, entries age from its last answer: they stay fresh
- * for the time to live, and usable for the grace beyond it. A gap in the feed begins a new
- * generation, and entries of older generations are usable but not fresh.
+ * Decides whether the proxy's cached clusters and API keys are still valid. While the tenant-state
+ * service's change feed is followed, an entry is fresh however old it is. When the feed is lost,
+ * entries age from its last response: they stay fresh for the time to live, and then usable, though
+ * stale, for a grace period. A gap in the feed begins a new generation, and entries of older
+ * generations are usable but stale.
  *
- * <p>Thread-safe. Any thread may {@link #revise}; all other changes are the feed's.
+ * <p>Thread-safe. Any thread may {@link #revise}; only the feed's thread makes the other changes.
  */
 final class Freshness {
-  /** When an entry was read from the tenant state, and in which generation. */
+  /**
+   * The time at which a cache entry was read from the tenant-state service, and the cache's
+   * generation at that time. Each gap in the change feed begins a new generation.
+   */
   record Stamp(long generation, long readAtNs) {}
 
   /** Longer ago than any grace. */
@@ -41,7 +45,7 @@ final class Freshness {
     this.beforeGapNs = confirmedNs;
   }
 
-  /** The stamp of something that was read so long ago; take it before asking. */
+  /** The stamp of something that was read so long ago; take it before the lookup. */
   Stamp stamp(long ageMs) {
     return new Stamp(generation, clock.read() - TimeUnit.MILLISECONDS.toNanos(ageMs));
   }
@@ -63,7 +67,9 @@ final class Freshness {
     return stamp.generation() == generation;
   }
 
-  /** Ends what readers remember: an entry has just changed, or was read though it is doubted. */
+  /**
+   * Invalidates the copies that readers have cached: an entry has changed, or was read while stale.
+   */
   void revise() {
     revision.incrementAndGet();
   }
@@ -72,7 +78,7 @@ final class Freshness {
     return following ? revision.get() : Directory.NO_REVISION;
   }
 
-  /** The feed has answered, and all its changes are applied. */
+  /** The feed has responded, and all its changes are applied. */
   void confirmed() {
     confirmedNs = clock.read();
     following = true;

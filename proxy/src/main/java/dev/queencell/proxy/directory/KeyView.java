@@ -11,10 +11,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A live API key: what it is bound to and good for. The key itself is nowhere in it.
+ * The proxy's copy of a valid API key's attributes: its cluster and its scopes. Does not contain
+ * the key itself.
  *
- * @param encodedName the key's name, URL-encoded as brokers are told it; empty when unknown
- * @param sqsSecret the secret of the key's SQS pair; null when the tenant state has no pairs
+ * @param encodedName the key's name, URL-encoded for the header to the broker; empty when unknown
+ * @param sqsSecret the secret of the key's SQS credentials; null when those are disabled
  */
 public record KeyView(
     String id, String clusterId, Set<Scope> scopes, String encodedName, String sqsSecret) {
@@ -30,7 +31,7 @@ public record KeyView(
         view.path("sqs_secret").stringValue(null));
   }
 
-  /** The same view as the tenant state words it. */
+  /** This key in the tenant state's JSON format. */
   ObjectNode json() {
     var view = Json.object().put("id", id).put("cluster_id", clusterId);
     view.put("name", URLDecoder.decode(encodedName, StandardCharsets.UTF_8));

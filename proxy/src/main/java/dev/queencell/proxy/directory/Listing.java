@@ -9,8 +9,9 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * Clusters and keys in the order in which the tenant state lists them. In JSON, clusters that
- * differ only in their names share one entry of {@code terms}.
+ * A batch of clusters and API keys, in the order in which the tenant-state service lists them, and
+ * its JSON format. In JSON, clusters that differ only in their names share one entry of {@code
+ * terms}.
  *
  * <p>Not thread-safe.
  */

@@ -3,7 +3,10 @@ package dev.queencell.proxy.directory;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Clusters by slug and by id, and keys by hash: what is asked for, or has changed. Thread-safe. */
+/**
+ * Sets of identifiers of directory entries that are to be looked up or have changed: cluster slugs,
+ * cluster ids and API key hashes. Thread-safe.
+ */
 record Names(Set<String> slugs, Set<String> ids, Set<String> keyHashes) {
   Names() {
     this(

@@ -2,11 +2,14 @@ package dev.queencell.proxy.directory;
 
 import java.io.Serial;
 
-/** The tenant state would have to be asked, by one who can't wait for it. */
+/**
+ * Signals a cache miss in the tenant directory to a caller that may not block for a lookup at the
+ * tenant-state service.
+ */
 public final class NotRememberedException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
-  /** One for all: it has neither a stack nor anything to say. */
+  /** One shared instance: it has no stack trace and no details. */
   @SuppressWarnings("StaticAssignmentOfThrowable")
   static final NotRememberedException INSTANCE = new NotRememberedException();
 

@@ -4,7 +4,7 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * How much of one quota a cluster has used, as the tenant state has counted.
+ * The fraction of one quota that a cluster has used, as counted by the tenant-state service.
  *
  * @param tenant the cluster's id at the broker
  * @param ratio 1 at the limit

@@ -14,21 +14,21 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Answers of the tenant-state service about sessions, kept for a while. An answer, also "there is
- * none", is good for its time to live. After that it is asked for again, by one caller while the
- * others wait for that one. When the service is away the old answer stands in for a grace time, and
- * the service is left alone as {@link StateOutage} says.
+ * A loading cache for the tenant-state service's results about sessions. A result, also a negative
+ * one, is valid for its time to live. After that one caller reloads it, and the others wait for
+ * that caller. While the service is unavailable the stale result is used for a grace period, and
+ * {@link StateOutage} limits the retries.
  *
- * <p>{@link #forget} drops an answer at once, whether yes or no, and outruns a question that is
- * under way: its answer reaches only those who asked before, and is not kept. {@link #doubtAll} has
- * everything asked again while keeping it for the grace.
+ * <p>{@link #forget} evicts a result at once, and supersedes a lookup in flight: that lookup's
+ * result reaches only the callers that already wait, and is not cached. {@link #doubtAll} marks all
+ * results as stale, but keeps them for the grace period.
  *
  * <p>Thread-safe.
  */
 final class Remembered<V> {
   private record Entry<V>(Optional<V> value, long loadedAtNs) {}
 
-  /** "There is none" is kept only briefly: the cluster or key may have been made since. */
+  /** A negative result is cached only briefly: the cluster or key may have been created since. */
   private static final long ABSENT_TTL_MS = 10_000;
 
   private final Directory.Times times;
@@ -38,7 +38,7 @@ final class Remembered<V> {
   private final ConcurrentMap<String, CompletableFuture<Optional<V>>> running =
       new ConcurrentHashMap<>();
 
-  /** Entries from before are doubted. */
+  /** Entries from before this time are stale. */
   private volatile long trustedSinceNs;
 
   Remembered(Directory.Times times, long entriesMax, Ticker clock, StateOutage outage) {
@@ -56,10 +56,10 @@ final class Remembered<V> {
   }
 
   /**
-   * The value of a key, or nothing if the service says so.
+   * The value of a key, or empty if the service has none.
    *
-   * @param source asks the service
-   * @throws StateAwayException when the service is away and nothing usable is remembered
+   * @param source looks the key up at the service
+   * @throws StateAwayException when the service is unavailable and nothing usable is cached
    */
   Optional<V> get(String key, Function<String, Optional<V>> source) {
     var entry = entries.getIfPresent(key);
@@ -69,19 +69,22 @@ final class Remembered<V> {
     return ask(key, source);
   }
 
-  /** Drops what is remembered of a key; true if something was. */
+  /** Evicts a key; true if it was cached. */
   boolean forget(String key) {
     running.remove(key);
     return entries.asMap().remove(key) != null;
   }
 
-  /** Drops the values that meet a condition, and outruns all questions: any may bring one. */
+  /**
+   * Evicts the values that meet a condition, and supersedes all lookups in flight: any may return
+   * one.
+   */
   void forgetWhere(Predicate<V> condition) {
     running.keySet().forEach(this::forget);
     entries.asMap().values().removeIf(entry -> entry.value.filter(condition).isPresent());
   }
 
-  /** Has everything asked again before its next use. */
+  /** Marks all entries as stale, so that each is reloaded before its next use. */
   void doubtAll() {
     trustedSinceNs = clock.read();
   }
@@ -103,7 +106,7 @@ final class Remembered<V> {
     return TimeUnit.NANOSECONDS.toMillis(clock.read() - entry.loadedAtNs);
   }
 
-  @SuppressWarnings("ReferenceEquality") // A question is known by its identity.
+  @SuppressWarnings("ReferenceEquality") // Lookups are compared by identity.
   private Optional<V> ask(String key, Function<String, Optional<V>> source) {
     var mine = new CompletableFuture<Optional<V>>();
     var others = running.putIfAbsent(key, mine);
@@ -133,12 +136,12 @@ final class Remembered<V> {
       var value = source.apply(key);
       outage.ended();
       var loaded = new Entry<>(value, askedAtNs);
-      // One step, so that nobody sees the answer of a question that was outrun.
+      // Atomic, so that no reader sees the result of a superseded lookup.
       entries.asMap().compute(key, (_, old) -> isCurrent.getAsBoolean() ? loaded : old);
       return value;
     } catch (StateAwayException e) {
       outage.began();
-      // The old answer stands in, unless it was forgotten meanwhile.
+      // Falls back to the stale result, unless it was evicted meanwhile.
       var old = entries.getIfPresent(key);
       if (old == null || !isInGrace(ageMs(old))) {
         throw e;

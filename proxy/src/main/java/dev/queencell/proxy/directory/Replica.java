@@ -16,14 +16,14 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The proxy's copy of one table of the tenant state, by name. The feed's thread fills it and keeps
- * it true. A reader never waits for a name that is held: where {@link Freshness} doubts the value,
- * the reader gets it all the same and the tenant state is asked in the background. Only a name that
- * is not held makes its reader wait. Names that don't exist are kept apart, so that a flood of
- * wrong keys displaces no live one.
+ * The proxy's in-memory copy of one table of the tenant-state service, such as clusters by slug.
+ * The change feed's thread fills it and keeps it up to date. A reader never waits for a cached
+ * name: if {@link Freshness} finds the value stale, the reader still gets it, and it is reloaded in
+ * the background. Only a cache miss blocks. Names that don't exist are cached separately, so that a
+ * flood of wrong keys evicts no valid one.
  *
- * <p>{@link #put} and {@link #forget} outrun a question that is under way: its answer reaches only
- * those who asked before, and is not kept.
+ * <p>{@link #put} and {@link #forget} supersede a lookup in flight: its result reaches only the
+ * callers that already wait, and is not cached.
  *
  * <p>Thread-safe. Reading a fresh value takes no lock.
  */
@@ -32,7 +32,7 @@ final class Replica<V> {
 
   private static final int ABSENT_MAX = 10_000;
 
-  /** A question may first wait for the calls before it. */
+  /** A lookup may first wait for the calls before it. */
   private static final long RESPONSE_WAIT_MS = StateClient.PATIENT_MS + 2_000;
 
   private final Freshness freshness;
@@ -45,10 +45,10 @@ final class Replica<V> {
   private final Map<String, CompletableFuture<Optional<V>>> running = new HashMap<>();
 
   /**
-   * @param source asks the tenant state for a name, without blocking
-   * @param listener hears the name and the former value of each change, under the replica's lock,
-   *     and must not wait; the value is null when the name was not held, or is only dropped for
-   *     lack of room
+   * @param source looks a name up at the tenant state, without blocking
+   * @param listener receives the name and the former value of each change, under the replica's
+   *     lock, and must not wait; the value is null when the name was not cached, or is only evicted
+   *     for capacity
    */
   Replica(
       long entriesMax,
@@ -73,10 +73,10 @@ final class Replica<V> {
   }
 
   /**
-   * The value of a name, or nothing if there is none.
+   * The value of a name, or empty if there is none.
    *
    * @throws NotRememberedException when the caller would have to wait and may not
-   * @throws StateAwayException when the tenant state does not answer and nothing can stand in
+   * @throws StateAwayException when the tenant state does not respond and nothing usable is cached
    */
   Optional<V> get(String name, boolean mayAsk) {
     var entry = entries.getIfPresent(name);
@@ -101,7 +101,7 @@ final class Replica<V> {
     try {
       return await(ask(name));
     } catch (StateAwayException e) {
-      // The failure may have had the snapshot read.
+      // The failure may have caused the snapshot to be read.
       entry = entries.getIfPresent(name);
       if (entry != null && freshness.isUsable(entry.stamp())) {
         return Optional.of(entry.value());
@@ -113,7 +113,7 @@ final class Replica<V> {
     }
   }
 
-  /** Takes in what the tenant state said of a name; a null value says that there is none. */
+  /** Stores the tenant state's value of a name; null records that the name does not exist. */
   synchronized void put(String name, V value, Freshness.Stamp stamp) {
     running.remove(name);
     Entry<V> before;
@@ -130,14 +130,14 @@ final class Replica<V> {
     }
   }
 
-  /** Takes in the value that an earlier process knew, unless this one knows better. */
+  /** Stores a value from an earlier process, unless this one has newer information. */
   synchronized void restore(String name, V value, Freshness.Stamp stamp, Set<String> changed) {
     if (!changed.contains(name) && absent.getIfPresent(name) == null) {
       entries.asMap().putIfAbsent(name, new Entry<>(value, stamp));
     }
   }
 
-  /** Drops what is held of a name, so that its next reader asks. */
+  /** Evicts a name, so that its next reader looks it up. */
   synchronized void forget(String name) {
     running.remove(name);
     absent.invalidate(name);
@@ -145,7 +145,7 @@ final class Replica<V> {
     if (before != null) {
       listener.accept(name, before.value());
     } else {
-      // A connection may remember an entry that was evicted.
+      // A connection may still cache an entry that was evicted.
       freshness.revise();
     }
   }
@@ -162,13 +162,13 @@ final class Replica<V> {
             });
   }
 
-  /** The value that is held of a name, fresh or not; null for none. */
+  /** The cached value of a name, fresh or not; null for none. */
   V held(String name) {
     var entry = entries.policy().getIfPresentQuietly(name);
     return entry == null ? null : entry.value();
   }
 
-  /** The names that are held; a live view. */
+  /** The cached names; a live view. */
   Set<String> names() {
     return entries.asMap().keySet();
   }
@@ -181,7 +181,7 @@ final class Replica<V> {
     return entries.estimatedSize();
   }
 
-  /** Asks for a name, or joins the question that is under way. */
+  /** Starts a lookup of a name, or joins the one in flight. */
   synchronized CompletableFuture<Optional<V>> ask(String name) {
     var others = running.get(name);
     if (others != null) {

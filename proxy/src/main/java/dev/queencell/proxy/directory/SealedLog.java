@@ -21,10 +21,11 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * A file of records that are sealed (AES-GCM) under the edge token. The file begins with a mark. A
- * record is four bytes of length, a nonce and the sealed text; its seal also covers the nonce of
- * the record before, so that no record can be moved or left out. A file without the mark is of the
- * first format: one nonce and one sealed text.
+ * An append-only file of records that are encrypted and authenticated (AES-GCM) with a key derived
+ * from the proxy's token for the tenant-state service. The file begins with a format marker. A
+ * record is four bytes of length, a nonce and the ciphertext; its tag also covers the nonce of the
+ * previous record, so that no record can be moved or left out. A file without the marker has the
+ * older format: one nonce and one ciphertext.
  *
  * <p>Not thread-safe.
  */

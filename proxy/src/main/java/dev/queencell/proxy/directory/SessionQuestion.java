@@ -5,10 +5,11 @@ import dev.queencell.platform.token.Sha256;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A session and where it wants to act.
+ * A request to the tenant-state service to verify a session token, with the cluster on which the
+ * session is to act.
  *
- * @param clusterId what the host names, or null
- * @param actCluster what the header names, or null
+ * @param clusterId the cluster of the host name, or null
+ * @param actCluster the cluster named in a request header, or null
  * @param shared whether the host serves every cluster
  */
 public record SessionQuestion(String token, String clusterId, String actCluster, boolean shared) {
@@ -17,7 +18,7 @@ public record SessionQuestion(String token, String clusterId, String actCluster,
     return "SessionQuestion[" + clusterId + "]";
   }
 
-  /** The cache key of the answer: the token itself is kept nowhere. */
+  /** The cache key of the result: the token itself is kept nowhere. */
   String hash() {
     return Sha256.hex(body().toString());
   }

@@ -10,11 +10,11 @@ import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What a person's session may do, or why it may not.
+ * The result of verifying a user's session: its permissions on a cluster, or the refusal.
  *
- * @param encodedName the person's email, URL-encoded as brokers are told it
- * @param scopes of the person's role on {@code cluster}
- * @param refusal null when there is none
+ * @param encodedName the user's email, URL-encoded for the header to the broker
+ * @param scopes the scopes of the user's role on {@code cluster}
+ * @param refusal null for a valid session
  */
 public record SessionView(
     String jti,

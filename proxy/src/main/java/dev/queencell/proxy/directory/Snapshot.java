@@ -22,16 +22,17 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The directory on disk: while the tenant state is away, a restarted proxy knows its tenants, and
- * those that are stopped stay stopped. The file holds hashes of keys and never keys. Since it also
- * holds the cells' credentials and the secrets of SQS pairs, it is a {@link SealedLog}.
+ * Persists the proxy's cache of clusters and API keys, so that a proxy that restarts while the
+ * tenant-state service is unavailable still serves its tenants, and still refuses the suspended
+ * ones. The file holds hashes of keys, never keys. Since it also holds the cells' credentials and
+ * SQS secrets, it is an encrypted {@link SealedLog}.
  *
- * <p>A start reads only the feed's position, and the changes from there on keep the file true. The
- * rest is read only if the tenant state fails before the directory is loaded.
+ * <p>A start reads only the position in the change feed, and the changes from there on keep the
+ * file up to date. The entries are read only if the service fails before the cache is loaded.
  *
- * <p>A write appends the clusters and keys that have changed, and then a record that says how far
- * the feed was applied, and when all entries were last known to be true. The file is written anew
- * when it has doubled, or when a process could not resume from it. Requests never wait for it.
+ * <p>A write appends the changed clusters and keys, and then a record of the feed's position and of
+ * when all entries were last known to be valid. The file is rewritten when it has doubled, or when
+ * a process could not resume from it. Requests never wait for it.
  *
  * <p>Thread-safe.
  */
@@ -88,7 +89,7 @@ public final class Snapshot implements AutoCloseable {
     this.thread = Thread.ofPlatform().daemon().name("snapshot").start(this::run);
   }
 
-  /** The feed has answered: its position and the time are to be written. */
+  /** The feed has responded: schedules a write of its position and the time. */
   public synchronized void touch() {
     due = true;
     notifyAll();
@@ -103,7 +104,7 @@ public final class Snapshot implements AutoCloseable {
     Interrupts.await(() -> thread.join(Duration.ofSeconds(2)));
   }
 
-  /** The feed has named these, whether the directory holds them or not. */
+  /** Records the names that the feed reports as changed, whether they are cached or not. */
   synchronized void note(Names names) {
     changed.slugs().addAll(names.slugs());
     changed.ids().addAll(names.ids());

@@ -2,7 +2,7 @@ package dev.queencell.proxy.directory;
 
 import java.io.Serial;
 
-/** The tenant-state service gave no answer, and nothing remembered can stand in for one. */
+/** Thrown when the tenant-state service is unavailable and no cached data can be used instead. */
 public final class StateAwayException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 

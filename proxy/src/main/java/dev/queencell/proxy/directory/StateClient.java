@@ -24,12 +24,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Calls to the tenant-state service, under the edge token.
+ * The proxy's HTTP client for the tenant-state service, which it authenticates to with the edge
+ * token.
  *
- * <p>Thread-safe. Whatever keeps an answer from coming is a {@link StateAwayException}.
+ * <p>Thread-safe. Every failure to get a response is a {@link StateAwayException}.
  */
 public final class StateClient {
-  /** How the service answered, whatever that was. */
+  /** An HTTP response of the tenant-state service, of any status. */
   public record Response(int status, List<Header> headers, byte[] body) {
     public StateAwayException unexpected() {
       return new StateAwayException(
@@ -51,7 +52,10 @@ public final class StateClient {
     }
   }
 
-  /** A place in the change feed. */
+  /**
+   * A position in the tenant-state service's change feed: the feed's epoch, and a sequence number
+   * within it.
+   */
   record Position(String epoch, long next) {
     static Position of(JsonNode json) {
       return new Position(json.get("epoch").stringValue(), json.get("next").longValue());
@@ -59,11 +63,13 @@ public final class StateClient {
   }
 
   /**
-   * Where the change feed stands and what it said since.
+   * One response of the tenant-state service's change feed: the changes since the requested
+   * position, the new position, and some figures for the proxy's metrics.
    *
-   * @param complete whether the service announces every change now; an older service never does
-   * @param ages of the tenant state's database
-   * @param mail the tenant state's counts of sent and failed mails
+   * @param complete whether the service publishes every change at present; an older service never
+   *     does
+   * @param ages the ages of snapshots and slots in the service's database
+   * @param mail the service's counts of sent and failed mails
    */
   record Feed(
       Position position,
@@ -74,7 +80,7 @@ public final class StateClient {
       JsonNode mail,
       long purgeAgeSeconds) {}
 
-  /** The time for an answer while the change feed answers: the service is then slow, not away. */
+  /** The timeout while the change feed responds: the service is then slow, not unavailable. */
   static final long PATIENT_MS = 8_000;
 
   private static final int FULLEST_QUOTAS = 200;
@@ -199,23 +205,23 @@ public final class StateClient {
         .flatMap(key -> key.path("hash").stringValueOpt());
   }
 
-  /** What a session may do. */
+  /** Verifies a session, and returns its permissions. */
   SessionView session(SessionQuestion question) {
     var response = send("POST", "/api/edge/sessions/verify", question.body());
     return switch (response.status()) {
       case 200 -> SessionView.of(response.json());
       case 401, 403 -> SessionView.refused(response.status(), response.json());
-      // A tenant state that keeps no sessions knows none.
+      // A tenant state that keeps no sessions accepts none.
       case 404 -> SessionView.refused(401, response.json().put("code", "unauthorized"));
       default -> throw response.unexpected();
     };
   }
 
   /**
-   * What changed after a position; waits for something to change.
+   * Long-polls for the changes after a position.
    *
-   * @param follower says that this proxy has applied the feed up to the position; or null
-   * @param after null asks where the feed stands
+   * @param follower confirms that this proxy has applied the feed up to the position; or null
+   * @param after null to get only the current position
    */
   Feed feed(UUID follower, Position after, long waitMs) {
     var path = "/api/edge/changes";
@@ -252,7 +258,7 @@ public final class StateClient {
     return feedResponds.get() ? 0 : System.nanoTime() - feedLostNanos.get();
   }
 
-  /** Says that a follower stops, so that no change waits for it. */
+  /** Unregisters a follower that stops, so that no change waits for it. */
   void leaveFeed(UUID follower) {
     try {
       carry("DELETE", "/api/edge/followers/" + follower, List.of(), new byte[0], LEAVE_TIMEOUT_MS);
@@ -261,17 +267,17 @@ public final class StateClient {
     }
   }
 
-  /** Sends a document; the answer may be any. */
+  /** Sends a document, and returns the response, of any status. */
   public Response send(String method, String path, ObjectNode body) {
     return carry(method, path, JSON, Json.bytes(body), timeoutMs());
   }
 
-  /** Sends a document that the service must take: any answer but 200 counts as away. */
+  /** Sends a document that the service must accept: any status but 200 counts as unavailable. */
   public void require(String method, String path, ObjectNode body) {
     require(method, path, body, timeoutMs());
   }
 
-  /** The same for a caller that needs the answer and can't wait long. */
+  /** The same for a caller that needs the response and can't wait long. */
   public Response require(String method, String path, ObjectNode body, long timeoutMs) {
     var response = carry(method, path, JSON, Json.bytes(body), timeoutMs);
     if (response.status() != 200) {
@@ -280,7 +286,7 @@ public final class StateClient {
     return response;
   }
 
-  /** Sends any request, also somebody else's. */
+  /** Sends any request, including one that is forwarded for a client. */
   public Response carry(
       String method, String pathAndQuery, List<Header> headers, byte[] body, long timeoutMs) {
     var request = new HttpUriRequestBase(method, uri(pathAndQuery));
@@ -304,7 +310,7 @@ public final class StateClient {
     return requests.get();
   }
 
-  /** Those of them that were not answered. */
+  /** The number of requests that got no response. */
   public long requestsFailed() {
     return requestsFailed.get();
   }

@@ -5,15 +5,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Whether the tenant-state service is away, as one caller found for all. While it is, one question
- * a pause looks whether it is back, and everybody else works from memory at once: a service that
- * hangs would otherwise hold up a request of every tenant, and one that comes back be met by
- * everybody who tried again.
+ * A circuit breaker for lookups at the tenant-state service. After a lookup has failed, only one
+ * caller per retry interval probes the service, and all others use cached data at once. Otherwise a
+ * service that hangs would delay a request of every tenant, and one that comes back would get all
+ * retries together.
  *
  * <p>Thread-safe.
  */
 final class StateOutage {
-  /** Without a further question for so long, nobody knows whether the service is still away. */
+  /**
+   * Without a further lookup for so long, it is unknown whether the service is still unavailable.
+   */
   private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(30);
 
   private final Ticker clock;
@@ -22,14 +24,17 @@ final class StateOutage {
   private volatile boolean away;
 
   /**
-   * @param pauseMs between two tries while it is away
+   * @param pauseMs the time between two probes while the service is unavailable
    */
   StateOutage(Ticker clock, long pauseMs) {
     this.clock = clock;
     this.pauseNs = TimeUnit.MILLISECONDS.toNanos(pauseMs);
   }
 
-  /** True for those who are to work from memory; false for the one whose turn it is to ask. */
+  /**
+   * True when the caller is to use cached data. In an outage, one caller per interval gets false
+   * and probes.
+   */
   boolean leaveAlone() {
     if (!away) {
       return false;
@@ -39,23 +44,25 @@ final class StateOutage {
     return nowNs - turnNs < 0 || !nextTryNs.compareAndSet(turnNs, nowNs + pauseNs);
   }
 
-  /** True while it is nobody's turn to ask; whoever only looks takes no turn. */
+  /**
+   * True while no probe is due in an outage; unlike {@link #leaveAlone}, never claims the probe.
+   */
   boolean isLeftAlone() {
     return away && clock.read() - nextTryNs.get() < 0;
   }
 
-  /** Whether the last question was not answered, and was asked recently. */
+  /** Whether the last lookup has failed, and was recent. */
   boolean isRecent() {
     return away && clock.read() - nextTryNs.get() < RECENT_NS;
   }
 
-  /** A question was not answered. */
+  /** Records a failed lookup. */
   void began() {
     nextTryNs.set(clock.read() + pauseNs);
     away = true;
   }
 
-  /** A question was answered. */
+  /** Records a successful lookup. */
   void ended() {
     away = false;
   }

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which keys were in use, told to the tenant-state service twice a minute. The end of the process
- * takes at most one interval's news with it, which nobody bills by.
+ * Collects the ids of the API keys that were used, and reports them to the tenant-state service
+ * twice a minute. When the process ends, at most one interval's ids are lost; no bill depends on
+ * them.
  *
  * <p>Thread-safe.
  */

@@ -7,10 +7,10 @@ import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.Denial;
 
 /**
- * The limits of a request that {@linkplain Route#acksAndPops acknowledges and pops}. The request is
- * a pop for as long as its cluster's limits allow a pop. Where they would refuse or delay one, the
- * request goes on at once as a batch of acknowledgements, and its query tells the broker to pop
- * nothing.
+ * Applies plan limits to a combined request that {@linkplain Route#acksAndPops acknowledges and
+ * pops}. The request counts as a pop while the cluster's limits allow one. If they would refuse or
+ * delay the pop, only the pop is dropped: the acknowledgements are forwarded at once, with a query
+ * parameter that makes the broker pop nothing.
  */
 final class AckAndPop {
   private static final Route ACKS_ALONE = RouteTable.row("POST", "/api/v1/ack/batch");
@@ -50,7 +50,10 @@ final class AckAndPop {
     exchange.limits.end();
   }
 
-  /** Stands in for the empty answer of a pop, which would pass for the broker's confirmation. */
+  /**
+   * The error that replaces an empty pop response, which a client would take as confirmation of its
+   * acknowledgements.
+   */
   static HttpProblem unconfirmed() {
     return Refusals.retryable(
         503, "the acknowledgements are not confirmed; send them again", "in_doubt", 1);

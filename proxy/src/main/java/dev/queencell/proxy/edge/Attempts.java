@@ -17,28 +17,29 @@ import dev.queencell.proxy.upstream.OutageQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How often and how long one request is sent to its broker: until it is answered, as long as its
- * time lasts and another try can do no harm. What was not done is always sent again; what may have
- * been done, only if doing it twice is the same as doing it once.
+ * The retry state and policy of one request to a broker; also builds the call for each attempt. A
+ * request is retried until it gets a response or reaches its deadline. An attempt that was not
+ * executed is always retried. An attempt that may have been executed is retried only if the request
+ * is idempotent.
  *
- * <p>Confined to whoever serves the request.
+ * <p>Not thread-safe; used by the thread that serves the request.
  */
 final class Attempts {
 
-  /** A waiting pop is answered a little before its client's own time is over. */
+  /** A long poll gets its response a little before the client's own timeout. */
   private static final long EARLY_MS_MAX = 500;
 
   private static final int EARLY_SHARE = 10;
 
-  /** A pop that has waited for its turn keeps this much time, in which a backlog can be read. */
+  /** A pop that was queued in the proxy keeps this much of its timeout, to read a backlog. */
   private static final long DELAYED_POP_MS_MIN = 1_000;
 
   /**
-   * A request during which the broker broke off so often may be what crashes it: no more retries.
+   * After this many lost connections the request is not retried: it may be what crashes the broker.
    */
   private static final int BREAKS_MAX = 2;
 
-  /** A broker searches twice this time for the earlier tries of a named push. */
+  /** A broker searches twice this period for earlier attempts of a named push. */
   private static final long NAME_MS_MAX = 30_000;
 
   private final Edge edge;
@@ -47,7 +48,7 @@ final class Attempts {
   private final PopQuery query;
   private final String leaseId;
 
-  /** The name by which a broker recognises every try of a push, send or transaction; else null. */
+  /** The id by which a broker recognises all attempts of a push, send or transaction; else null. */
   private final String pushName;
 
   private final Upload upload;
@@ -62,7 +63,7 @@ final class Attempts {
   private boolean tryHasBroken;
 
   /**
-   * @param body null when the client still sends it
+   * @param body null when the body is streamed from the client
    */
   Attempts(ProxyExchange exchange, byte[] body) {
     this.edge = exchange.edge;
@@ -71,7 +72,7 @@ final class Attempts {
     this.cluster = exchange.cluster();
     this.query = exchange.waiting;
     this.leaseId = exchange.route.is(Operation.POP) ? LeaseIds.next() : null;
-    // A client's own again=true refers to a try that had another name.
+    // A client's own again=true refers to an attempt that had another name.
     boolean isNamed =
         isByName()
             || (exchange.route.repeat() == Repeat.WITH_IDS
@@ -88,7 +89,7 @@ final class Attempts {
     return exchange.route.repeat() == Repeat.BY_NAME;
   }
 
-  /** Whether the body passes from the client to the broker in pieces. */
+  /** Whether the body is streamed from the client to the broker. */
   boolean uploads() {
     return upload != null;
   }
@@ -100,7 +101,9 @@ final class Attempts {
         && exchange.route.acksAndPops();
   }
 
-  /** Drops such a body. Only {@link #returnLease} may follow, which needs the pop alone. */
+  /**
+   * Drops the body of such a long poll. Only {@link #returnLease} may follow, which needs no body.
+   */
   void releaseBody() {
     body = ProxyExchange.NO_BODY;
     isBodyReleased = true;
@@ -116,9 +119,9 @@ final class Attempts {
   }
 
   /**
-   * Whether the request is dropped when its client leaves while its broker is away: what is sent
-   * anew then must not come twice. An acknowledgement does no harm, and spares others the wait for
-   * a lease.
+   * Whether the request is dropped if its client disconnects while the broker is unavailable, so
+   * that the client's own retry causes no duplicate. An acknowledgement is kept: it is harmless,
+   * and saves other consumers the wait for the lease's expiry.
    */
   boolean endsWithClient() {
     return !uploads() && !exchange.route.is(Operation.ACK);
@@ -128,14 +131,17 @@ final class Attempts {
     return cluster.brokers();
   }
 
-  /** Sends the next try to the cluster's present cell: the cluster may have moved during a wait. */
+  /**
+   * Sends the next attempt to the cluster's current cell: the cluster may have moved during a wait.
+   */
   void followCluster() {
     cluster = edge.directory.newest(cluster);
   }
 
   /**
-   * The query of the next try, or null. A pop's timeout is shortened by its wait for the broker. A
-   * push, or a pop with acknowledgements, says that it may have been carried out.
+   * The query of the next attempt, or null. A pop's timeout is shortened by its wait for the
+   * broker. A push, or a pop with acknowledgements, is marked if an earlier attempt may have been
+   * executed.
    */
   private String nextQuery() {
     if (inDoubt && exchange.route.repeat() == Repeat.WITH_IDS) {
@@ -151,7 +157,7 @@ final class Attempts {
     return sent;
   }
 
-  /** The next try, to the broker that owns the cell now; the caller sends it. */
+  /** Builds the next attempt, for the cell's current owner; the caller sends it. */
   Call call(long timeoutMs, ResponseReceiver receiver) {
     owner = edge.owners.of(cell());
     tryHasBroken = false;
@@ -214,18 +220,20 @@ final class Attempts {
     head.end();
   }
 
-  /** Counts a broken connection, once for each try: an immediate retry meets the same crash. */
+  /** Counts a broken connection, once per attempt: an immediate retry meets the same crash. */
   void noteBreak() {
     breaks += tryHasBroken ? 0 : 1;
     tryHasBroken = true;
   }
 
-  /** Whether this is a push of which an earlier try may have been stored. */
+  /** Whether this is a push of which an earlier attempt may have been stored. */
   boolean mayHaveStored() {
     return inDoubt && (isByName() || exchange.route.is(Operation.PUSH));
   }
 
-  /** Whether the next try could store a message twice: its broker can't find the push by name. */
+  /**
+   * Whether the next attempt could store a message twice: the broker can't find the push by name.
+   */
   boolean mayDouble() {
     return mayHaveStored()
         && (!edge.owners.findsRepeats(cell()) || exchange.elapsedMs() >= NAME_MS_MAX)
@@ -243,14 +251,14 @@ final class Attempts {
     call.retryWithin(timeoutMs());
   }
 
-  /** Whether an answer of this status may bring messages under a lease. */
+  /** Whether a response with this status may carry leased messages. */
   boolean mayLease(int status) {
     return leaseId != null && status == Status.OK && !PopQuery.autoAcks(exchange.http.query());
   }
 
   /**
-   * Gives back the lease of an answer that no client will get. The pop is sent once more, and
-   * half-closed: the broker releases the lease that a pop names again, and takes nothing new.
+   * Releases the lease of a response that no client will get. The pop is sent once more,
+   * half-closed: the broker then releases the lease with the pop's id, and leases nothing new.
    */
   void returnLease() {
     call(policy.brokerTimeoutMs(), ResponseReceiver.NOBODY)
@@ -258,23 +266,23 @@ final class Attempts {
         .send(exchange.http.selector());
   }
 
-  /** How long the broker may take for the next try: the rest of the request's time. */
+  /** The timeout of the next attempt: the rest of the request's time. */
   long timeoutMs() {
     long restMs = exchange.leftMs() + EdgePolicy.RESPONSE_MS_MIN;
     if (query.waits()) {
       return (hasShorterWait() ? Math.max(0, popLeftMs()) : query.timeoutMs(policy))
           + Math.min(policy.longPollMarginMs(), restMs);
     }
-    // A management call may work for long, and its caller can't simply send it again.
+    // A management call may run for long, and its caller can't simply retry it.
     return exchange.manages() && !again
         ? policy.brokerTimeoutMs()
         : Math.min(policy.brokerTimeoutMs(), restMs);
   }
 
   /**
-   * Whether the request may be sent again.
+   * Whether the request may be retried.
    *
-   * @param trouble null for an answer that is none of these
+   * @param trouble how the attempt failed; null for an ordinary response
    */
   boolean mayRepeat(Trouble trouble) {
     if (trouble == null || policy.brokerWaitMs() == 0 || hasBrokenTooOften()) {
@@ -288,7 +296,10 @@ final class Attempts {
     };
   }
 
-  /** Lets the request wait for its broker; null when it may not, or when there is no room. */
+  /**
+   * Queues the request until its broker is back; null when it may not be retried or the queue is
+   * full.
+   */
   OutageQueue.Ticket awaitBroker(Trouble trouble, Runnable back, Runnable late) {
     // A begun upload can't be replayed.
     if ((uploads() && upload.isBegun()) || !mayRepeat(trouble)) {
@@ -296,7 +307,7 @@ final class Attempts {
     }
     again = true;
     inDoubt |= trouble == Trouble.IN_DOUBT;
-    // A broker whose database is away keeps pushes on its disk.
+    // A broker whose database is unavailable spools pushes to its disk.
     boolean needsOwner =
         !exchange.route.is(Operation.PUSH) || trouble != Trouble.UNREACHABLE || inDoubt;
     long waitMs = sharesItsWait() ? popMs() : exchange.wire.brokerWaitMs(policy);
@@ -307,7 +318,8 @@ final class Attempts {
   }
 
   /**
-   * All tries of a pop share one wait. The wait of a fetch is in its body, which is never changed.
+   * All attempts of a pop share one timeout. A fetch's timeout is in its body, which is never
+   * changed.
    */
   private boolean sharesItsWait() {
     return query.waits() && exchange.route.waiting() == Route.Waiting.QUERY;

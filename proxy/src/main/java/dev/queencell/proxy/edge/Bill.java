@@ -12,12 +12,12 @@ import dev.queencell.proxy.meter.UsageClass;
 import java.nio.ByteBuffer;
 
 /**
- * What one answered request costs its cluster: counted from what the broker says that it did, piece
- * by piece, and metered before the piece goes out, so that no client knows of a message that is not
- * counted. Deliveries leave the message bucket at once: the client's next push must not outrun its
- * pop's debit.
+ * Records the billable usage of one request: the request itself, its bytes, and the messages that
+ * the broker's response reports as stored or delivered. Each chunk of the response is metered
+ * before it is sent, so a client never sees a message that was not counted. Delivered messages are
+ * debited from the message rate limit at once, before the client's next push can arrive.
  *
- * <p>Not thread-safe; one use.
+ * <p>Not thread-safe; one instance per request.
  */
 final class Bill {
   private static final String SCANNED_HEADER = InternalHeader.SCANNED_BYTES.field;
@@ -33,7 +33,7 @@ final class Bill {
   private long responseBytes;
 
   /**
-   * @param counter null for an answer without messages
+   * @param counter null for a response without messages
    */
   private Bill(ProxyExchange exchange, ResponseCount counter) {
     this.edge = exchange.edge;
@@ -43,9 +43,9 @@ final class Bill {
   }
 
   /**
-   * Opens the bill of an answer, and meters what its headers name: the stored bytes that the broker
-   * has searched, a cap that was exceeded in shadow mode, and a pop that the bound of open messages
-   * has left empty.
+   * Opens the bill of a response, and meters what its headers report: the stored bytes that the
+   * broker has searched, a cap that was exceeded in shadow mode, and a pop that is empty because of
+   * the limit on open messages.
    */
   static Bill of(ProxyExchange exchange, int status, Headers response) {
     var meter = exchange.edge.meter;
@@ -67,24 +67,26 @@ final class Bill {
     return new Bill(exchange, counter);
   }
 
-  /** Meters a request that the broker never answered: one request, and no messages. */
+  /** Meters a request that got no response from a broker: one request, and no messages. */
   static void unanswered(ProxyExchange exchange) {
     new Bill(exchange, null).settle();
   }
 
-  /** True when the count is known only at the end, so that the last piece has to wait for it. */
+  /**
+   * True when the count is known only at the response's end, so the last chunk must be held back.
+   */
   boolean needsEnd() {
     return exchange.route.is(Operation.TRANSACTION) || exchange.route.is(Operation.STREAMS_CYCLE);
   }
 
-  /** Takes the broker's own count up to the end of the next piece, which is then not scanned. */
+  /** Takes the broker's own count up to the end of the next chunk, which is then not scanned. */
   void stated(int messages, int spooled) {
     if (counter != null) {
       counter = new ResponseCount.Stated(messages, spooled);
     }
   }
 
-  /** Counts the next piece; {@link #meter} or {@link #settle} must follow before it goes out. */
+  /** Counts the next chunk; {@link #meter} or {@link #settle} must follow before it is sent. */
   void feed(ByteBuffer piece) {
     bytesUnmetered += piece.remaining();
     if (counter != null) {
@@ -92,7 +94,7 @@ final class Bill {
     }
   }
 
-  /** Closes the bill when the answer has ended or broken off. Idempotent. */
+  /** Closes the bill when the response has ended or failed. Idempotent. */
   void settle() {
     if (settled) {
       return;

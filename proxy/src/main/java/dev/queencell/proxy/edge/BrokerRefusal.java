@@ -11,10 +11,12 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * A broker's answer that it can't decide now: it loads, stands by, or its database is away.
+ * A parsed 503 or redirect from a broker that can't serve requests at present, because it is
+ * loading, is a standby, or has lost its database.
  *
- * @param trouble what became of the request; null when this is an answer like any other
- * @param problem what the tenant is told in the end; never an address of the cell's inside
+ * @param trouble whether the request may have been executed, which decides about a retry; null when
+ *     it is not to be retried
+ * @param problem the error for the client if no retry succeeds; never contains an internal address
  */
 record BrokerRefusal(Trouble trouble, HttpProblem problem) {
 

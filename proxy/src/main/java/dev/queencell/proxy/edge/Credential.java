@@ -8,11 +8,12 @@ import dev.queencell.platform.token.Sha256;
 import dev.queencell.proxy.route.RouteClassifier;
 
 /**
- * Who a request says that it comes from. Only the hash of a key leaves this class, and the key
- * itself is never printed, and is kept only by the connection that has sent it.
+ * The credential that a request presents, not yet verified: an API key or a user's session token.
+ * Only the hash of a key leaves this class. The key itself is never logged, and only the connection
+ * that sent it caches it.
  *
- * @param keyHash of a program's key, as lower-case hex SHA-256; null for none
- * @param session the token of a person's session; null for none
+ * @param keyHash the API key's SHA-256 in lower-case hex; null for none
+ * @param session the session token; null for none
  */
 public record Credential(String keyHash, String session) {
   static final Credential NONE = new Credential(null, null);
@@ -38,9 +39,9 @@ public record Credential(String keyHash, String session) {
   }
 
   /**
-   * Reads the headers: {@code Authorization} first, then the session's cookie. A browser that
-   * follows a link to an API path, or that another site's page has send something, sends its cookie
-   * without anybody having meant to: it counts as nothing.
+   * Reads the credential from {@code Authorization}, or else from the session cookie. The cookie is
+   * ignored when a browser follows a link to an API path or sends a cross-site request, since the
+   * user did not intend that call.
    */
   public static Credential of(Headers headers, String path, boolean reads, boolean pops) {
     var value = headers.get("Authorization");
@@ -64,7 +65,7 @@ public record Credential(String keyHash, String session) {
     return fits && !token.startsWith(KEY_PREFIX) ? new Credential(null, token) : NONE;
   }
 
-  /** What a session is counted under; null without one. */
+  /** The key of the session's rate limits; null without a session. */
   String sessionHash() {
     return session == null ? null : Sha256.hex(session);
   }

@@ -33,7 +33,10 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToDoubleFunction;
 
-/** The parts that all requests of one listener share, and their gauges. Thread-safe. */
+/**
+ * Holds the components that all requests on the proxy's public port share, such as the tenant
+ * directory, limits, meter and broker connections, and registers their metrics. Thread-safe.
+ */
 public final class Edge implements ChangeFollower.Listener {
   private static final int BUSIEST_CLUSTERS = 20;
 
@@ -113,7 +116,7 @@ public final class Edge implements ChangeFollower.Listener {
     return policy.trustedProxies().client(http.peer(), http.headers());
   }
 
-  /** The header lines of a cluster, encoded anew only after a change. */
+  /** The headers that identify a cluster and its limits to the broker; cached until they change. */
   TenantHeaders headersOf(ClusterView cluster, ClusterUse use) {
     var known = use.headers;
     boolean isEnforced = enforcement.isOn();
@@ -138,7 +141,10 @@ public final class Edge implements ChangeFollower.Listener {
     tellLimits(cluster, Use.SHADOW_LIMIT, head);
   }
 
-  /** Sends those limits of one use that the cluster has, and that apply in the present mode. */
+  /**
+   * Writes the cluster's limits of one kind as headers, if they apply in the present enforcement
+   * mode.
+   */
   public void tellLimits(ClusterView cluster, Use use, RequestBytes head) {
     boolean fitsMode = enforcement.isOn() != (use == Use.SHADOW_LIMIT);
     for (var header : InternalHeader.ALL) {

@@ -26,11 +26,14 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * The tenants' listener: {@code /healthz}, sign-in and console, and everything else for the
- * brokers.
+ * The proxy's public HTTP server, which tenants connect to. It serves health checks, sign-in and
+ * the console, and passes all other requests through {@link Admission} to the brokers.
  */
 public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoCloseable {
-  /** For running requests, also those that wait for a broker. Long polls end at once. */
+  /**
+   * The time that running requests get at shutdown, also those that wait for a broker. Long polls
+   * end at once.
+   */
   private static final long DRAIN_MS = 5_000;
 
   /** For the error responses to requests whose broker has not come back during the drain. */
@@ -52,11 +55,12 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
   private final HttpServer server;
 
   /**
-   * Starts serving on a port that is open already; whoever has connected there is answered.
+   * Starts serving on a port that is already open, including the clients that have connected so
+   * far.
    *
-   * @param accepted the connections to that port that are accepted already
+   * @param accepted the connections to that port that were already accepted
    * @param tls null for plain HTTP
-   * @param sqs serves the calls of SQS, and leaves all other requests
+   * @param sqs serves SQS calls, and declines all other requests
    */
   public EdgeApi(
       ServerSocketChannel socket,
@@ -127,7 +131,9 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
     sqs.refuse(http, problem);
   }
 
-  /** Slows down a person's calls and attempts to sign in; refuses those beyond any pause. */
+  /**
+   * Throttles console calls and sign-in attempts; refuses them once the delay reaches its maximum.
+   */
   private void pace(ConnectionExchange http) {
     var client = edge.client(http);
     long pauseMs;
@@ -158,7 +164,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
         && !Objects.toString(http.query(), "").contains("Action=");
   }
 
-  /** True for the paths that no broker answers. */
+  /** True for the paths that are not forwarded to a broker. */
   private boolean isOwn(String path) {
     return PROBES.contains(path)
         || FrontDoor.carries(path)
@@ -208,8 +214,8 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
   }
 
   /**
-   * A broker that is away leaves the proxy ready: the proxy holds its requests and serves other
-   * cells.
+   * The proxy stays ready while a broker is unavailable: it queues that broker's requests and
+   * serves other cells.
    */
   private void ready(Context ctx) throws IOException {
     if (knowsTenants.getAsBoolean()) {

@@ -4,25 +4,25 @@ import dev.queencell.http.server.TrustedProxies;
 import java.util.Set;
 
 /**
- * What the operator of the cell decided, for all tenants.
+ * The operator's settings for request handling in the proxy, which apply to all tenants.
  *
- * @param enforce whether soft limits refuse, or are only noted, as long as the tenant state doesn't
- *     say otherwise
- * @param tenantHeader whether the broker is told the tenant
- * @param operatorEnabled whether an operator's session may call what concerns the whole cell
- * @param sharedHosts whole host names that serve every cluster, by the key alone
- * @param defaultCluster slug that answers unknown hosts, or null
- * @param bodyBytesMax of bodies that have to be looked at
- * @param batchItemsMax where the plan sets no cap
- * @param cellParkedMax parked pops of all clusters together
- * @param connectionsMax of all clients together
+ * @param enforce whether soft limits refuse requests or are only logged, unless the tenant-state
+ *     service overrides it
+ * @param tenantHeader whether the tenant's id is sent to the broker
+ * @param operatorEnabled whether an operator's session may call the cell-wide routes
+ * @param sharedHosts host names that serve every cluster, where the API key selects the cluster
+ * @param defaultCluster the slug of the cluster that serves unknown hosts, or null
+ * @param bodyBytesMax the size limit of bodies that must be inspected
+ * @param batchItemsMax the most messages per request if the plan sets no limit
+ * @param cellParkedMax the most long polls of all clusters together
+ * @param connectionsMax the most client connections
  * @param idleTimeoutMs after which a connection without a request is closed
  * @param hstsSeconds the {@code max-age} of {@code Strict-Transport-Security}; -1 for no header
- * @param brokerTimeoutMs how long a broker may take for a call that does not wait
- * @param longPollMaxMs cap of the timeout that a pop asks for
- * @param longPollMarginMs how much longer than that the broker may take
- * @param brokerWaitMs how long a request waits for a broker that is away
- * @param trustedProxies whose word about their clients' addresses counts
+ * @param brokerTimeoutMs the timeout of a broker call other than a long poll
+ * @param longPollMaxMs the highest timeout of a long poll
+ * @param longPollMarginMs how much longer than that timeout the broker may take
+ * @param brokerWaitMs how long a request waits for an unavailable broker
+ * @param trustedProxies the reverse proxies that are trusted to report a client's address
  */
 public record EdgePolicy(
     boolean enforce,
@@ -47,10 +47,13 @@ public record EdgePolicy(
 
   public static final long BROKER_TIMEOUT_MS_DEFAULT = 35_000;
 
-  /** The end of a request's time that no wait may use, since the broker needs it. */
+  /** The last part of a request's time is kept for the broker's response; no wait may use it. */
   static final long RESPONSE_MS_MIN = 1_000;
 
-  /** How long after its arrival a request is answered. A raised time-out or wait raises it. */
+  /**
+   * The time from a request's arrival to its response, at most. A longer broker timeout or wait
+   * raises it.
+   */
   long deadlineMs() {
     long usualMs =
         brokerTimeoutMs > BROKER_TIMEOUT_MS_DEFAULT ? brokerTimeoutMs : DEADLINE_MS_DEFAULT;

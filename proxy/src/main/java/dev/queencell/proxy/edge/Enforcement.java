@@ -7,8 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether soft limits refuse or are only noted. The operator's word in the tenant state goes before
- * this proxy's own setting, takes effect at once, and holds while the tenant state is away.
+ * The switch between enforcing the plans' soft limits and shadow mode, in which an exceeded limit
+ * is only logged. The operator's setting in the tenant-state service overrides this proxy's
+ * configuration, takes effect at once, and is kept while that service is unavailable.
  *
  * <p>Thread-safe.
  */
@@ -28,7 +29,7 @@ public final class Enforcement {
     return on;
   }
 
-  /** Asks for the operator's word. If the tenant state is away, the present mode stays. */
+  /** Reads the operator's setting. If the tenant state is unavailable, the present mode stays. */
   void read(Supplier<Optional<Boolean>> setting) {
     try {
       decided(setting.get());
@@ -46,7 +47,7 @@ public final class Enforcement {
     }
   }
 
-  /** What the tenant state says; nothing leaves it to the setting. */
+  /** Applies the tenant state's setting; without one, this proxy's configuration applies. */
   public void decided(Optional<Boolean> enforce) {
     boolean wanted = enforce.orElse(configured);
     if (wanted != on) {

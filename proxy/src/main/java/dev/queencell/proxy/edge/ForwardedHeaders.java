@@ -6,12 +6,13 @@ import dev.queencell.http.server.BrowserHeaders;
 import java.util.Set;
 
 /**
- * Which headers cross the proxy. What belongs to one connection stays on its side; credentials and
- * whatever speaks of tenants or of the proxy's own business never reach the broker.
+ * Decides which HTTP headers the proxy forwards, in each direction. Hop-by-hop headers are dropped
+ * both ways. A client's credentials, and any internal headers that it sends, such as the tenant's
+ * id, never reach the broker.
  */
 final class ForwardedHeaders {
 
-  /** Headers that end at the connection, both ways, or that each sender writes anew. */
+  /** Hop-by-hop headers, and those that each sender writes itself. */
   private static final Set<String> CONNECTION_ONLY =
       Set.of(
           "connection",
@@ -39,7 +40,7 @@ final class ForwardedHeaders {
               "expect",
               "authorization",
               "cookie",
-              // A broker might do another thing than what was allowed.
+              // A broker might execute another method than the one that was authorised.
               "x-http-method-override",
               Gatekeeper.ACT_CLUSTER,
               "x-queen-cp-token",

@@ -12,16 +12,21 @@ import dev.queencell.proxy.upstream.OutageQueue;
 import java.nio.ByteBuffer;
 
 /**
- * Gets a broker's answer for one admitted request: decides when the next of its {@link Attempts}
- * goes out, and hands the end to its {@link Reply}. While the broker is away the request waits in
- * the {@link OutageQueue}. A client that leaves takes its call with it, at the next write. The end
- * of a pop's client is passed on to the broker at once, as a half-close: the broker then takes no
- * message for the pop, and still sends those that it has acknowledged itself.
+ * The state machine that forwards one admitted request to a broker. It sends and retries the
+ * request as {@link Attempts} allows, and hands the outcome to {@link Reply}. While the broker is
+ * unavailable, the request waits in the {@link OutageQueue}.
  *
- * <p>Serves one request, one step at a time, on the selector's thread.
+ * <p>If the client disconnects, the broker call is cancelled at the next write. For a pop, the
+ * disconnect is passed to the broker at once, as a half-close: the broker then takes no more
+ * messages for the pop, but still sends those that it has auto-acknowledged.
+ *
+ * <p>One instance per request, confined to the selector's thread.
  */
 final class Forwarding implements ResponseReceiver {
-  /** Where the request stands, and what it holds there. Only {@link #enter} changes it. */
+  /**
+   * The stage that a forwarded request has reached, with the resources that it holds there. Only
+   * {@link #enter} changes it.
+   */
   private sealed interface State {}
 
   private enum Phase implements State {
@@ -56,10 +61,12 @@ final class Forwarding implements ResponseReceiver {
   private State state = Phase.ADMITTED;
   private ClientWatch watch = NO_WATCH;
 
-  /** The client has ended its sending side, and may or may not read. Set by any thread. */
+  /**
+   * The client has half-closed its connection, and may or may not still read. Set by any thread.
+   */
   private volatile boolean clientEnded;
 
-  /** The proxy is stopping, so this long poll is to wait no more. */
+  /** The proxy is stopping, so this long poll must return now. */
   private boolean isWaitEnded;
 
   Forwarding(ProxyExchange exchange, Reply reply, byte[] body) {
@@ -77,7 +84,7 @@ final class Forwarding implements ResponseReceiver {
     guarded(this::attempt);
   }
 
-  /** Changes the state, and gives back what the new state does not hold. */
+  /** Changes the state, and releases the resources that the new state does not need. */
   private void enter(State next) {
     boolean isBetweenTries = state == Phase.ADMITTED || state instanceof AwaitsBroker;
     boolean isAllowed =
@@ -102,7 +109,7 @@ final class Forwarding implements ResponseReceiver {
     } else if (response != null && !response.isInOnePiece()) {
       exchange.place.streams(response.announcedBytes());
     }
-    // An answer in one piece may turn out to be a refusal, after which another try follows.
+    // A buffered response may turn out to be a refusal, after which a retry follows.
     if (next == Phase.OVER || (response != null && !response.isInOnePiece())) {
       watch.close();
       if (exchange.limits.unpark()) {
@@ -119,7 +126,7 @@ final class Forwarding implements ResponseReceiver {
     return exchange.limits.isParked();
   }
 
-  /** Sends the request as soon as its broker is there, and the window has a place for it. */
+  /** Sends the request as soon as its broker is available and the window has a place for it. */
   private void attempt() {
     if (state instanceof AwaitsBroker) {
       attempts.followCluster();
@@ -201,7 +208,8 @@ final class Forwarding implements ResponseReceiver {
   }
 
   /**
-   * A try failed or is in doubt: waits for the broker if a retry is safe, else refuses the request.
+   * An attempt failed or is in doubt: waits for the broker if a retry is safe, else refuses the
+   * request.
    */
   private void failed(Trouble trouble, HttpProblem problem) {
     if (clientEnded || isWaitEnded) {
@@ -227,7 +235,7 @@ final class Forwarding implements ResponseReceiver {
     }
   }
 
-  /** The broker was away for as long as the request may wait. */
+  /** The request has timed out waiting for an unavailable broker. */
   private void brokerWaitExpired(Trouble trouble, HttpProblem problem) {
     if (isParked()) {
       enter(Phase.OVER);
@@ -243,7 +251,7 @@ final class Forwarding implements ResponseReceiver {
     if (exchange.route.is(Operation.ACK) && !attempts.uploads() && attempts.mayRepeat(trouble)) {
       new LateAcknowledgement(edge, attempts).await();
     }
-    // A refusal of a later try would tell the client that nothing was stored.
+    // The refusal of a later attempt would wrongly imply that nothing was stored.
     boolean isInDoubt = attempts.mayHaveStored() && trouble != Trouble.SILENT;
     reply.refuse(isInDoubt ? Refusals.brokerBrokeOff() : problem);
   }
@@ -260,7 +268,7 @@ final class Forwarding implements ResponseReceiver {
     }
   }
 
-  /** Ends a parked pop whose key has lost its right, or whose proxy stops. */
+  /** Ends a parked pop whose key is no longer authorised, or whose proxy is stopping. */
   private void cut(HttpProblem reason) {
     if (isParked()) {
       var call = openCall();
@@ -271,7 +279,7 @@ final class Forwarding implements ResponseReceiver {
     }
   }
 
-  /** Ends the request without the broker's answer; the reason is null unless it is refused. */
+  /** Ends the request without the broker's response; the reason is null unless it is refused. */
   private void cancel(HttpProblem reason) {
     boolean wasParked = isParked();
     enter(Phase.OVER);
@@ -287,7 +295,7 @@ final class Forwarding implements ResponseReceiver {
     }
   }
 
-  /** The call that is at the broker; null for none. */
+  /** The call in flight at the broker; null for none. */
   private Call openCall() {
     return switch (state) {
       case Sent sent -> sent.call;
@@ -341,7 +349,7 @@ final class Forwarding implements ResponseReceiver {
     return response.pass(call::resume, () -> clientLeft(call, response));
   }
 
-  /** Whether the broker leased the messages before it heard that the client has left. */
+  /** Whether the broker leased the messages before the client's disconnect reached it. */
   private boolean crossesClientEnd(Relay response) {
     return clientEnded
         && attempts.mayLease(response.status())
@@ -349,7 +357,7 @@ final class Forwarding implements ResponseReceiver {
         && !(exchange.route.acksAndPops() && response.isInOnePiece() && !response.hasMessages());
   }
 
-  /** Gives the lease back, and answers without its messages. */
+  /** Releases the lease, and responds without its messages. */
   private void withhold() {
     attempts.returnLease();
     enter(Phase.OVER);
@@ -409,7 +417,7 @@ final class Forwarding implements ResponseReceiver {
   private void brokeOff() {
     attempts.noteBreak();
     if (isParked() && attempts.hasBrokenTooOften()) {
-      // A parked pop hardly caused the crashes, so it is answered as empty.
+      // A parked pop is unlikely to have caused the crashes, so it gets an empty response.
       brokerWaitExpired(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
     } else {
       failed(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
@@ -423,7 +431,7 @@ final class Forwarding implements ResponseReceiver {
     giveBack(response);
   }
 
-  /** Gives back the lease of an answer that could not be written. */
+  /** Releases the lease of a response that could not be written. */
   private void giveBack(Relay response) {
     if (attempts.mayLease(response.status())) {
       exchange.http.execute(attempts::returnLease);
@@ -439,7 +447,7 @@ final class Forwarding implements ResponseReceiver {
             });
   }
 
-  /** A request that waits for a place notices the client's end when it gets the place. */
+  /** A request that is queued for the window handles the disconnect when it gets its place. */
   private void passOnClientEnd() {
     var call = openCall();
     if (call != null) {
@@ -454,7 +462,10 @@ final class Forwarding implements ResponseReceiver {
     exchange.http.execute(() -> guarded(step));
   }
 
-  /** Runs a step unless the request is over. A step that fails ends it, and its client is told. */
+  /**
+   * Runs a step unless the request has ended. A step that throws ends the request with an error
+   * response.
+   */
   private void guarded(Runnable step) {
     try {
       if (state != Phase.OVER) {

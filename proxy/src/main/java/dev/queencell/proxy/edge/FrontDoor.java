@@ -19,9 +19,9 @@ import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.message.BasicHeader;
 
 /**
- * Carries sign-in, console and operators' calls of the control plane to the tenant state, which
- * keeps passwords, sessions and roles. Only the headers that it needs go along; what speaks for the
- * proxy itself is put in here and never taken from the client.
+ * Forwards sign-in, console and operator (control plane) requests to the tenant-state service,
+ * which stores passwords, sessions and roles. Only the client headers on an allowlist are
+ * forwarded. The proxy's internal headers are set here, and never copied from the client.
  *
  * <p>Thread-safe.
  */
@@ -34,7 +34,7 @@ record FrontDoor(
   private static final Pattern HOST_NAME = Pattern.compile("[a-z0-9.-]{1,253}");
   private static final int BODY_BYTES_MAX = 64 * 1024;
 
-  /** A slow hash is meant to be slow. */
+  /** Password hashing is slow on purpose. */
   private static final long TIMEOUT_MS = 10_000;
 
   private static final Set<String> METHODS =
@@ -63,7 +63,10 @@ record FrontDoor(
           "x-queen-ignored",
           "www-authenticate");
 
-  /** True for the paths that go this way. An odd spelling is none of them. */
+  /**
+   * True for the paths that are forwarded to the tenant state; false for any unusual spelling of
+   * them.
+   */
   static boolean carries(String rawPath) {
     boolean listed = rawPath.startsWith("/auth/") || rawPath.startsWith("/api/console/");
     return (listed && isPlain(rawPath))
@@ -71,7 +74,7 @@ record FrontDoor(
         || rawPath.equals("/api/v1/account");
   }
 
-  /** True for the paths that go this way where operators may sign in. */
+  /** True for the operator's paths, which are forwarded too if operators may sign in. */
   static boolean isControlPlane(String rawPath) {
     return rawPath.startsWith(CONTROL_PLANE) && isPlain(rawPath);
   }
@@ -152,7 +155,7 @@ record FrontDoor(
     return headers;
   }
 
-  /** The address under which attempts to sign in are counted. */
+  /** The client address by which sign-in attempts are throttled. */
   private String client(Context ctx, Headers headers) {
     var peer = HttpServer.peer(ctx);
     return peer == null ? "unknown" : trusted.client(peer, headers).getHostAddress();

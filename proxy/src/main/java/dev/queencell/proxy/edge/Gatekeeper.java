@@ -21,25 +21,29 @@ import java.time.ZoneOffset;
 import java.util.Optional;
 
 /**
- * Finds the cluster of a request, and checks in this order: the cluster's status, the route, the
- * key or session, and its scopes. Each step refuses before the next one reveals anything. On a
- * listener with shared hosts the status of a cluster is told only to those who hold a credential.
+ * Authenticates and authorises requests. It finds the tenant's cluster for a request, and then
+ * checks, in this order: the cluster's status, the route, the API key or session, and its scopes. A
+ * failed check refuses the request before a later check can reveal anything. Where clusters share a
+ * host name, only authenticated clients can see a cluster's status.
  *
  * <p>Thread-safe.
  */
 public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy policy) {
   static final String ACT_CLUSTER = "x-queen-act-cluster";
 
-  /** A key with its cluster, or a session with the one that it acts on; the other is null. */
+  /**
+   * The authenticated caller: either an API key or a user's session. The other component is null.
+   */
   private record Principal(KeyView key, SessionView session) {}
 
   /**
    * Authenticates and authorises a request.
    *
-   * @param mayAsk whether the caller can wait for the tenant state
-   * @return the cluster that it is for
+   * @param mayAsk whether the caller may block on a lookup at the tenant state
+   * @return the request's cluster
    * @throws HttpProblem the refusal
-   * @throws NotRememberedException when the caller would have to wait; nothing has come of it
+   * @throws NotRememberedException on a cache miss when the caller may not block; nothing has
+   *     changed
    */
   ClusterView admit(ProxyExchange exchange, boolean mayAsk) {
     try {
@@ -53,8 +57,9 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /**
-   * Like {@link #admit} on the selector's thread, where a connection remembers its key's tenant
-   * until the directory changes. Refusals come in any order, so none may reach the client.
+   * Like {@link #admit} on the selector's thread, where a connection caches its key's tenant until
+   * the directory changes. The checks run in another order, so their refusals must not reach the
+   * client.
    */
   ClusterView admitAtOnce(ProxyExchange exchange) {
     if (!(exchange.wire == NativeWire.INSTANCE
@@ -100,7 +105,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     usedKeys.note(key.id());
   }
 
-  /** The cluster that a host names, or null. */
+  /** The cluster of a host name, or null. */
   ClusterView clusterAt(String host, boolean mayAsk) {
     var label = HostName.label(host);
     var cluster = label == null ? null : directory.clusterBySlug(label, mayAsk).orElse(null);
@@ -111,8 +116,8 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /**
-   * Whether the credential names the cluster: on a shared host, and for a session that names a
-   * cluster on a host that names none, such as the bare address of the console.
+   * Whether the credential selects the cluster: on a shared host, and for a session that names a
+   * cluster on a host without one, such as the bare address of the console.
    */
   boolean isShared(String host, Headers headers, boolean mayAsk) {
     return policy.sharedHosts().contains(host)
@@ -129,8 +134,8 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /**
-   * The id of the cluster of a refused request's key; null without a live key. The key counts as
-   * used, so that a blocked tenant is not taken for dormant. May ask the tenant state.
+   * The id of the cluster of a refused request's key; null without a valid key. The key counts as
+   * used, so that a blocked tenant is not taken for dormant. May block on the tenant state.
    */
   String clusterOfKey(ProxyExchange exchange) {
     var key = keyUnlessAway(exchange);
@@ -206,7 +211,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     return route.is(Operation.CONFIGURE) && key != null && Scope.onlyDeclare(key.scopes());
   }
 
-  /** The cluster of a key that its wire has authenticated. Its checks are still to come. */
+  /** The cluster of a key that its protocol has authenticated. {@link #checkKey} must follow. */
   public ClusterView clusterOf(ProxyExchange exchange, KeyView key, boolean mayAsk) {
     noteKey(exchange, key);
     return clusterOf(new Principal(key, null), mayAsk);
@@ -235,13 +240,13 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
         && HostName.isAddress(host);
   }
 
-  /** The live key that a request carries. */
+  /** The valid key that a request carries. */
   private Optional<KeyView> keyOf(ProxyExchange exchange, boolean mayAsk) {
     var hash = exchange.credential.keyHash();
     return hash == null ? Optional.empty() : directory.keyByHash(hash, mayAsk);
   }
 
-  /** The same for a request that is refused anyway: nothing while the tenant state is away. */
+  /** The same for a request that is refused anyway: empty while the tenant state is unavailable. */
   private Optional<KeyView> keyUnlessAway(ProxyExchange exchange) {
     try {
       return keyOf(exchange, true);

@@ -2,7 +2,10 @@ package dev.queencell.proxy.edge;
 
 import java.util.Locale;
 
-/** The {@code Host} header as names. */
+/**
+ * Parses the {@code Host} header: its normalised host name, and that name's first label, which
+ * identifies a tenant's cluster.
+ */
 public final class HostName {
   private static final int LABEL_CHARS_MAX = 63;
 

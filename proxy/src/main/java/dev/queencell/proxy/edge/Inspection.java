@@ -9,18 +9,17 @@ import dev.queencell.proxy.body.PushScan;
 import java.util.function.Supplier;
 
 /**
- * Reads from the JSON body of a request what the request would store, and asks the cluster's
- * allowance for that. Serves one request.
+ * Inspects the JSON body of one request for what it would store, such as the number and size of its
+ * messages, and checks that against the limits of the cluster's plan.
  */
 record Inspection(ProxyExchange exchange) {
-  /** Whether a request of this operation may do nothing but settle, as its body says. */
+  /** Whether a request of this operation can be a pure settlement, depending on its body. */
   static boolean maySettle(Operation operation) {
     return operation == Operation.TRANSACTION || operation == Operation.KV_BATCH;
   }
 
   /**
-   * Whether every list of a small body holds acknowledgements alone, or renewals and releases of
-   * locks alone.
+   * Whether a small body contains only acknowledgements, or only renewals and releases of locks.
    */
   static boolean onlySettles(Operation operation, byte[] body) {
     var request = Members.of(body, "operations", "kv", "timers", "op", "type");
@@ -101,7 +100,7 @@ record Inspection(ProxyExchange exchange) {
     return found.messages();
   }
 
-  /** Tells the client of a blocked batch of timers how to cancel one. */
+  /** Adds a header to the refusal of a batch of timers that shows how to cancel a timer. */
   void hintAtCancelling() {
     if (exchange.route.is(Operation.TIMERS_BATCH)) {
       exchange.http.responseHeader(
@@ -109,7 +108,10 @@ record Inspection(ProxyExchange exchange) {
     }
   }
 
-  /** A body that may carry state beside messages. It passes a push block when it grows nothing. */
+  /**
+   * Checks a body that may have key-value or timer operations beside messages. It passes a push
+   * block if it adds no data.
+   */
   private void mixed(byte[] body, PushScan.Shape shape) {
     var found = scan(body, shape);
     var messages = found == null ? null : checked(found, shape);
@@ -120,7 +122,7 @@ record Inspection(ProxyExchange exchange) {
     }
     if (found == null) {
       if (shape == PushScan.Shape.TRANSACTION) {
-        // The broker can't read it either, and answers in the form of a transaction.
+        // The broker can't read it either, and responds in the format of a transaction.
         return;
       }
       throw Refusals.invalidRequest("bad body: not valid JSON");

@@ -3,9 +3,15 @@ package dev.queencell.proxy.edge;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.KeyView;
 
-/** What a connection remembers of the last key that it has sent. */
+/**
+ * A per-connection cache of the last API key that the client sent, which saves hashing and looking
+ * up the key for each request.
+ */
 final class LastKey {
-  /** The cluster that the key was admitted to at a host, by a revision of the directory. */
+  /**
+   * The cached result of authenticating a key: its cluster. Valid only for the same host name and
+   * the same revision of the tenant directory.
+   */
   record Tenant(String host, long revision, KeyView key, ClusterView cluster) {}
 
   final Credential credential;

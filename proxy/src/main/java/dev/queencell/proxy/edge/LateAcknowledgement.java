@@ -6,9 +6,10 @@ import dev.queencell.proxy.upstream.OutageQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An acknowledgement whose client was told that the broker is away: carried out all the same when
- * the broker is back, so that no partition stands still until a lease ends. Waits in the same room
- * as everybody, and gives up after some minutes, when most leases have ended anyway.
+ * Retries an acknowledgement in the background after its client has received an error because the
+ * broker was unavailable. It is sent when the broker is back, so that its partition is not blocked
+ * until the lease expires. It waits in the {@link OutageQueue}, and is dropped after a few minutes,
+ * when most leases have expired anyway.
  */
 final class LateAcknowledgement implements ResponseReceiver {
   private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
@@ -29,7 +30,10 @@ final class LateAcknowledgement implements ResponseReceiver {
     this.attempts = attempts;
   }
 
-  /** Waits for the broker. Without room, or after the deadline, the lease is left to expire. */
+  /**
+   * Waits for the broker. If the outage queue is full, or after the deadline, the lease is left to
+   * expire.
+   */
   void await() {
     if (System.nanoTime() - deadlineNanos < 0) {
       long bytes = REQUEST_BYTES + attempts.bytesInMemory();

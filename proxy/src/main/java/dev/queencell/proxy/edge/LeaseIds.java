@@ -5,9 +5,9 @@ import java.security.SecureRandom;
 import java.util.UUID;
 
 /**
- * The ids of leases: every try of a pop names the same id, so that its broker gives back what it
- * leased for an answer that got lost. Unique among all proxies, and cheap. Not counted up: from the
- * ids of its own leases a tenant could read how much all others pop. Thread-safe.
+ * Generates lease ids for pops. Every attempt of a pop sends the same id, so the broker can release
+ * a lease whose response was lost. The ids are cheap and unique among all proxies. They are random,
+ * since sequential ids would reveal to a tenant how much the others pop. Thread-safe.
  */
 final class LeaseIds {
   private static final int DRAWN_AT_ONCE = 256;

@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notes of exceeded limits: each is counted, and logged at most once in ten seconds per cluster and
- * limit, so that a flood of refusals is not a flood of lines.
+ * Logs exceeded plan limits, and counts those that shadow mode let pass. Each combination of
+ * cluster and limit is logged at most once in ten seconds, so that a flood of refusals does not
+ * flood the log.
  *
  * <p>Thread-safe.
  */

@@ -11,9 +11,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * The management bodies with limits on what they say: {@code /configure} may not keep messages or
- * their ids beyond the plan's ceiling, and a dead-letter replay names all of its destination or
- * none. What is no JSON object passes: the broker says its own 400.
+ * Validates the bodies of two management requests. {@code /configure} may not set a retention or a
+ * deduplication window above the plan's maximum, and a dead-letter replay must name both queue and
+ * partition of its destination, or neither. A body that is not a JSON object passes, and the broker
+ * rejects it.
  */
 record ManagementBodies(Allowance quota) {
 

@@ -10,7 +10,7 @@ import dev.queencell.proxy.body.ResponseCount;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.function.Supplier;
 
-/** The wire of the native API. Stateless. */
+/** The {@link Wire} implementation for the native HTTP API, as opposed to SQS. Stateless. */
 enum NativeWire implements Wire {
   INSTANCE;
 

@@ -9,10 +9,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * The pops that wait at a broker. When something changes about their cluster or their key they are
- * judged again, and those that may no longer be there are cut and told why.
+ * The registry of the long polls ("parked pops") that are waiting at a broker. When their cluster
+ * or API key changes they are authorised again, and those that fail are ended with the refusal.
  *
- * <p>Thread-safe. Bounded by the parked slots, and by the connections for held receives.
+ * <p>Thread-safe. Bounded by the limit on long polls, and for SQS receives that the proxy holds by
+ * the connection limit.
  */
 public final class ParkedPops {
   private static final int STATE_AWAY = 502;
@@ -22,7 +23,7 @@ public final class ParkedPops {
   private final Map<ProxyExchange, Consumer<HttpProblem>> pops = new ConcurrentHashMap<>();
   private volatile boolean stopping;
 
-  // Guarded by the monitor: the clusters whose pops are yet to be judged again.
+  // Guarded by the monitor: the clusters whose pops are yet to be authorised again.
   private Set<String> changed = new HashSet<>();
 
   ParkedPops(Gatekeeper gatekeeper) {
@@ -32,7 +33,7 @@ public final class ParkedPops {
   /**
    * Registers a parked pop.
    *
-   * @param cut ends its call to the broker, from any thread; takes the refusal, or null at a stop
+   * @param cut ends the pop's broker call, from any thread; takes the refusal, or null at shutdown
    */
   public void add(ProxyExchange exchange, Consumer<HttpProblem> cut) {
     pops.put(exchange, cut);
@@ -46,10 +47,10 @@ public final class ParkedPops {
   }
 
   /**
-   * Authorises parked pops again after a change, in the background, since the tenant state may have
-   * to be asked. Changes that come together share one walk over the pops.
+   * Authorises parked pops again after a change, in the background, since that may need a lookup at
+   * the tenant state. Changes that come together share one pass over the pops.
    *
-   * @param clusterId whose pops; all when it is empty
+   * @param clusterId the cluster that changed; empty for all
    */
   synchronized void reauthorize(String clusterId) {
     if (pops.isEmpty()) {
@@ -70,7 +71,7 @@ public final class ParkedPops {
     pops.values().forEach(cut -> cut.accept(null));
   }
 
-  /** True during shutdown, when cancelled pops are answered as empty. */
+  /** True during shutdown, when cancelled pops get an empty response. */
   public boolean isStopping() {
     return stopping;
   }

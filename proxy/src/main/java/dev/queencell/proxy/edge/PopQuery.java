@@ -10,11 +10,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the query of a pop says about waiting. Reads as leniently as any broker might: a request
- * that one would park must not pass for one that it answers at once.
+ * The long-poll parameters in a pop's query string. Parsing is as lenient as any broker's, so that
+ * a request that a broker would hold open is never mistaken for one that returns at once.
  *
- * @param waits whether the broker may park the pop
- * @param timeoutMs how long for
+ * @param waits whether the pop is a long poll
+ * @param timeoutMs how long the broker may hold it
  */
 public record PopQuery(boolean waits, long timeoutMs) {
   static final long TIMEOUT_DEFAULT_MS = 30_000;
@@ -40,7 +40,7 @@ public record PopQuery(boolean waits, long timeoutMs) {
     return new PopQuery(true, timeoutMs < 0 ? TIMEOUT_DEFAULT_MS : timeoutMs);
   }
 
-  /** Reads the wait of a fetch, which stands in its body. */
+  /** Reads the timeout of a fetch from its body. */
   static PopQuery ofFetch(byte[] body) {
     var fetch = Members.of(body, "minBytes", "maxWaitMs");
     var minBytes = fetch.number("minBytes");
@@ -96,7 +96,10 @@ public record PopQuery(boolean waits, long timeoutMs) {
         .collect(Collectors.joining("&"));
   }
 
-  /** Where the name of a parameter next ends, from an index on; -1 for nowhere. Copies nothing. */
+  /**
+   * The index at which the parameter's name next ends, searching from an index; -1 for none. Copies
+   * nothing.
+   */
   private static int find(String query, String parameter, int from) {
     for (int start = from; query != null && start < query.length(); start = end(query, start) + 1) {
       int nameEnd = query.indexOf('=', start, end(query, start));
@@ -112,7 +115,7 @@ public record PopQuery(boolean waits, long timeoutMs) {
     return -1;
   }
 
-  /** Where the pair around an index ends. */
+  /** The end of the name-value pair that contains an index. */
   private static int end(String query, int at) {
     int end = query.indexOf('&', at);
     return end < 0 ? query.length() : end;

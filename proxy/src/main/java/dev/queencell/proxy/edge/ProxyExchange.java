@@ -18,9 +18,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** One request and what is known of it by now. Confined to whoever serves it. */
+/**
+ * The context of one request in the proxy: its route, credential, limits, reserved memory and
+ * deadline, filled in as the request is processed. Not thread-safe; used by the thread that serves
+ * the request.
+ */
 public final class ProxyExchange implements Deadline {
-  /** The largest body of a request or an answer that is not streamed. */
+  /** The largest request or response body that is not streamed. */
   static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
 
   static final byte[] NO_BODY = new byte[0];
@@ -37,7 +41,7 @@ public final class ProxyExchange implements Deadline {
   /** An SQS call gets its credential when its signature has matched. */
   public Credential credential;
 
-  /** 0 for no body, -1 for one that comes in chunks. */
+  /** 0 for no body, -1 for a chunked one. */
   public final long bodyLength;
 
   /** The request's share of the memory for bodies, from its admission until {@link Reply}. */
@@ -67,7 +71,7 @@ public final class ProxyExchange implements Deadline {
   /** Bytes of a body that was inspected. */
   public long bytesIn;
 
-  /** How long the client took to send a body that was read without a thread. */
+  /** How long the client took to send a body that was read on the selector. */
   private long smallBodyMs;
 
   ProxyExchange(Edge edge, ConnectionExchange http, Route route) {
@@ -75,7 +79,7 @@ public final class ProxyExchange implements Deadline {
     this.credential = Credential.of(http, reads(), route.pops());
   }
 
-  /** A request without a credential yet. */
+  /** Creates the context of a request whose credential is not yet known. */
   public ProxyExchange(Edge edge, ConnectionExchange http, Route route, Wire wire) {
     this.edge = edge;
     this.wire = wire;
@@ -109,11 +113,11 @@ public final class ProxyExchange implements Deadline {
   }
 
   /**
-   * Reads the whole body on the caller's thread, a large one in its turn. It stays in memory until
-   * the request is over.
+   * Reads the whole body on the caller's thread; a large one first waits for a place in the window.
+   * The body stays in memory until the request ends.
    *
-   * @throws HttpProblem 413 when it is larger than its bound, 503 when there is no turn or no
-   *     memory for it, 400 when it breaks off, 408 when it stands still
+   * @throws HttpProblem 413 when it is too large, 503 when no place or memory becomes free in time,
+   *     400 when it ends early, 408 when it stalls
    */
   public byte[] readBody() {
     long bytesMax = bodyBytesMax();
@@ -157,21 +161,21 @@ public final class ProxyExchange implements Deadline {
     }
   }
 
-  /** The body's length; one that is not announced counts as one piece. */
+  /** The body's length; an unknown length counts as {@link #ONE_PIECE_BYTES_MAX}. */
   long expectedBodyBytes() {
     return bodyLength < 0 ? ONE_PIECE_BYTES_MAX : bodyLength;
   }
 
   /**
-   * Counts the body's memory and turn apart from the cluster's own, until the request is admitted:
-   * anybody may have sent it.
+   * Charges the body's memory and window place to a separate account until the request is admitted,
+   * since its sender is not yet authenticated.
    */
   public void countAsUnverified(String clusterId) {
     share = edge.memory.share(WindowAccounts.UNVERIFIED + clusterId);
     place = edge.window.place(WindowAccounts.UNVERIFIED + clusterId, Window.Kind.PUSH);
   }
 
-  /** Reads a small body without a thread. */
+  /** Reads a small body without blocking. */
   public void readSmallBody(Consumer<byte[]> next, Runnable broken) {
     long beforeMs = elapsedMs();
     http.readBody(
@@ -183,7 +187,7 @@ public final class ProxyExchange implements Deadline {
         broken);
   }
 
-  /** Asks the tenant state in the turn of the client's address, until the deadline. */
+  /** Runs a lookup at the tenant state, throttled by the client's address, until the deadline. */
   public <T> T lookUp(Supplier<T> question) {
     var client = edge.client(http);
     return await(() -> edge.visitors.lookUp(client, question));

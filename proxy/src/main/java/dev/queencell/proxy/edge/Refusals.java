@@ -5,11 +5,11 @@ import dev.queencell.proxy.limit.Denial;
 import dev.queencell.proxy.meter.UsageClass;
 import java.time.YearMonth;
 
-/** The proxy's refusals, each with its status and code. */
+/** Factory methods for the proxy's error responses, each with its HTTP status and error code. */
 public final class Refusals {
   /**
-   * Published client libraries go on consuming after an error only if its text speaks of a timeout;
-   * after any other one a program's consumption is over for good.
+   * Published client libraries keep consuming after an error only if its text mentions a timeout;
+   * any other error stops the consumer for good.
    */
   public static final String TIMEOUT = "upstream timeout: ";
 
@@ -52,7 +52,7 @@ public final class Refusals {
     return new HttpProblem(403, text, "quota_exceeded");
   }
 
-  /** Where a denial counts in its cluster's usage; null for nowhere. */
+  /** The usage class under which a denial is metered; null when it is not metered. */
   static UsageClass usageClass(Denial denial) {
     return switch (denial.reason()) {
       case REQUESTS -> UsageClass.REFUSED_REQUESTS;

@@ -12,17 +12,17 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * A broker's answer on its way to the client. A short one of known length crosses in one piece; of
- * any other one the next piece is read when the client has taken the last, so that a slow client
- * holds no more than a piece. What the answer costs is counted before the client sees it. A piece
- * that comes over a link goes to the client's socket straight from the link's buffer.
+ * Passes one broker response to the client. A short response of known length is buffered and sent
+ * whole. Any other is streamed with backpressure: the next chunk is read when the client has taken
+ * the last, so a slow client holds only one chunk. Each chunk is billed before the client sees it.
+ * A chunk from the multiplexed broker link is written to the client's socket without a copy.
  *
- * <p>Serves one answer, one step at a time.
+ * <p>Not thread-safe; one instance per response.
  */
 final class Relay {
   private static final int PIECE_BYTES = 32 * 1024;
 
-  /** An answer of which the client takes nothing for so long is cut. */
+  /** A response is aborted when the client reads nothing for this long. */
   private static final long UNREAD_MS_MAX = 15_000;
 
   /** Never read from or written to. */
@@ -42,7 +42,7 @@ final class Relay {
   /** The bytes that have not been sent, in the link's buffer; null for none. */
   private ByteBuffer lent;
 
-  /** The piece that is held back because the bill needs the end of the answer; null for none. */
+  /** The chunk that is held back because the bill needs the end of the response; null for none. */
   private ByteBuffer held;
 
   private boolean begun;
@@ -74,17 +74,19 @@ final class Relay {
     return receivedBytes;
   }
 
-  /** Whether the answer is read whole before the client sees any of it. */
+  /** Whether the response is buffered whole before the client sees any of it. */
   boolean isInOnePiece() {
     return inOnePiece;
   }
 
-  /** Whether the client has seen a part of the answer. */
+  /** Whether a part of the response has been sent to the client. */
   boolean isBegun() {
     return begun;
   }
 
-  /** Appends bytes of the answer. Only the first ones of a piece may be more than it holds. */
+  /**
+   * Appends bytes of the response. Only the first bytes of a chunk may exceed the buffer's size.
+   */
   void take(ByteBuffer bytes) {
     if (copied == null) {
       copied =
@@ -95,7 +97,7 @@ final class Relay {
     copied.put(bytes);
   }
 
-  /** Takes a piece that is valid until the next {@link #pass} or {@link #end} has returned. */
+  /** Takes a chunk that is valid until the next {@link #pass} or {@link #end} has returned. */
   void borrow(ByteBuffer piece) {
     boolean goesOnNow = inOnePiece ? piece.remaining() == lengthBytes : !bill.needsEnd();
     if (goesOnNow && !isRefusal()) {
@@ -124,11 +126,11 @@ final class Relay {
   }
 
   /**
-   * Writes the buffered bytes of a streamed answer to the client.
+   * Writes the buffered bytes of a streamed response to the client.
    *
-   * @param onWritten is called when the client has taken it, unless this returns true
-   * @param onLeft is called instead when the client has gone
-   * @return whether the client has taken it
+   * @param onWritten is called when they are written, unless this returns true
+   * @param onLeft is called instead when the client has disconnected
+   * @return whether the bytes were written at once
    */
   boolean pass(Runnable onWritten, Runnable onLeft) {
     var next = unsent();
@@ -163,13 +165,13 @@ final class Relay {
     return !completed.compareAndSet(false, true);
   }
 
-  /** Bills the complete answer. */
+  /** Bills the complete response. */
   void settle() {
     bill.feed(unsent());
     bill.settle();
   }
 
-  /** Sends the rest of the answer. */
+  /** Sends the rest of the response. */
   void end(Runnable onLeft) {
     var rest = unsent();
     if (held != null) {
@@ -178,7 +180,7 @@ final class Relay {
     write(rest.hasRemaining() ? rest : null, true, () -> {}, onLeft);
   }
 
-  /** Whether a pop's answer in one piece has any message. */
+  /** Whether a pop's buffered response has any message. */
   boolean hasMessages() {
     var messages = new MemberCount(Operation.POP);
     var body = unsent();
@@ -190,9 +192,7 @@ final class Relay {
     return inOnePiece && exchange.wire.isRefusal(status, headers);
   }
 
-  /**
-   * The broker's refusal for a cap, as the proxy's own limits word one; null for another response.
-   */
+  /** The broker's refusal for an exceeded cap, as a denial; null for any other response. */
   Denial denial() {
     var cap =
         inOnePiece && Status.isClientError(status) ? BrokerRefusal.exceededCap(headers) : null;
@@ -204,7 +204,7 @@ final class Relay {
     return new Denial(cap, Members.of(body, "error").text("error"));
   }
 
-  /** Reads the answer as a broker's refusal. */
+  /** Parses the response as a broker's refusal. */
   BrokerRefusal refusal() {
     var body = copied == null ? NOTHING.array() : copied.array();
     return BrokerRefusal.of(

@@ -11,15 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ways in which a request ends for its client. Each gives its memory and place back, and counts
- * the request in the metrics. Serves one request.
+ * Completes one client request: with the broker's response, an empty response, an error, or by
+ * closing the connection. Every outcome releases the request's body memory and its place in the
+ * {@link Window}, and is counted in the metrics.
  */
 public final class Reply {
   private static final Logger LOG = LoggerFactory.getLogger(Reply.class);
 
   /**
-   * A request that broke off before it could be judged has no code; the metrics count it under this
-   * one.
+   * The metrics' code for a request that broke off before it could be checked, and so has no error
+   * code.
    */
   private static final String CODE_OF_BROKEN_REQUEST = "bad_request";
 
@@ -40,7 +41,9 @@ public final class Reply {
     this.http = exchange.http;
   }
 
-  /** Tells the client what is left of its limits, if there are any. The first call counts. */
+  /**
+   * Adds the RateLimit headers if the cluster has rate limits. Only the first call has an effect.
+   */
   void showLimits() {
     var left = limitsShown || exchange.limits == null ? null : exchange.limits.use().rateLeft();
     limitsShown = true;
@@ -54,7 +57,7 @@ public final class Reply {
   }
 
   /**
-   * Bills the broker's whole answer and sends the rest of it; runs {@code onUnwritten} if that
+   * Bills the broker's whole response and sends the rest of it; runs {@code onUnwritten} if that
    * fails.
    */
   void complete(Relay response, Runnable onUnwritten) {
@@ -62,7 +65,7 @@ public final class Reply {
     try {
       response.settle();
     } catch (RuntimeException e) {
-      // The answer could not be metered, so the client must not get it.
+      // The response could not be metered, so the client must not get it.
       LOG.error("{} {} failed", http.method(), http.path(), e);
       http.abandon();
       return;
@@ -76,7 +79,7 @@ public final class Reply {
         });
   }
 
-  /** Bills a request that no broker saw, and sends the proxy's own answer, by default as JSON. */
+  /** Bills a request that no broker saw, and sends the proxy's own response, by default as JSON. */
   void own(byte[] json) {
     Bill.unanswered(exchange);
     showLimits();
@@ -85,7 +88,7 @@ public final class Reply {
     http.responseHeader("Cache-Control", "no-store").send(Status.OK, json, json.length, () -> {});
   }
 
-  /** Answers a long poll that got no messages. */
+  /** Responds to a long poll that got no messages. */
   void nothing() {
     Bill.unanswered(exchange);
     if (exchange.route.acksAndPops()) {
@@ -93,7 +96,8 @@ public final class Reply {
       return;
     }
     if (!exchange.route.is(Operation.POP)) {
-      // The answers of the other families are never empty, and only the broker knows them.
+      // The other kinds of long poll have a body even without results, which only the broker can
+      // build.
       refuse(Refusals.brokerUnreachable());
       return;
     }
@@ -105,7 +109,7 @@ public final class Reply {
     exchange.wire.sendNothing(exchange);
   }
 
-  /** Sends a refusal; anything else that was thrown is logged and answered with 500. */
+  /** Sends a refusal; any other throwable is logged and becomes a 500. */
   public void refuse(Throwable why) {
     if (why instanceof Denial denial) {
       send(Refusals.of(denial), Refusals.usageClass(denial));
@@ -137,7 +141,10 @@ public final class Reply {
     }
   }
 
-  /** A flood of refusals is answered slowly: a client that ignores them would fill the CPU cap. */
+  /**
+   * Delays the responses to a flood of refused requests, whose client would otherwise use up the
+   * CPU cap.
+   */
   private long refusalPauseMs() {
     long weight = 1 + Math.clamp(exchange.bodyLength, 0, REFUSED_BYTES_MAX) / REFUSAL_BYTES;
     return exchange.limits == null
@@ -145,7 +152,7 @@ public final class Reply {
         : exchange.limits.use().excessPauseMs(weight);
   }
 
-  /** The broker's answer broke off, and must not look complete. */
+  /** The broker's response broke off, and must not look complete. */
   void breakOff(Relay response) {
     response.bill.settle();
     if (response.isBegun()) {
@@ -155,14 +162,14 @@ public final class Reply {
     }
   }
 
-  /** The client's connection broke amid the answer. */
+  /** The client disconnected during the response. */
   void clientLeft(Relay response) {
     finish();
     response.bill.settle();
     edge.metrics.clientGone();
   }
 
-  /** Ends the client's connection without an answer. */
+  /** Closes the client's connection without a response. */
   void abandon() {
     finish();
     edge.metrics.clientGone();

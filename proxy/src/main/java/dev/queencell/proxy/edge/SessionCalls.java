@@ -9,10 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the changes that people ask of queues, groups and the cell to the audit trail, before the
- * broker gets them; of a key's calls, only interventions on a single message or lease. While the
- * tenant state is away a call goes on, and only the log has it: an outage is when people need to
- * pause a queue. Thread-safe.
+ * Writes management calls to the audit trail before they are forwarded to the broker: every change
+ * that a signed-in user makes to queues, groups or the cell, and, also with an API key, every
+ * intervention on a single message or lease. While the tenant-state service is unavailable, a call
+ * is only logged and still forwarded, because an outage is when people need to pause a queue.
+ * Thread-safe.
  */
 record SessionCalls(Edge edge) {
   private static final Logger LOG = LoggerFactory.getLogger(SessionCalls.class);

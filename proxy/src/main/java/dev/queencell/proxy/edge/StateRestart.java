@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Hides a restart of the tenant state from clients, by retrying requests that it has not begun. In
- * a longer outage, requests fail at once. Thread-safe; blocks.
+ * Hides a restart of the tenant-state service from clients, by retrying the requests that the
+ * service has not begun to process. In a longer outage, requests fail at once. Thread-safe; blocks.
  */
 final class StateRestart {
   private static final long RESTART_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);

@@ -1,13 +1,15 @@
 package dev.queencell.proxy.edge;
 
-/** What is known of a request that its broker did not answer as it should. */
+/**
+ * How an attempt to send a request to a broker has failed, which decides whether a retry is safe.
+ */
 enum Trouble {
-  /** Nothing answers where the broker should be, so that nothing was done. */
+  /** No connection could be made, so the request was not executed. */
   UNREACHABLE,
-  /** The broker says that it did nothing. */
+  /** The broker reports that it did not execute the request. */
   REFUSED,
-  /** It may have been carried out. */
+  /** The request may have been executed. */
   IN_DOUBT,
-  /** The broker did not answer within the timeout. */
+  /** The broker did not respond within the timeout. */
   SILENT
 }

@@ -16,34 +16,42 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Bounds the bytes that all tenants have in flight. A full cell's queue thus forms here, where it
- * can be ordered and where bodies are still unread.
+ * Limits the request and response bytes that all tenants together have in flight between proxy and
+ * brokers. Under overload, requests therefore queue here, where they can be ordered fairly and
+ * their bodies are still unread.
  *
  * <ul>
  *   <li>A small request passes at once, unless its tenant has several of its kind in flight.
  *   <li>Any other waits until it fits the window. Its size is that of its body, plus for a read
  *       that of the last response. A tenant that is alone gets a far larger window.
- *   <li>The tenant that has moved least lately goes next, however many connections it has. This is
- *       no {@code FairQueue}, in which a light tenant would join behind a whole round of bodies.
+ *   <li>The tenant that has recently transferred the fewest bytes goes next, however many
+ *       connections it has. A {@code FairQueue} would put a light tenant behind a whole round of
+ *       large bodies.
  *   <li>A request keeps its place for about as long as a fast client and a healthy broker need. So
- *       a slow upload, a slow reader, a parked pop and a stuck call hold up nobody. A body that
- *       arrives after it has lost its place waits for another one.
+ *       a slow upload, a slow reader, a long poll and a stuck call delay no other request. A body
+ *       that arrives after it has lost its place waits for another one.
  * </ul>
  *
- * <p>Each call also costs the broker a connection or a slot of a link, so their number is a {@link
- * Budget}. Thread-safe.
+ * <p>Each call also uses a broker connection or a slot of a link, so a {@link Budget} limits their
+ * number. Thread-safe.
  */
 final class Window {
-  /** So much of one tenant and kind may be in flight beside the window. */
+  /**
+   * The bytes of small requests that one tenant may have in flight per kind, outside the window.
+   */
   private static final long SMALL_BYTES = 16 * 1024;
 
-  /** A request costs about as much CPU as so many bytes, and counts as at least that large. */
+  /**
+   * The minimum size charged for a request: a request costs about as much CPU as this many bytes.
+   */
   private static final long REQUEST_BYTES = 4 * 1024;
 
   /** A smaller window makes commits and pops smaller and costlier; a larger one adds latency. */
   private static final long BYTES_PER_CPU = 1280 * 1024;
 
-  /** A larger request counts as so large, which leaves room for modest ones beside it. */
+  /**
+   * The maximum size of one place, which leaves capacity for smaller requests beside a large one.
+   */
   private static final long PLACE_BYTES_MAX = 1024 * 1024;
 
   private static final int LONE_FACTOR = 16;
@@ -55,7 +63,7 @@ final class Window {
   private static final long SWEEP_INTERVAL_MS = 5;
   private static final long DEADLINE_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The kinds of a tenant's requests, in the order in which they get its turns. */
+  /** The kinds of request, from highest to lowest priority among one tenant's waiting requests. */
   enum Kind {
     SETTLE,
     POP,
@@ -65,7 +73,7 @@ final class Window {
     PUSH
   }
 
-  /** What a request does in its place, which decides how long it keeps that place. */
+  /** The phase that a request is in, which decides how long it may keep its place in the window. */
   enum Step {
     /** A body or a response passes between client and proxy. */
     TRANSFER(5, 20, 100),
@@ -125,7 +133,7 @@ final class Window {
     this.accounts = new WindowAccounts(deadlinesCheckedNs);
   }
 
-  /** One request's place in the window, or in the queue for it. */
+  /** One request's reservation of bytes in the window, or its entry in the queue for one. */
   final class Place {
     private final String tenant;
     private final Kind kind;
@@ -322,7 +330,7 @@ final class Window {
     }
   }
 
-  /** Raises what the request has cost its tenant to so many bytes. */
+  /** Raises the bytes that the tenant is charged for the request to the given number. */
   private void charge(Place place, Account account, long bytes, long now) {
     if (bytes > place.chargedBytes) {
       account.movedBytes += bytes - place.chargedBytes;
@@ -332,8 +340,9 @@ final class Window {
   }
 
   /**
-   * Orders an account by what it will have moved after its next request. That request counts for
-   * half with each second of its wait, so that smaller ones can't pass it for ever.
+   * Orders an account by the bytes that it will have transferred after its next request. That
+   * request's size is halved for each second of its wait, so that smaller ones can't overtake it
+   * for ever.
    */
   private void rank(Account account, long now) {
     if (account.sequence > 0) {
@@ -396,7 +405,7 @@ final class Window {
     entered.run();
   }
 
-  /** Takes back the places whose time is over, and repeats that while any request waits. */
+  /** Releases the places that have timed out, and repeats that while any request waits. */
   private synchronized void sweep() {
     long now = now();
     for (var place : holders.stream().filter(held -> now - held.untilNs >= 0).toList()) {

@@ -12,13 +12,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * What the {@link Window} knows of each tenant: the bytes that it has moved lately, which halve
- * each second, and its waiting requests. A tenant is forgotten after a period without a request.
+ * The per-tenant state of the {@link Window}: the bytes that each tenant has recently transferred,
+ * which halve each second, and its waiting requests. A tenant's entry is evicted after a period
+ * without requests.
  *
  * <p>Guarded by the window's lock.
  */
 final class WindowAccounts {
-  /** The prefix of a tenant's name for bodies that anybody may have sent. */
+  /** The prefix of the account for bodies whose sender is not yet authenticated. */
   static final String UNVERIFIED = "unverified ";
 
   private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
@@ -35,7 +36,10 @@ final class WindowAccounts {
   /** A tenant's requests, bytes and seconds of waiting, each per second. */
   record Load(String tenant, double requests, double bytes, double waitSeconds) {}
 
-  /** One tenant. */
+  /**
+   * One tenant's recently transferred bytes, its rank in the window's queue, and its waiting
+   * requests.
+   */
   static final class Account {
     long movedBytes;
     long rank;
@@ -47,7 +51,7 @@ final class WindowAccounts {
     private final Map<Kind, Lane> lanes = new EnumMap<>(Kind.class);
     private long seenNs;
 
-    // Of the present period.
+    // The counts of the current period.
     private long requests;
     private long bytes;
     private long waitedNs;
@@ -81,14 +85,14 @@ final class WindowAccounts {
     }
   }
 
-  /** A tenant's requests of one kind, which keep their order. */
+  /** The FIFO queue of one tenant's waiting requests of one kind, such as pushes or pops. */
   static final class Lane {
     final Account account;
 
-    /** The small requests in flight that have passed the window. */
+    /** The bytes of the small requests in flight that have bypassed the window. */
     long passedBytes;
 
-    /** The expected size of the next response; 0 for writes, whose bodies tell their size. */
+    /** The expected size of the next response; 0 for writes, which are sized by their bodies. */
     long responseBytes;
 
     private final boolean reads;
@@ -172,7 +176,7 @@ final class WindowAccounts {
     return nowNs - otherSeenNs < PERIOD_NS;
   }
 
-  /** Lets time pass; true when that has changed what the tenants have moved. */
+  /** Decays the tenants' transferred bytes; true when that has changed them. */
   boolean age(long nowNs) {
     long seconds = (nowNs - halvedNs) / SECOND_NS;
     if (seconds <= 0) {

@@ -8,8 +8,9 @@ import dev.queencell.proxy.directory.ClusterView;
 import java.util.function.Supplier;
 
 /**
- * What differs between the native API and SQS once a request is read. Limits, waiting, retries and
- * metering are the same for both, and follow the request's route.
+ * The protocol-specific steps of serving a request, with one implementation for the native API and
+ * one for SQS. Limits, queueing, retries and metering are shared by both protocols, and follow the
+ * request's route.
  */
 public interface Wire {
   /** Checks the request's key or session, see {@link Gatekeeper#admit}. */
@@ -25,29 +26,29 @@ public interface Wire {
     return false;
   }
 
-  /** Applies the limits on what the request stores, makes or waits for. */
+  /** Applies the limits on what the request stores, creates or waits for. */
   void inspect(ProxyExchange exchange, Supplier<byte[]> body);
 
   /** Lowers the number of messages that a request may take to what the cluster's rate allows. */
   void limitBatch(ProxyExchange exchange);
 
-  /** Writes the header fields of this protocol for a try at the broker. */
+  /** Writes this protocol's headers for an attempt at the broker. */
   void toBroker(ProxyExchange exchange, RequestBytes head);
 
-  /** For how long after its arrival the request waits for a broker that is away. */
+  /** For how long after its arrival the request waits for an unavailable broker. */
   long brokerWaitMs(EdgePolicy policy);
 
-  /** Whether the broker's answer is a {@link BrokerRefusal}, which the client does not see. */
+  /** Whether the broker's response is a {@link BrokerRefusal}, which the client does not see. */
   boolean isRefusal(int status, Headers response);
 
-  /** Counts the messages of a successful answer; null when it has none. */
+  /** A counter for the messages of a successful response; null when it has none. */
   ResponseCount counter(ProxyExchange exchange, Headers response);
 
-  /** The broker's answer goes to the client: gives it its header fields. */
+  /** Sets the headers for the client from those of the broker's response. */
   void toClient(ProxyExchange exchange, Headers response);
 
   void sendRefusal(ProxyExchange exchange, HttpProblem problem);
 
-  /** Answers a pop or a receive that has no messages. */
+  /** Responds to a pop or a receive that has no messages. */
   void sendNothing(ProxyExchange exchange);
 }

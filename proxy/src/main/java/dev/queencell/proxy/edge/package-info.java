@@ -1,6 +1,6 @@
 /**
- * Takes a tenant's request from arrival to answer, in this order: finds the cluster, checks its
- * status, authenticates, authorises, applies limits, and forwards. Makes every decision about a
- * request.
+ * The proxy's request pipeline. For each request of a tenant it finds the cluster, checks its
+ * status, authenticates, authorises, applies limits, and forwards to a broker, in this order. All
+ * decisions about a request are made here.
  */
 package dev.queencell.proxy.edge;

@@ -4,8 +4,9 @@ import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.process.ServerHeapPlan;
 
 /**
- * The plan of a proxy's heap: a half for connections, a third for the directory, and an eighth for
- * bodies. The overflow of bodies gets what connections, directory and rate limits leave unused.
+ * Divides the proxy's heap: a half for connections, a third for the cache of clusters and keys (the
+ * directory), and an eighth for request bodies. An overflow pool for large bodies gets what
+ * connections, directory and rate limits leave unused.
  */
 public record ProxyHeapPlan(long heapBytes) {
   public static final ProxyHeapPlan OWN = new ProxyHeapPlan(Runtime.getRuntime().maxMemory());

@@ -1,2 +1,5 @@
-/** Divides the proxy's heap. Only states sizes; the parts keep to them. */
+/**
+ * Divides the proxy's heap among its components. Only computes the sizes; each component enforces
+ * its own.
+ */
 package dev.queencell.proxy.heap;

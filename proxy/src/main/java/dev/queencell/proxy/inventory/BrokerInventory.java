@@ -30,17 +30,17 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Asks brokers for inventories. A broker without the call for many clusters is asked in the name of
- * each.
+ * Reads clusters' inventories (their queues, partition counts and stored bytes) from the brokers
+ * over HTTP. A broker that lacks the batch call is called once for each cluster.
  *
  * <p>Thread-safe.
  */
 public final class BrokerInventory implements Inventory {
   /**
-   * The tenants whose inventories have changed.
+   * A broker's report of the tenants whose queues or stored bytes have changed since a cursor.
    *
-   * @param next the cursor for the next question
-   * @param reset any tenant may have changed
+   * @param next the cursor for the next request
+   * @param reset whether any tenant may have changed
    */
   record Changes(String next, boolean reset, Set<String> tenants) {}
 
@@ -66,7 +66,7 @@ public final class BrokerInventory implements Inventory {
   private final boolean tenantHeader;
 
   /**
-   * @param tenantHeader whether brokers are told the tenant
+   * @param tenantHeader whether the tenant's id is sent to brokers
    */
   public BrokerInventory(HttpCalls calls, Owners owners, boolean tenantHeader) {
     this.calls = calls;
@@ -74,15 +74,15 @@ public final class BrokerInventory implements Inventory {
     this.tenantHeader = tenantHeader;
   }
 
-  /** The inventory of one cluster, asked in its name; nothing without a usable answer. */
+  /** The inventory of one cluster, requested as that tenant; empty without a usable response. */
   Optional<Queues> ofOne(ClusterView cluster) {
     return get(cluster, QUEUES).flatMap(BrokerInventory::queues);
   }
 
   /**
-   * Whose inventories have changed; nothing when the broker can't tell.
+   * The tenants whose inventories have changed; empty when the broker does not report that.
    *
-   * @param cursor of the last answer, or null
+   * @param cursor from the last response, or null
    */
   Optional<Changes> changes(Cell cell, String cursor) throws IOException {
     var query = cursor == null ? "" : "?since=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8);
@@ -103,12 +103,12 @@ public final class BrokerInventory implements Inventory {
   }
 
   /**
-   * The inventories of some clusters, without those of which the broker tells nothing. The call
-   * also tells the broker which of the clusters are blocked.
+   * The inventories of some clusters, without those that the broker does not report. The call also
+   * sends the broker which of the clusters are blocked.
    */
   Map<ClusterView, Queues> ofAll(Cell cell, List<ClusterView> clusters) throws IOException {
     var found = new HashMap<ClusterView, Queues>();
-    // The broker answers in the order asked, and may end early.
+    // The broker responds in the requested order, and may end early.
     for (int done = 0; done < clusters.size(); ) {
       var body = Json.object();
       var rest = clusters.subList(done, clusters.size());
@@ -132,7 +132,7 @@ public final class BrokerInventory implements Inventory {
     return found;
   }
 
-  /** Asks in no tenant's name; an empty object from a broker that does not offer the call. */
+  /** Calls a broker without a tenant; an empty object if the broker does not offer the call. */
   private JsonNode askCell(Cell cell, HttpUriRequestBase request) throws IOException {
     if (!tenantHeader) {
       return Json.object();

@@ -4,7 +4,8 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.CellBrokers;
 
 /**
- * The brokers that one call can ask about many clusters.
+ * The brokers of one cell and their credential; the key by which clusters are grouped for batched
+ * inventory calls.
  *
  * @param authorization the header for the brokers, or null
  */

@@ -30,17 +30,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks each cell's broker, once an interval, whose inventory has changed, and reads those
- * inventories. It reports them to the tenant state, for bills, emails and the console. A cluster is
- * also read when its terms have changed, and when its last report did not arrive. Any other cluster
- * costs no call.
+ * Periodically reads from each cell's broker the inventories (queues and stored bytes) that have
+ * changed, and reports them to the tenant-state service, for bills, emails and the console. A
+ * cluster is also read when its plan or status has changed, and when its last report did not
+ * arrive. Any other cluster costs no call.
  *
- * <p>Schedules run without a request that the proxy could refuse or bill. So reading an inventory
- * also tells the broker whether the cluster is blocked, and brings the count of its scheduled runs.
- * A cluster whose block begins or ends is read within a second.
+ * <p>Scheduled messages are created without a request that the proxy could refuse or bill. So the
+ * inventory call also sends the broker whether the cluster is blocked, and returns the count of its
+ * scheduled runs. A cluster whose block begins or ends is read within a second.
  *
- * <p>A broker that can't be reached or gives no usable answer changes nothing. A broker that can't
- * tell what has changed is asked about each cluster with a cap on storage, queues or partitions.
+ * <p>An unreachable broker or an unusable response changes nothing. If a broker can't list the
+ * changes, each cluster with a cap on storage, queues or partitions is read.
  */
 public final class Reconciler implements ChangeFollower.Listener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
@@ -81,7 +81,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     this.directory = directory;
     this.inventory = inventory;
     this.use = use;
-    // Proxies that start together need not ask together.
+    // Jitter, so that proxies that start together don't call together.
     long pauseMs = intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
     looking.every("reconcile", pauseMs, pauseMs, this::round);
     looking.every("send push blocks", CHANGES_PAUSE_MS, CHANGES_PAUSE_MS, this::tellBlocks);
@@ -99,12 +99,12 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     return rounds.get();
   }
 
-  /** The fullest quotas, as of the last round that the tenant state answered. */
+  /** The fullest quotas, as of the last round in which the tenant state responded. */
   public List<QuotaUse> quotas() {
     return quotas;
   }
 
-  /** The quotas of every cluster; only the fullest while the tenant state is away. */
+  /** The quotas of every cluster; only the fullest while the tenant state is unavailable. */
   public List<QuotaUse> allQuotas() {
     try {
       return state.allQuotas();

@@ -10,12 +10,15 @@ import java.util.List;
 import java.util.Map;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Tells the tenant state the inventories of many clusters, in as few calls as its bounds allow. */
+/**
+ * Sends the inventories (queues and stored bytes) of many clusters to the tenant-state service, in
+ * as few calls as its size limits allow.
+ */
 record Reports(StateClient state) {
   private static final int QUEUES_MAX = 10_000;
   private static final int NAME_CHARS_MAX = 1024;
 
-  /** Leaves room for the frame of a body of 1 MiB. */
+  /** Leaves space for the JSON envelope within a body of 1 MiB. */
   private static final int BYTES_MAX = 1_000_000;
 
   /**

@@ -12,22 +12,23 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * What a cluster's plan allows one request: may it be made, store n messages of b bytes, take m
- * messages, wait? The questions take plain values and know no wire protocol; a no is a {@link
- * Denial}. Sizes are always enforced; rates and waiting pops only when the operator said so, and
- * noted otherwise.
+ * Checks one request against the limits of its cluster's plan: request rate, size and rate of
+ * messages, byte rate, and the number of long polls. The methods take plain values, independent of
+ * the wire protocol, and throw a {@link Denial} when a limit is exceeded. Size limits are always
+ * enforced; the others only if the operator has switched enforcement on.
  *
- * <p>In shadow mode a request that would have been denied is only noted: it goes on, but takes no
- * more tokens and counts for no cap. So shadow mode decides as enforcing would.
+ * <p>Otherwise, in shadow mode, a request that would have been denied is logged and continues, but
+ * takes no more tokens and counts towards no cap. So shadow mode makes the same decisions as
+ * enforcement would.
  *
- * <p>Serves one request, one step at a time.
+ * <p>Not thread-safe; one instance per request.
  */
 public final class Allowance {
   /**
-   * What the allowances of all requests share.
+   * The settings and services that the limit checks of all requests share.
    *
-   * @param batchItemsMax where the plan sets no cap
-   * @param cellParkedMax waiting pops of all clusters together
+   * @param batchItemsMax the most messages per request if the plan sets no limit
+   * @param cellParkedMax the most long polls of all clusters together
    */
   public record Rules(
       long batchItemsMax,
@@ -36,7 +37,7 @@ public final class Allowance {
       Inventory inventory,
       Notes notes) {}
 
-  /** Is told of exceeded limits. */
+  /** A listener that is notified when a request exceeds a limit of its plan. */
   public interface Notes {
     /** A limit has denied a request. */
     void blocked(ClusterView cluster, String limit);
@@ -46,14 +47,15 @@ public final class Allowance {
   }
 
   /**
-   * The purpose of a request, which decides what happens to it when the request bucket is empty.
+   * The purpose of a request, which decides whether it may pass when its cluster has exceeded the
+   * request rate limit.
    */
   public enum Purpose {
     /** Stores messages: passes within the {@link ProducerShare}. */
     PRODUCE,
     /** Takes messages: passes on the {@link ConsumerCredit}. */
     CONSUME,
-    /** Acknowledges, renews or releases: always passes. */
+    /** A settlement, which only acknowledges, renews or releases: always passes. */
     SETTLE,
     /** Reads metrics: passes at a low rate, since Prometheus retries no scrape. */
     SCRAPE,
@@ -61,11 +63,11 @@ public final class Allowance {
     OTHER
   }
 
-  /** What a pop that may wait holds. */
+  /** Whether a request holds one of the limited slots for long polls. */
   private enum Slot {
     NONE,
     OWN,
-    /** Shadow mode has let the pop in over a cap. */
+    /** Shadow mode has admitted the long poll beyond the limit. */
     OVER
   }
 
@@ -163,8 +165,8 @@ public final class Allowance {
   }
 
   /**
-   * For how many milliseconds the request is to pause because of the bytes that its cluster has
-   * moved before it. {@link #resume} follows the pause. A pause beyond the deadline is denied.
+   * The milliseconds for which the byte rate limit delays the request. {@link #resume} follows the
+   * delay. A delay beyond the deadline is denied.
    */
   public long bytesPauseMs() {
     long pauseMs = shadowDenied || isAssuredScrape ? 0 : use.bytesPauseMs();
@@ -176,7 +178,7 @@ public final class Allowance {
       int seconds = Limit.retrySeconds(pauseMs - pauseMsMax, 1_000);
       deny(new Denial(Reason.BYTES, "byte rate limit exceeded", seconds));
     } else if (rules.enforced.getAsBoolean()) {
-      // Booked ahead, or all requests that pause now would go on at the same instant.
+      // Charged in advance, or all requests that are delayed now would resume at the same instant.
       advanceBytes = use.largeResponseBytes();
       use.bookBytes(advanceBytes);
       return pauseMs;
@@ -184,13 +186,13 @@ public final class Allowance {
     return 0;
   }
 
-  /** The request has paused, and goes on. */
+  /** Ends the delay, and refunds the bytes that were charged in advance. */
   public void resume() {
     use.giveBackBytes(advanceBytes);
     advanceBytes = 0;
   }
 
-  /** Counts bytes of the request or of its answer. */
+  /** Charges bytes of the request or its response to the byte rate limit. */
   public void moved(long bytes) {
     if (!shadowDenied) {
       use.bookBytes(bytes);
@@ -219,7 +221,7 @@ public final class Allowance {
     }
     long burst = use.messageBurst();
     if (messages.count() > burst) {
-      // No wait would help, so this is no matter of the rate.
+      // No wait would help, so this is a size error, not a rate error.
       var text =
           "the request carries %d messages; msgs_burst allows at most %d at once"
               .formatted(messages.count(), burst);
@@ -260,8 +262,7 @@ public final class Allowance {
   }
 
   /**
-   * The broker has refused the request for a cap or the storage quota: returns what its messages
-   * have taken.
+   * The broker has refused the request for a cap or the storage quota: refunds its message tokens.
    */
   public void refusedByBroker(Reason reason) {
     rules.notes.blocked(cluster, reason.label());
@@ -279,7 +280,7 @@ public final class Allowance {
     }
   }
 
-  /** True when {@link #takeBatch} may answer less than was wanted. */
+  /** True when {@link #takeBatch} may return less than was wanted. */
   public boolean limitsBatch() {
     return limits.has(PlanLimit.MAX_MSGS_PER_SEC) && rules.enforced.getAsBoolean();
   }
@@ -305,7 +306,7 @@ public final class Allowance {
     return slot != Slot.NONE;
   }
 
-  /** Gives the slot back; false when the request holds none. */
+  /** Releases the slot; false when the request holds none. */
   public boolean unpark() {
     boolean wasParked = isParked();
     if (wasParked) {
@@ -330,7 +331,7 @@ public final class Allowance {
     }
   }
 
-  /** Throws the denial if limits are enforced, and notes it otherwise. */
+  /** Throws the denial if limits are enforced, and only logs it otherwise. */
   public void deny(Denial denial) {
     if (shadowDenied) {
       return;

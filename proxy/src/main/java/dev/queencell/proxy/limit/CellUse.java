@@ -11,8 +11,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * What all clusters are using now. A cluster that was silent for ten minutes is forgotten once its
- * buckets are full, so that being forgotten brings nobody tokens; one with parked pops is not.
+ * The registry of every active cluster's rate-limit state ({@link ClusterUse}), and the count of
+ * all long polls in the cell. A cluster that was idle for ten minutes is evicted, unless it has
+ * long polls or its token buckets are not yet full: eviction must not give it extra tokens.
  *
  * <p>Thread-safe.
  */
@@ -54,7 +55,7 @@ public final class CellUse {
         && (limits.has(PlanLimit.MAX_REQ_PER_SEC) || limits.has(PlanLimit.MAX_MSGS_PER_SEC));
   }
 
-  /** The use of a cluster that is remembered, or null. */
+  /** The cached usage of a cluster, or null. */
   public ClusterUse ofKnown(String clusterId) {
     return clusters.get(clusterId);
   }
@@ -69,7 +70,7 @@ public final class CellUse {
     return parked.get() + over.get();
   }
 
-  /** Clusters that are remembered. */
+  /** The number of clusters whose usage is cached. */
   public int clusters() {
     return clusters.size();
   }

@@ -14,15 +14,16 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * What one cluster is using now. A limit that the plan leaves open has no state and costs nothing.
+ * One cluster's current use of its plan limits: token buckets for requests, messages and bytes, and
+ * the count of its long polls. A limit that the plan does not set has no state and costs nothing.
  *
  * <p>Thread-safe.
  */
 public final class ClusterUse {
-  /** What {@link #takeRequest} and {@link #takeMessages} answer when they grant. */
+  /** The result of {@link #takeRequest} and {@link #takeMessages} when the tokens are granted. */
   public static final int GRANTED = Limit.GRANTED;
 
-  /** Refusals, and settlements beyond the rate, that are answered without a pause. */
+  /** The rate of refusals, and of settlements beyond the limit, that are not delayed. */
   private static final long EXCESS_PER_SECOND = 50;
 
   private static final long EXCESS_BURST = 200;
@@ -32,13 +33,13 @@ public final class ClusterUse {
 
   private static final long SCRAPES_BURST = 5;
 
-  /** Settlements leave the bucket of requests at most so many bursts below zero. */
+  /** Settlements overdraw the request bucket by at most this many bursts. */
   private static final long OVERDRAFT_BURSTS = 2;
 
   /** A cluster with fewer waiting pops may take one of the cell's spare slots. */
   private static final int MODEST_PARKED = 4;
 
-  /** The spare slots are this part of the cell's slots, and come on top. */
+  /** The cell's slots divided by this number are the spare slots, which come on top. */
   private static final int SPARE_PARKED_PARTS = 16;
 
   /** The most requests of a cluster that wait for tokens. */
@@ -72,7 +73,7 @@ public final class ClusterUse {
   private volatile LocalLimit bytes;
   private volatile long largeResponseBytes;
 
-  // Made when first needed, which is never for most clusters.
+  // Created on first use; most clusters never need them.
   private Throttle excess;
   private Throttle scrapes;
 
@@ -84,7 +85,7 @@ public final class ClusterUse {
     use(cluster);
   }
 
-  /** Notes a use and brings the buckets to the limits in force. */
+  /** Records a use, and updates the buckets to the current limits. */
   void use(ClusterView current) {
     lastUsedNs = cell.clock.getAsLong();
     cluster = current;
@@ -117,7 +118,10 @@ public final class ClusterUse {
     return nowNs - workingUntilNs < 0 && share.tryOverdraw(bucket, tokens, nowNs);
   }
 
-  /** Notes a delivery or a settlement. A lone one is no worker: its debt ends by itself. */
+  /**
+   * Records a delivery or a settlement. A single one does not count as a worker: its debt ends by
+   * itself.
+   */
   void noteWork() {
     long nowNs = cell.clock.getAsLong();
     if (nowNs - lastWorkNs < WORKING_NS) {
@@ -143,10 +147,10 @@ public final class ClusterUse {
   }
 
   /**
-   * Takes tokens, and waits for them on the caller's thread. Waiting requests line up, and only the
-   * first asks the bucket. A request does not wait for tokens that can't come in time.
+   * Takes tokens, and waits for them on the caller's thread. Waiting requests queue, and only the
+   * first polls the bucket. A request does not wait for tokens that can't come in time.
    *
-   * @param take answers {@link #GRANTED} or the seconds to wait, and so does this method
+   * @param take returns {@link #GRANTED} or the seconds to wait, and so does this method
    * @param leftMs how much longer the request may wait
    */
   int awaitTokens(IntSupplier take, LongSupplier leftMs) {
@@ -236,7 +240,7 @@ public final class ClusterUse {
     credit.release(batch);
   }
 
-  /** How long the bytes that the cluster has moved hold back its next request. */
+  /** How long the byte rate limit delays the cluster's next request. */
   public long bytesPauseMs() {
     var bucket = bytes;
     return bucket == null ? 0 : bucket.debtMs();
@@ -256,7 +260,7 @@ public final class ClusterUse {
     }
   }
 
-  /** Remembers the size of a large answer as the guess for the next one. */
+  /** Stores the size of a large response as the estimate for the next one. */
   public void noteLargeResponse(long responseBytes) {
     largeResponseBytes = responseBytes;
   }
@@ -265,7 +269,7 @@ public final class ClusterUse {
     return largeResponseBytes;
   }
 
-  /** Counts a request beyond the cluster's limits, and answers its pause in milliseconds. */
+  /** Counts a request beyond the cluster's limits, and returns its delay in milliseconds. */
   public synchronized long excessPauseMs(long weight) {
     if (excess == null) {
       excess = new Throttle(EXCESS_PER_SECOND, EXCESS_BURST, cell.clock.getAsLong());
@@ -325,14 +329,14 @@ public final class ClusterUse {
     (own ? cell.parked : cell.over).decrementAndGet();
   }
 
-  /**
-   * The policies in force as the header {@code RateLimit-Policy} words them, or null without any.
-   */
+  /** The value of the header {@code RateLimit-Policy}, or null without rate limits. */
   public String ratePolicy() {
     return policy;
   }
 
-  /** The remaining tokens as the header {@code RateLimit} words it, or null without any. */
+  /**
+   * The value of the header {@code RateLimit} (the remaining tokens), or null without rate limits.
+   */
   public String rateLeft() {
     return header(ClusterUse::appendLeft);
   }
@@ -366,7 +370,8 @@ public final class ClusterUse {
   private synchronized void apply(ClusterLimits wanted) {
     var ofRequests = rate(wanted.get(PlanLimit.MAX_REQ_PER_SEC), wanted.get(PlanLimit.REQ_BURST));
     var ofMessages = rate(wanted.get(PlanLimit.MAX_MSGS_PER_SEC), wanted.get(PlanLimit.MSGS_BURST));
-    // A share is set before its bucket and never removed, so whoever sees the bucket finds it.
+    // A share is set before its bucket and never removed, so a thread that sees the bucket finds
+    // it.
     requestShare = changed(requestShare, ofRequests);
     messageShare = changed(messageShare, ofMessages);
     requests = changed(requests, SharedLimits.REQUESTS, ofRequests);

@@ -3,15 +3,18 @@ package dev.queencell.proxy.limit;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a cluster's pops may take beyond its buckets. Pushes and pops share the buckets, so
- * producers that never pause would leave the consumers nothing. Each token that a push takes
- * therefore lets pops overdraw by one, up to a burst. The overdraft holds back later pushes, so
- * that the rates stay true and a cluster over its limit still drains.
+ * Keeps a cluster's producers from starving its consumers of rate-limit tokens. Pushes and pops
+ * share the token buckets, so producers that never pause would take every token. Each token that a
+ * push takes therefore lets pops overdraw the bucket by one, up to the burst size. The overdraft
+ * delays later pushes, so the plan's rates hold, and a cluster over its limit can still drain its
+ * queues.
  *
  * <p>Thread-safe.
  */
 final class ConsumerCredit {
-  /** A pop that has not answered by then is waiting, and its batch is offered to others. */
+  /**
+   * A pop without a response after this time is a long poll, and its batch is offered to others.
+   */
   private static final long PROMISE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private long requests;

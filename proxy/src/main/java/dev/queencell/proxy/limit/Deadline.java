@@ -7,16 +7,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** The end of the time in which one request may wait. */
+/** The deadline of one request, which bounds all of its waits together. */
 @FunctionalInterface
 public interface Deadline {
   /** How much longer the request may wait; 0 after the deadline. */
   long leftMs();
 
   /**
-   * Waits for a look-up at the tenant state or a broker, and throws what it throws. A late look-up
-   * runs on to its own end: other requests may share it, and a limit must not take a look-up that
-   * was cut for one without an answer. So it must take nothing that the request has to give back.
+   * Waits for a lookup at the tenant state or a broker, and rethrows its exception. A lookup that
+   * times out here is not cancelled: other requests may share it, and a limit must not mistake a
+   * cancelled lookup for an unavailable service. So a lookup must acquire nothing that the request
+   * has to release.
    *
    * @throws HttpProblem 504 at the deadline
    */

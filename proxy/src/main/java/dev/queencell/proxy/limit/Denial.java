@@ -3,9 +3,12 @@ package dev.queencell.proxy.limit;
 import java.io.Serial;
 import java.util.Locale;
 
-/** Why a cluster may not do something. Each wire protocol words it as a refusal of its own. */
+/**
+ * Thrown when a request exceeds a limit of its cluster's plan. Each protocol, native or SQS,
+ * translates it into its own error response.
+ */
 public final class Denial extends RuntimeException {
-  /** The limit that was exceeded. */
+  /** The plan limit that a denied request has exceeded. */
   public enum Reason {
     REQUESTS,
     MESSAGES,
@@ -35,10 +38,10 @@ public final class Denial extends RuntimeException {
   private final int retrySeconds;
 
   /**
-   * @param retrySeconds after which another try may succeed; 0 when waiting does not help
+   * @param retrySeconds after which a retry may succeed; 0 when waiting does not help
    */
   public Denial(Reason reason, String text, int retrySeconds) {
-    // A denial is an answer, not a fault: no stack trace is worth its cost.
+    // A denial is an expected outcome, so a stack trace is not worth its cost.
     super(text, null, false, false);
     this.reason = reason;
     this.retrySeconds = retrySeconds;

@@ -7,15 +7,18 @@ import java.util.Map;
 import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
-/** What a broker has of a cluster. Asking costs a call to the broker. Thread-safe. */
+/**
+ * Looks up facts about a cluster's queues at its broker, for limit checks. Each lookup costs a call
+ * to the broker. Thread-safe.
+ */
 public interface Inventory {
   /**
-   * All queues of a cluster.
+   * A broker's report on all queues of one cluster: their partition counts and stored bytes.
    *
-   * @param partitionsByQueue how many each has
-   * @param retainedBytes of all together, or null when the broker doesn't say
-   * @param emptyByQueue how many of a queue's partitions are empty, where the broker says
-   * @param holdings what holds the retained bytes; null when the broker doesn't say
+   * @param partitionsByQueue the number of partitions of each queue
+   * @param retainedBytes the stored bytes of all queues; null when not reported
+   * @param emptyByQueue the number of empty partitions of each queue, where reported
+   * @param holdings a breakdown of the stored bytes; null when not reported
    * @param scheduledRuns null for a cluster that never had a schedule
    */
   record Queues(
@@ -30,6 +33,8 @@ public interface Inventory {
     }
   }
 
-  /** A queue's options; a missing node without such a queue, nothing without a usable response. */
+  /**
+   * A queue's options; a missing node if there is no such queue, empty without a usable response.
+   */
   Optional<JsonNode> options(ClusterView cluster, String queue);
 }

@@ -2,10 +2,13 @@ package dev.queencell.proxy.limit;
 
 import java.util.concurrent.TimeUnit;
 
-/** One bucket of tokens, wherever it is kept. Thread-safe. */
+/**
+ * A token bucket for one rate limit, either local to this process or shared between proxies.
+ * Thread-safe.
+ */
 interface Limit {
   /**
-   * Tokens per second and at most at once.
+   * A token bucket's refill rate and capacity (burst).
    *
    * @param perSecond 0 refuses everything
    */
@@ -30,15 +33,15 @@ interface Limit {
   /** Returns tokens that were taken and not used. */
   void giveBack(long tokens);
 
-  /** A higher capacity brings no tokens, a lower one clamps what is there. */
+  /** Changes the rate. A higher capacity adds no tokens, a lower one removes the excess. */
   void change(Rate rate);
 
   Rate rate();
 
-  /** Tokens that are there, as far as this process knows. */
+  /** The available tokens, as last seen by this process. */
   long remaining();
 
-  /** Tokens that a pop may count on, without asking anybody. */
+  /** The tokens that a pop may count on, without a remote call. */
   default long offer() {
     return remaining();
   }
@@ -51,7 +54,7 @@ interface Limit {
     return retrySeconds(waitNs, TimeUnit.SECONDS.toNanos(1));
   }
 
-  /** The same of a deficit: what is missing over the rate. */
+  /** The same for a deficit of tokens at a refill rate. */
   static int retrySeconds(long missing, long perSecond) {
     return perSecond <= 0
         ? RETRY_SECONDS_MAX

@@ -8,14 +8,15 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /**
- * One bucket that several proxies share, as this proxy sees it: a reserve of tokens that it was
- * granted, and a debt that it has yet to tell.
+ * This proxy's view of one token bucket that several proxies share through the tenant-state
+ * service. It holds a reserve of tokens granted in advance, and a debt of used tokens that it has
+ * yet to report.
  *
- * <p>While the tenant state is away, a bucket of this process stands in with this proxy's share of
- * rate and burst. What passes then becomes debt, so that it counts when the tenant state is back.
+ * <p>While that service is unavailable, a local bucket with this proxy's share of rate and burst is
+ * used instead. Its tokens become debt, so that they count when the service is back.
  *
- * <p>Thread-safe; one caller asks for a new reserve while the others wait for it. Who tells of
- * deliveries, or only looks, never waits.
+ * <p>Thread-safe; one caller fetches a new reserve while the others wait for it. Debiting
+ * deliveries and reading the remaining tokens never block.
  */
 final class SharedLimit implements Limit {
   /** A reserve is a small part of the burst: that is what may lie idle at another proxy. */
@@ -36,7 +37,7 @@ final class SharedLimit implements Limit {
   private long reserve;
   private long debt;
 
-  /** Delivered messages that are not yet booked on reserve and debt. */
+  /** Delivered messages that are not yet applied to reserve and debt. */
   private final AtomicLong delivered = new AtomicLong();
 
   /** The remaining tokens as last seen under the lock. */
@@ -94,7 +95,10 @@ final class SharedLimit implements Limit {
     takeRegardless(-tokens);
   }
 
-  /** Takes delivered messages off the reserve, and owes the rest. The caller holds the lock. */
+  /**
+   * Takes delivered messages off the reserve, and adds the rest to the debt. The caller holds the
+   * lock.
+   */
   private void takeDelivered() {
     long tokens = delivered.getAndSet(0);
     long fromReserve = Math.min(reserve, tokens);

@@ -18,24 +18,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The buckets that several proxies share: they are in the tenant state, and each proxy takes tokens
- * out of them in small reserves, so that most calls need no round trip. What a proxy holds of a
- * bucket that is silent for a second goes back; what it owes for deliveries is told every second.
+ * The client for the token buckets that several proxies share, which the tenant-state service
+ * stores. Each proxy reserves tokens in small batches, so most requests need no round trip. A
+ * reserve that was unused for a second is returned, and the tokens used by deliveries are reported
+ * every second.
  *
  * <p>Thread-safe.
  */
 public final class SharedLimits implements AutoCloseable {
   /**
-   * A request for tokens of one bucket.
+   * A request to the tenant-state service to reserve, return or debit tokens of one shared bucket.
    *
-   * @param need the fewest tokens that are of use
-   * @param want the most tokens to grant
-   * @param debit tokens to take even below zero
+   * @param need the minimum to grant, or else none
+   * @param want the maximum to grant
+   * @param debit tokens to take even if the bucket goes below zero
    */
   record Ask(String clusterId, String bucket, long need, long want, long giveBack, long debit) {}
 
   /**
-   * The tenant state's answer to an {@link Ask}.
+   * The tenant-state service's response to a request for tokens: how many it granted, or when to
+   * retry.
    *
    * @param granted -1 when the bucket has no limit
    */
@@ -62,8 +64,8 @@ public final class SharedLimits implements AutoCloseable {
   private volatile boolean away;
 
   /**
-   * @param proxies how many there are: what each may let pass alone while the tenant state is away
-   *     is one share of so many
+   * @param proxies the number of proxies; while the tenant state is unavailable, each allows an
+   *     equal share of a limit
    */
   public SharedLimits(StateClient client, int proxies) {
     this.client = client;
@@ -71,7 +73,7 @@ public final class SharedLimits implements AutoCloseable {
     settling.every("settle shared limits", SETTLE_MS, SETTLE_MS, () -> settle(false));
   }
 
-  /** Decisions that were made alone, because the tenant state was away. */
+  /** The number of decisions that were made locally because the tenant state was unavailable. */
   public long fallbacks() {
     return fallbacks.get();
   }
@@ -90,7 +92,7 @@ public final class SharedLimits implements AutoCloseable {
     Interrupts.await(() -> last.join(Duration.ofSeconds(2)));
   }
 
-  /** One share of a limit, at least of a token. */
+  /** This proxy's share of a limit; at least one token. */
   Limit.Rate share(Limit.Rate rate) {
     return new Limit.Rate(share(rate.perSecond()), share(rate.burst()));
   }
@@ -110,9 +112,9 @@ public final class SharedLimits implements AutoCloseable {
   }
 
   /**
-   * Asks for tokens.
+   * Sends requests for tokens.
    *
-   * @throws StateAwayException when nobody answers
+   * @throws StateAwayException when the tenant state is unavailable
    */
   List<Grant> ask(Collection<Ask> asks) {
     var body = Json.object().set("asks", Json.snakeCase().valueToTree(asks));
@@ -167,7 +169,7 @@ public final class SharedLimits implements AutoCloseable {
   }
 
   private void forgetIfAtRest(SharedLimit limit) {
-    // A delivery between the first look and the removal found the limit still listed.
+    // A delivery between the first check and the removal found the limit still listed.
     if (limit.isAtRest() && limits.remove(limit) && !limit.isAtRest()) {
       limits.add(limit);
     }
@@ -178,7 +180,7 @@ public final class SharedLimits implements AutoCloseable {
       ask(asks.values());
     } catch (StateAwayException e) {
       LOG.debug("can't settle the reservations of shared rate limits: {}", e.getMessage());
-      // A debit is carried again, a give-back is not: both err on the strict side.
+      // A debit is retried, returned tokens are not: both err on the strict side.
       asks.forEach((limit, ask) -> limit.takeRegardless(ask.debit()));
     }
   }

@@ -3,10 +3,10 @@ package dev.queencell.proxy.limit;
 import dev.queencell.proxy.directory.ClusterView;
 
 /**
- * The encoded header lines that tell a broker the tenant and its limits. They hold for one view of
- * the cluster and one state of the enforcement.
+ * Cached, pre-encoded HTTP header lines that carry a tenant's id and plan limits to the broker.
+ * Valid until the cluster or the enforcement mode changes.
  *
- * @param ofAll for every call
- * @param ofPlan in addition for a pop, and for a call that may make a queue or a partition
+ * @param ofAll the headers for every call
+ * @param ofPlan additional headers for a pop, and for a call that may create a queue or a partition
  */
 public record TenantHeaders(ClusterView cluster, boolean isEnforced, byte[] ofAll, byte[] ofPlan) {}

@@ -12,12 +12,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Paces the requests that no plan covers: those of people, by session and by address, and those
- * with unknown keys or hosts, by address. Each of them costs the tenant state or the proxy some
- * CPU, which all tenants share. A pause is at most {@link #PAUSE_MS_MAX}; a caller that is told
- * that much has more requests under way than pauses can slow down.
+ * Throttles the requests that no plan's limits cover: console calls, by session and by IP address,
+ * and requests with unknown keys or hosts, by IP address. Each of them costs the tenant-state
+ * service or the proxy CPU, which all tenants share. A delay is at most {@link #PAUSE_MS_MAX}; that
+ * result means that the client has more requests in flight than delays can slow down.
  *
- * <p>Thread-safe. Bounded: the addresses and sessions that are used least are forgotten.
+ * <p>Thread-safe. Bounded: the least used addresses and sessions are evicted.
  */
 public final class Visitors {
   public static final long PAUSE_MS_MAX = 2_000;
@@ -49,7 +49,7 @@ public final class Visitors {
   }
 
   /**
-   * Counts a call of the console, and answers its pause in milliseconds.
+   * Counts a console call, and returns its delay in milliseconds.
    *
    * @param sessionHash null without a session
    */
@@ -72,19 +72,19 @@ public final class Visitors {
     return true;
   }
 
-  /** Counts an attempt to sign in, and answers its pause in milliseconds. */
+  /** Counts a sign-in attempt, and returns its delay in milliseconds. */
   public long signInPauseMs(InetAddress client) {
     return pauseMs(address(client).signIns, 1, clock.getAsLong());
   }
 
-  /** Counts a refusal with its weight, and answers for how many milliseconds to hold it back. */
+  /** Counts a refusal with its weight, and returns the milliseconds by which to delay it. */
   public long refusalPauseMs(InetAddress client, long weight) {
     return pauseMs(address(client).refusals, weight, clock.getAsLong());
   }
 
   /**
-   * Runs a question to the tenant state about a key, host or session that is not remembered. An
-   * address whose refusals are being held back asks one question at a time.
+   * Runs a lookup at the tenant state for a key, host or session that is not cached. An address
+   * whose refusals are being delayed runs one lookup at a time.
    */
   public <T> T lookUp(InetAddress client, Supplier<T> question) {
     var address = addresses.getIfPresent(ClientNetwork.of(client));

@@ -1,6 +1,6 @@
 /**
- * Tracks each cluster's limits: token buckets for requests and messages, slots for parked pops, and
- * retained bytes. The state lasts as long as the process; proxies can share only the buckets.
- * {@code edge} decides whether to enforce a refusal or only note it.
+ * Tracks each cluster's use of its plan limits: token buckets for requests, messages and bytes, and
+ * slots for long polls. The state is in memory; proxies can share only the request and message
+ * buckets. {@code edge} decides whether an exceeded limit refuses the request or is only logged.
  */
 package dev.queencell.proxy.limit;

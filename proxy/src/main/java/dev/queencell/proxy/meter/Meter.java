@@ -17,21 +17,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Counts usage and hands it to the tenant state, exactly once.
+ * Counts each cluster's usage for billing, and delivers it to the tenant-state service exactly
+ * once.
  *
- * <p>What is added is in a mapped file before {@link #add} returns, so that the end of the process
- * takes nothing with it; add before answering, and no client knows of a message that is not
- * counted. Every interval the file is sealed as a batch and sent under an id that was drawn when
- * the file was made: however often a batch is sent, by this process or the next one, the tenant
- * state adds it once. While the tenant state is away one file goes on filling instead of many being
- * made, is given to the disk every interval, and batches are sent one after the other when it is
- * back. What becomes of a batch that is refused is {@link UsageSender}'s to decide.
+ * <p>{@link #add} writes to a memory-mapped file, so the counts survive a crash of the process.
+ * Callers add before they respond, so a client never sees a message that was not counted. At each
+ * interval the file is sealed as a batch and sent under an id that was drawn when the file was
+ * created. The service deduplicates by that id, whether this process or the next one resends the
+ * batch. While the service is unavailable, one file keeps filling and is synced to disk at each
+ * interval; afterwards the batches are sent one by one. {@link UsageSender} handles refused
+ * batches.
  *
- * <p>More rows than a batch takes go into further files, and all of them stay open until the
- * interval ends. So a cluster has one row for each class in an interval, however many clusters
- * there are.
+ * <p>Rows beyond a batch's capacity go into further files, which all stay open until the interval
+ * ends. So a cluster has one row for each class in an interval, however many clusters there are.
  *
- * <p>Thread-safe. Adding takes a lock for a few stores.
+ * <p>Thread-safe. Adding holds a lock for a few memory writes.
  */
 public final class Meter implements AutoCloseable {
   /** The tenant state takes no larger batch. */
@@ -45,7 +45,10 @@ public final class Meter implements AutoCloseable {
   private static final long SPREAD_FACTOR = 8;
   private static final long MINUTE_MS = 60_000;
 
-  /** Batches that may fail while others are sealed; more look like a tenant state that is ill. */
+  /**
+   * The most failing batches beside which new ones are still sealed; more suggest an unhealthy
+   * tenant state.
+   */
   private static final int FAILING_MAX = 4;
 
   private final UsageSpool spool;
@@ -57,7 +60,7 @@ public final class Meter implements AutoCloseable {
   private final Thread thread;
   private UsageFile current;
 
-  /** Files without a free slot, oldest first. Their rows count on until the interval ends. */
+  /** Files without a free slot, oldest first. Their rows keep counting until the interval ends. */
   private final Deque<UsageFile> full = new ArrayDeque<>();
 
   /** The rows of all open files. */
@@ -66,11 +69,11 @@ public final class Meter implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Starts counting, and sends what earlier processes left in the folder.
+   * Starts counting, and sends the batches that earlier processes left in the folder.
    *
    * @param folder belongs to this process alone
-   * @param intervalMs between two batches
-   * @param batchRows of a batch at most; then the next one begins
+   * @param intervalMs the time between two batches
+   * @param batchRows the most rows in a batch
    * @param drainMs how long {@link #close()} tries to get everything sent
    * @throws IllegalStateException when the folder can't be read
    */
@@ -89,7 +92,7 @@ public final class Meter implements AutoCloseable {
     this.thread = Thread.ofPlatform().daemon().name("meter").start(() -> run(intervalMs));
   }
 
-  /** Adds what a cluster did just now. */
+  /** Adds usage of a cluster to the current minute. */
   public void add(
       UUID clusterId,
       UsageClass usageClass,
@@ -110,7 +113,7 @@ public final class Meter implements AutoCloseable {
       }
       row.add(requests, messages, bytesIn, bytesOut);
       if (closed) {
-        // A straggler of a stop: what it did is for the next process to send.
+        // A request that outlasted the shutdown: the next process sends its usage.
         row.file().force();
       }
     }
@@ -135,22 +138,24 @@ public final class Meter implements AutoCloseable {
     return new BudgetUse(spool.size(), UsageSpool.WAITING_MAX);
   }
 
-  /** Messages that were not counted because too much was waiting already. */
+  /** Messages that were not counted because the spool was full. */
   public long lost() {
     return lost.get();
   }
 
-  /** Batches that the tenant state took from this process. */
+  /** Batches that the tenant state accepted from this process. */
   public long taken() {
     return sender.taken();
   }
 
-  /** Batches that the tenant state did not take whole, or that can't be read. */
+  /** Batches that the tenant state did not accept whole, or that can't be read. */
   public long rejected() {
     return sender.rejected() + spool.unreadable();
   }
 
-  /** Sends what there is, within the time for that; the rest stays on disk for the next process. */
+  /**
+   * Sends the pending batches until the drain timeout; the rest stays on disk for the next process.
+   */
   @Override
   public void close() {
     closing.countDown();
@@ -159,7 +164,7 @@ public final class Meter implements AutoCloseable {
       closed = true;
       if (current.isEmpty()) {
         spool.discard(current);
-        // A batch without room for a row: a straggler begins a new file on disk.
+        // A batch of no capacity, so that a late request begins a new file on disk.
         current = UsageFile.inMemory(0);
       } else {
         openFiles().forEach(UsageFile::force);
@@ -170,7 +175,7 @@ public final class Meter implements AutoCloseable {
 
   private void run(long intervalMs) {
     try {
-      // What was left from before goes out at once.
+      // The batches of earlier processes are sent at once.
       boolean last;
       do {
         sender.sendAll();
@@ -184,8 +189,9 @@ public final class Meter implements AutoCloseable {
   }
 
   /**
-   * One file goes on filling while nobody takes the others, unless this is the end. A few that fail
-   * on their own hold up nothing. The disk may take its time, and nobody who adds waits for it.
+   * Seals the open files as batches. While earlier batches can't be sent, the files are only synced
+   * and keep filling, except at shutdown; a few batches that fail individually don't cause that.
+   * Disk writes happen outside the lock, so they never delay {@link #add}.
    */
   private void seal(boolean last) {
     List<UsageFile> filling;
@@ -224,7 +230,7 @@ public final class Meter implements AutoCloseable {
   }
 
   /**
-   * Leaves the CPU to the requests between two batches, unless the process stops. A few batches are
+   * Pauses between two batches to leave CPU for requests, except at shutdown. A few batches are
    * spread over the interval; many follow each other more closely, so that they all get through.
    */
   private void pause(long batchMs, long intervalMs) {

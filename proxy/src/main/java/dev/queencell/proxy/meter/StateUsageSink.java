@@ -4,7 +4,10 @@ import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
 import java.nio.charset.StandardCharsets;
 
-/** Sends batches to the tenant state, which knows by their ids what it has added. Thread-safe. */
+/**
+ * Sends usage batches over HTTP to the tenant-state service, which deduplicates them by id.
+ * Thread-safe.
+ */
 public record StateUsageSink(StateClient client) implements UsageSink {
   private static final int REASON_BYTES_MAX = 500;
 
@@ -16,7 +19,7 @@ public record StateUsageSink(StateClient client) implements UsageSink {
         case 200 -> Outcome.TAKEN;
         case 400, 413, 422 -> Outcome.refused(reason(response));
         case 409, 500 -> Outcome.failed(reason(response));
-        // A wrong token, a service that is starting: no word about this batch.
+        // A wrong token, or a service that is starting: not this batch's fault.
         default -> Outcome.AWAY;
       };
     } catch (StateAwayException e) {

@@ -8,12 +8,12 @@ import java.util.stream.IntStream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Usage that is added to the tenant state as one.
+ * Usage rows that the tenant-state service adds to its billing totals atomically.
  *
- * @param id what the tenant state knows a batch by that it was given before
+ * @param id the key by which the service recognises a batch that is sent again
  */
 public record UsageBatch(UUID id, List<UsageRow> rows) {
-  /** Each row as a batch of its own, under an id that is the same whenever it is asked for. */
+  /** Splits this batch into one batch per row, with deterministic ids. */
   List<UsageBatch> byRow() {
     return IntStream.range(0, rows.size())
         .mapToObj(row -> new UsageBatch(idOf(row), List.of(rows.get(row))))

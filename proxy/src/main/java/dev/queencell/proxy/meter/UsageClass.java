@@ -2,7 +2,10 @@ package dev.queencell.proxy.meter;
 
 import java.util.Locale;
 
-/** The classes that usage is kept by. */
+/**
+ * The categories under which usage is metered: kinds of request, such as pushes and deliveries, and
+ * reasons for refusals.
+ */
 public enum UsageClass {
   PUSH(1),
   TXN(2),
@@ -13,10 +16,10 @@ public enum UsageClass {
   /** Bytes of stored messages that a search has read through, as bytes out. */
   SCANNED(6),
 
-  /** The milliseconds for which requests have waited for their turn, as requests. */
+  /** The milliseconds for which requests were queued in the proxy, in the field for requests. */
   WAITED_MS(20),
 
-  // Refusals, as requests, by what refused them.
+  // Refused requests, by the limit that refused them.
   REFUSED_REQUESTS(7),
   REFUSED_MESSAGES(8),
   REFUSED_BYTES(9),

@@ -22,25 +22,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counters of one batch in a file that is mapped into memory. Adding is a few stores, and what was
- * added outlives the process however it ends; a power cut takes what was added since the last
- * {@link #force()}.
+ * The usage counters of one batch, in a memory-mapped file. Adding takes a few memory writes, and
+ * the counts survive any crash of the process; a power cut loses those added since the last {@link
+ * #force()}.
  *
- * <p>A header, then slots of eight longs: class (0 while free), cluster (2), minute, requests,
- * messages, bytes in, bytes out. The class is written last, so that a slot is either whole or free.
+ * <p>The file has a header, then slots of eight longs: class (0 while free), cluster (2), minute,
+ * requests, messages, bytes in, bytes out. The class is written last, so a slot is either complete
+ * or free.
  *
- * <p>Not thread-safe: its owner has a lock.
+ * <p>Not thread-safe; the caller holds a lock.
  */
 final class UsageFile {
   /**
-   * Clusters times classes times minutes that a file has space for; the tenant state takes no more
-   * rows.
+   * The rows (cluster, class, minute) that a file can hold; the tenant state accepts no more in a
+   * batch.
    */
   static final int SLOTS = 4000;
 
   private static final Logger LOG = LoggerFactory.getLogger(UsageFile.class);
 
-  /** Every request looks a key up, and a record's generated methods take long to compile. */
+  /**
+   * Identifies a row of usage counters: cluster, minute and usage class. {@code equals} and {@code
+   * hashCode} are written out, because every request looks a key up and a record's generated
+   * methods take long to compile.
+   */
   record Key(UUID clusterId, long minute, UsageClass usageClass) {
     @Override
     public boolean equals(Object other) {
@@ -88,9 +93,10 @@ final class UsageFile {
   }
 
   /**
-   * A new batch on disk. All of its space is taken now: later a full disk would be a crash.
+   * Creates a batch on disk. All of its space is allocated now, since a write to the mapping would
+   * crash on a full disk.
    *
-   * @throws IOException when the disk doesn't have it
+   * @throws IOException when the disk is full
    */
   static UsageFile create(Path path, int rowsMax) throws IOException {
     try (var channel = FileChannel.open(path, CREATE_NEW, READ, WRITE)) {
@@ -106,7 +112,7 @@ final class UsageFile {
     }
   }
 
-  /** A batch that lives and dies with the process, for a disk that takes none. */
+  /** A batch that is kept only in memory, for when no file can be created. */
   static UsageFile inMemory(int rowsMax) {
     return new UsageFile(MemorySegment.ofArray(new long[LONGS]), null, rowsMax);
   }
@@ -114,8 +120,8 @@ final class UsageFile {
   /**
    * Reads the batch that an earlier process left in a file.
    *
-   * @return null when it holds no batch: its process ended while making it
-   * @throws IOException when it holds something else, or can't be read
+   * @return null when it holds no batch, because the process ended while creating it
+   * @throws IOException when it is damaged or can't be read
    */
   static UsageBatch read(Path path) throws IOException {
     long size = Files.size(path);
@@ -126,7 +132,7 @@ final class UsageFile {
     var longs = MemorySegment.ofArray(new long[LONGS]);
     MemorySegment.copy(MemorySegment.ofArray(bytes), 0, longs, 0, bytes.length);
     long magic = longs.getAtIndex(LONG, 0);
-    // The header comes last while a file is made, so that without one nothing was counted.
+    // The header is written last when a file is created, so without one nothing was counted.
     if (magic == 0) {
       return null;
     }
@@ -140,7 +146,10 @@ final class UsageFile {
     }
   }
 
-  /** The counters of one key. */
+  /**
+   * A handle to one row of usage counters in a mapped file: requests, messages, bytes in and bytes
+   * out.
+   */
   record Row(UsageFile file, long base) {
     void add(long requests, long messages, long bytesIn, long bytesOut) {
       file.increase(base + MESSAGES, messages);
@@ -176,7 +185,7 @@ final class UsageFile {
     return path;
   }
 
-  /** Has the disk itself hold what was added. */
+  /** Syncs the counters to disk. */
   void force() {
     try {
       if (path != null) {

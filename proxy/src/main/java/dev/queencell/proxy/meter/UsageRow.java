@@ -4,9 +4,9 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * What one cluster did in one minute, in one class.
+ * One cluster's usage in one minute and one usage class: its requests, messages and bytes.
  *
- * @param minute its start
+ * @param minute the start of the minute
  */
 public record UsageRow(
     UUID clusterId,

@@ -12,18 +12,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends what waits in the spool, and decides what becomes of a batch that is not taken, so that
- * none holds up those behind it.
+ * Sends the spooled usage batches to the tenant-state service, and handles failures so that no
+ * batch blocks those behind it.
  *
- * <p>While the tenant state is away everything waits. A batch that is refused is sent row by row,
- * and only the rows that are refused again are put aside. A batch that fails waits behind the
- * others; when it has failed often enough while others were taken, it is put aside whole, since
- * nobody knows whether it was counted: under its own id it can be sent again by hand.
+ * <p>While the service is unavailable, all batches wait. A refused batch is resent row by row, and
+ * only the rows that are refused again are set aside in a file. A batch that fails goes to the end
+ * of the queue. If it keeps failing while others are accepted, it is set aside whole, since it may
+ * or may not have been counted; an operator can safely resend it under its id.
  *
- * <p>One thread sends; the counts are for all.
+ * <p>One thread sends; any thread may read the counters.
  */
 final class UsageSender {
-  /** A batch's failures. A failure counts only if another batch was taken since the last one. */
+  /**
+   * How often sending one usage batch has failed. A failure counts only if another batch was
+   * accepted since the last failure, so that an outage is not blamed on the batch.
+   */
   private record Doubt(long takenBefore, int failures) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(UsageSender.class);
@@ -40,7 +43,7 @@ final class UsageSender {
   private boolean away;
 
   /**
-   * @param pause runs between two batches, and is told the milliseconds that the first one took
+   * @param pause runs between two batches, and receives the milliseconds that the first one took
    */
   UsageSender(UsageSpool spool, UsageSink sink, LongConsumer pause) {
     this.pause = pause;
@@ -56,12 +59,12 @@ final class UsageSender {
     return rejected.get();
   }
 
-  /** Whether the tenant state was away at the last attempt. */
+  /** Whether the tenant state was unavailable at the last attempt. */
   boolean isAway() {
     return away;
   }
 
-  /** Sends each batch once, or until the tenant state is away. */
+  /** Tries each batch once; stops early when the tenant state is unavailable. */
   void sendAll() {
     var failed = new HashSet<UUID>();
     for (var oldest = spool.oldest(); oldest.isPresent(); oldest = spool.oldest()) {
@@ -81,7 +84,7 @@ final class UsageSender {
           return;
         }
         case REFUSED -> {
-          // Divided, and at the head again; or put aside.
+          // The batch was split and is first in the spool again, or was set aside.
         }
       }
       noteAway(false);

@@ -1,18 +1,18 @@
 package dev.queencell.proxy.meter;
 
-/** Where batches go. */
+/** The destination to which the meter sends its batches of usage records. */
 @FunctionalInterface
 public interface UsageSink {
   /**
-   * What became of a batch.
+   * The result of sending a usage batch.
    *
-   * @param reason in the words of who refused; empty where nobody did
+   * @param reason the receiver's error text; empty if there is none
    */
   record Outcome(Kind kind, String reason) {
     /** Added, now or before. */
     public static final Outcome TAKEN = new Outcome(Kind.TAKEN, "");
 
-    /** Nobody was there, or nobody can say; the same batch may be sent again. */
+    /** The receiver is unavailable, or the result is unknown; the same batch may be sent again. */
     public static final Outcome AWAY = new Outcome(Kind.AWAY, "");
 
     /** Something went wrong with this batch; it may have been added, and may be sent again. */
@@ -20,13 +20,16 @@ public interface UsageSink {
       return new Outcome(Kind.FAILED, reason);
     }
 
-    /** Nothing of it was added, and never will be as it is. */
+    /** Nothing of the batch was added, and a retry of the same batch would be refused too. */
     public static Outcome refused(String reason) {
       return new Outcome(Kind.REFUSED, reason);
     }
   }
 
-  /** The sorts of outcome, see {@link Outcome}. */
+  /**
+   * The possible results of sending a usage batch: accepted, receiver unavailable, failed (may be
+   * retried) or refused for good.
+   */
   enum Kind {
     TAKEN,
     AWAY,

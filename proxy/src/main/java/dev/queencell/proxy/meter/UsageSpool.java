@@ -19,16 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The batches that wait for the tenant state, oldest first: what earlier processes left in the
- * folder, then what this one sealed. A batch leaves the disk only when it was taken, or when what
- * is refused of it stands in a file for people.
+ * The on-disk queue of usage batches that have yet to be sent to the tenant-state service, oldest
+ * first, including those that earlier processes left in the folder. A batch's file is deleted only
+ * when the service has accepted it, or when its refused rows have been written to a file for the
+ * operator.
  *
  * <p>Thread-safe.
  */
 final class UsageSpool {
   /**
-   * A batch and where it is on disk, if it is.
+   * A usage batch that waits to be sent.
    *
+   * @param path its file; null for a batch in memory
    * @param byRow whether it was refused whole, and is sent row by row from then on
    */
   record Waiting(UsageBatch batch, Path path, boolean byRow) {
@@ -40,7 +42,7 @@ final class UsageSpool {
   /** A quarter of a GiB of files. */
   static final int WAITING_MAX = 1000;
 
-  /** Files for people to look at. */
+  /** The most files of rejected usage that are kept for the operator. */
   static final int REJECTED_MAX = 1000;
 
   private static final Logger LOG = LoggerFactory.getLogger(UsageSpool.class);
@@ -57,9 +59,9 @@ final class UsageSpool {
   private int unreadable;
 
   /**
-   * @param folder is there, and belongs to this process alone
-   * @param batchRows of a batch at most
-   * @throws IllegalStateException when it can't be read
+   * @param folder exists, and belongs to this process alone
+   * @param batchRows the most rows in a batch
+   * @throws IllegalStateException when the folder can't be read
    */
   UsageSpool(Path folder, int batchRows) {
     this.folder = folder;
@@ -73,7 +75,7 @@ final class UsageSpool {
     }
   }
 
-  /** A new file to count in, or one in memory when the disk takes none. */
+  /** A new file to count in, or one in memory when no file can be created. */
   UsageFile next() {
     var name =
         "%s%013d-%06d%s"
@@ -92,7 +94,7 @@ final class UsageSpool {
     }
   }
 
-  /** Ends a file; what it holds waits from now on. */
+  /** Syncs a finished file, and queues its batch for sending. */
   void seal(UsageFile file) {
     var batch = file.batch();
     file.force();
@@ -101,7 +103,6 @@ final class UsageSpool {
     }
   }
 
-  /** True when nothing more may wait. */
   synchronized boolean isFull() {
     return waiting.size() >= WAITING_MAX;
   }
@@ -110,7 +111,7 @@ final class UsageSpool {
     return waiting.size();
   }
 
-  /** Files that an earlier process left and nobody can read. */
+  /** The number of files from earlier processes that can't be read. */
   int unreadable() {
     return unreadable;
   }
@@ -119,7 +120,7 @@ final class UsageSpool {
     return Optional.ofNullable(waiting.peekFirst());
   }
 
-  /** Deletes a batch that the tenant state took. */
+  /** Deletes a batch that the tenant state accepted. */
   synchronized void taken(Waiting one) {
     waiting.remove(one);
     delete(one.path());
@@ -132,10 +133,10 @@ final class UsageSpool {
   }
 
   /**
-   * A batch that was refused whole is sent row by row. Its file tells so before the first row goes
-   * out: were it sent whole again later, and taken, its rows would count twice.
+   * Marks a refused batch to be sent row by row. Its file is renamed before the first row is sent:
+   * if the batch were later accepted whole, its rows would count twice.
    *
-   * @return false, and nothing is changed, when the disk doesn't take that
+   * @return false, and nothing is changed, when the rename fails
    */
   synchronized boolean divide(Waiting whole) {
     var path = whole.path();
@@ -207,7 +208,9 @@ final class UsageSpool {
     return path.resolveSibling(name.substring(0, name.indexOf(SUFFIX)) + suffix);
   }
 
-  /** One file that can't be read keeps neither the proxy from starting nor others from counting. */
+  /**
+   * An unreadable file neither stops the proxy from starting nor keeps other files from being sent.
+   */
   private void recover(Path path) {
     try {
       var batch = UsageFile.read(path);
@@ -234,7 +237,7 @@ final class UsageSpool {
     try {
       Files.deleteIfExists(path);
     } catch (IOException e) {
-      // Sent again after a start, where its id tells that it was taken.
+      // It is sent again after a restart, and deduplicated by its id.
       LOG.warn("can't delete an accepted usage batch: {}", e.toString());
     }
   }

@@ -12,9 +12,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
 
 /**
- * The proxy's own numbers, on a port that tenants must not reach.
+ * The proxy's admin HTTP server, with its Prometheus metrics and health. Tenants must not be able
+ * to reach its port.
  *
- * @param tls of the tenants' port; null without TLS
+ * @param tls the TLS of the tenants' port; null without TLS
  * @param enforces whether plan limits are enforced now
  */
 public record AdminApi(

@@ -26,7 +26,8 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Requests by class and outcome, refusals by code, and gauges of everything here that has a bound.
+ * The proxy's Prometheus metrics: requests by route class and status, refusals by error code, and
+ * gauges of every bounded resource.
  *
  * <p>Thread-safe. Recording a request is two map lookups and a few adds.
  */
@@ -58,14 +59,14 @@ public final class EdgeMetrics implements AutoCloseable {
         .register(registry);
   }
 
-  /** A request that was answered, here or by the broker. */
+  /** Records a request that got a response, from the proxy or the broker. */
   public void responded(String routeClass, int status, long startedNs) {
     requests
         .computeIfAbsent(new Outcome(routeClass, status / STATUS_GROUP), this::timer)
         .record(System.nanoTime() - startedNs, TimeUnit.NANOSECONDS);
   }
 
-  /** Requests that were answered. */
+  /** The number of requests that got a response. */
   public long requestCount() {
     return requests.values().stream().mapToLong(Timer::count).sum();
   }
@@ -75,23 +76,23 @@ public final class EdgeMetrics implements AutoCloseable {
     count(refusals, "refusals", "Requests refused by the proxy, by code", "code", code);
   }
 
-  /** A limit that was passed over because limits are not enforced. */
+  /** Counts a request over a limit that shadow mode let through. */
   public void wouldBlock(String limit) {
     var description = "Requests over a limit that shadow mode let through";
     count(wouldBlock, "would_block", description, "limit", limit);
   }
 
-  /** The client left. */
+  /** Counts a client that disconnected before its response. */
   public void clientGone() {
     clientsGone.increment();
   }
 
-  /** Shows a value that something else keeps. */
+  /** Registers a gauge. */
   public void gauge(String name, String description, Supplier<Number> value) {
     Gauge.builder("queencell_proxy_" + name, value).description(description).register(registry);
   }
 
-  /** Shows the use and the capacity of something that all tenants share. */
+  /** Registers gauges for the use and the capacity of a resource that all tenants share. */
   public void budget(String name, Supplier<BudgetUse> use) {
     tagged(BudgetUse.USED, BudgetUse.USED_HELP, () -> use.get().used(), "budget", name);
     tagged(BudgetUse.CAPACITY, BudgetUse.CAPACITY_HELP, () -> use.get().capacity(), "budget", name);
@@ -134,7 +135,10 @@ public final class EdgeMetrics implements AutoCloseable {
                     .register(registry));
   }
 
-  /** Shows the series of tenants, which come and go; they are told whether all are wanted. */
+  /**
+   * Registers a gauge with a series per tenant; the callback's flag is true when all tenants are
+   * wanted.
+   */
   public void gauges(String name, String description, BiConsumer<SeriesText, Boolean> series) {
     ofTenants.add(
         (page, all) -> series.accept(page.gauge("queencell_proxy_" + name, description), all));

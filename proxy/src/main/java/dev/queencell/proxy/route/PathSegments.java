@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A raw request path taken apart. Every spelling that two readers could take for different paths is
- * odd and has no segments: empty segments, a trailing slash, dot segments (also encoded), path
- * parameters, backslashes, control and non-ASCII characters, broken percent escapes. Encoded, most
- * of these are parts of a name, which {@link #resplit} looks at as other readers might.
+ * Splits a raw request path into decoded segments, and rejects as "odd" every spelling that two
+ * parsers could read as different paths: empty segments, a trailing slash, dot segments (also
+ * encoded), path parameters, backslashes, control and non-ASCII characters, and broken percent
+ * escapes. When percent-encoded, most of these are valid parts of a name; {@link #resplit} shows
+ * how another parser might read such a path.
  */
 final class PathSegments {
   private static final Pattern SLASHES = Pattern.compile("[/\\\\]");
@@ -72,7 +73,7 @@ final class PathSegments {
     return c <= ' ' || c >= 0x7f || c == '\\' || c == ';';
   }
 
-  /** True where a segment holds what other readers take for more than a part of it. */
+  /** True when a segment has a character that other parsers may treat as a separator or drop. */
   static boolean areAmbiguous(List<String> segments) {
     // No regular expression: every pop of a queue with an escape in its name comes here.
     for (var segment : segments) {

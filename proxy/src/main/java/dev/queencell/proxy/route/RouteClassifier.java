@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds a request's row in the {@link RouteTable}, closed by default: whatever has no row under
- * {@code /api} is blocked, and a GET of anything else (dashboard, assets) is a read.
+ * Finds a request's route in the {@link RouteTable}, and denies by default: an unlisted path under
+ * {@code /api} is blocked, and a GET of anything else (dashboard, assets) counts as a read.
  *
- * <p>A path whose escapes hide a slash or the like is read in both ways that a server could read
- * it, and blocked if the other way means a route of another class.
+ * <p>A path with an encoded slash or a similar separator is parsed in both ways that a server could
+ * parse it, and blocked if the two lead to routes of different authorisation classes.
  *
  * <p>Stateless.
  */
@@ -28,7 +28,7 @@ public final class RouteClassifier {
   /** Stands for every page outside of the API. */
   private static final Route PAGE = unlisted(RouteClass.READ, Repeat.ALWAYS);
 
-  /** What most requests ask for; these are found without taking the path apart. */
+  /** The most frequent routes, which are found without splitting the path. */
   private static final List<Route> BUSIEST =
       List.of(
           RouteTable.row("POST", "/api/v1/push"),

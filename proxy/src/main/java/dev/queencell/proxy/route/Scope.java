@@ -4,7 +4,7 @@ import dev.queencell.api.route.RouteClass;
 import java.util.Locale;
 import java.util.Set;
 
-/** What an API key or a session may be good for. */
+/** The permissions that an API key or a user's session can have. */
 public enum Scope {
   PRODUCE,
   CONSUME,

@@ -5,7 +5,10 @@ import dev.queencell.api.sqs.SqsException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** {@code GetCallerIdentity}, the one action of STS that is offered: Terraform calls it first. */
+/**
+ * Implements {@code GetCallerIdentity}, the only supported action of AWS STS, because Terraform
+ * calls it before any SQS call.
+ */
 final class CallerIdentity {
   static final String SERVICE = "sts";
 
@@ -32,7 +35,7 @@ final class CallerIdentity {
         "of the service sts, only the action " + ACTION + " is supported");
   }
 
-  /** The answer in XML. The id is that of a live pair, and so needs no escapes. */
+  /** The response in XML. The id is that of valid credentials, and so needs no escapes. */
   static byte[] response(String accessKeyId, String requestId) {
     return """
         <GetCallerIdentityResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/">\

@@ -5,9 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * A cursor over the parameters of a query or a form body. A value is decoded only when it is asked
- * for, so a message's body costs one pass and no memory. Never refuses: a broken escape stands for
- * itself. A decoded text has one character for each byte.
+ * A cursor over the parameters of a query or a form body. A value is decoded only on demand, so a
+ * message's body costs one pass and no memory. Never throws: a broken escape is kept as it is. A
+ * decoded text has one character for each byte.
  *
  * <p>Not thread-safe; one use.
  */

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * An SQS receive that can't be served now. It is held for its wait, at least a second, and then
- * answered without messages: to its client the queue was empty. The end of its key and a stop of
- * the proxy end the hold, as they end a parked pop.
+ * Handles an SQS receive that can't be served now, as at a rate limit, without an error. The
+ * request is held for its wait time, at least a second, and then gets an empty response, as if the
+ * queue were empty. Revoking its key or stopping the proxy ends the hold early, as for a long poll.
  *
  * <p>Confined to the selector's thread.
  */
@@ -57,7 +57,7 @@ final class HeldReceive {
     }
   }
 
-  /** Answers with the refusal, or without messages if it is null. Later calls do nothing. */
+  /** Responds with the refusal, or without messages if it is null. Later calls do nothing. */
   private void end(HttpProblem reason) {
     if (ended) {
       return;

@@ -25,14 +25,14 @@ import java.util.stream.Collectors;
 import javax.crypto.Mac;
 
 /**
- * The AWS Signature Version 4 of a request, from its {@code Authorization} header or from the
- * parameters of a presigned URL. {@link #of} checks the form, which needs no secret and no body;
- * {@link #matches} checks the HMAC.
+ * Parses and verifies the AWS Signature Version 4 of a request, from its {@code Authorization}
+ * header or from the parameters of a presigned URL. {@link #of} checks the format, which needs no
+ * secret and no body; {@link #matches} checks the HMAC.
  *
- * <p>The AWS SDK has a signer and no checker, and that signer would choose the signed headers
- * itself. So the canonical request is built here, and the tests hold it to the SDK's signer.
+ * <p>The AWS SDK has a signer but no verifier, and that signer would choose the signed headers
+ * itself. So the canonical request is built here, and the tests compare it with the SDK's signer.
  *
- * <p>Serves one request. Neither a text of a refusal nor {@code toString} shows the signature.
+ * <p>One instance per request. Neither error messages nor {@code toString} show the signature.
  */
 final class Signature {
   private static final String ALGORITHM = "AWS4-HMAC-SHA256";

@@ -7,8 +7,9 @@ import dev.queencell.api.sqs.SqsException;
 import javax.crypto.Mac;
 
 /**
- * Checks signatures, and keeps the latest signing key of each pair: deriving a key takes four of a
- * check's five HMACs. Only a signature that matched changes the cache. Thread-safe.
+ * Verifies AWS signatures, and caches the latest signing key derived from each SQS secret, because
+ * deriving takes four of a check's five HMACs. Only a valid signature changes the cache.
+ * Thread-safe.
  */
 final class SigningKeys {
   private static final int PAIRS_MAX = 4_096;

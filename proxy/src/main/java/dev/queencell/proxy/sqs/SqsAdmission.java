@@ -23,12 +23,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Authenticates an SQS call and hands it to {@link Admission}. The signature covers the body, so
- * the body is read first, and until the signature has matched the request is a stranger's: it takes
- * no token and no connection of the cluster, and its refusal is paced by its address. Only a
- * request that names a live key gets memory for its body. That memory is counted for the key's
- * cluster, but apart from the cluster's own, because the id of a pair is no secret.
+ * the body is read first. Until the signature is verified, the request takes no rate-limit token
+ * and no connection of the cluster, and its refusal is throttled by IP address. Only a request that
+ * names a valid key gets memory for its body. That memory is charged to a separate account of the
+ * key's cluster, because an access key id is not secret.
  *
- * <p>Serves one request, one step at a time.
+ * <p>Not thread-safe; one instance per request.
  */
 final class SqsAdmission {
   private final Edge edge;

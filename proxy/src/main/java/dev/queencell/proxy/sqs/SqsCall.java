@@ -9,15 +9,16 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * What scopes and limits need to know of a call. The broker is told the action, the wait and the
- * batch that were read here, so a request that two parsers read differently gains nothing. Of the
- * JSON protocol only receives and batches of sends are looked into.
+ * The parts of an SQS request that permission and limit checks need: its action, number of messages
+ * and wait time. These values are passed to the broker, so a request that two parsers read
+ * differently can't bypass a check. In the JSON protocol, only the bodies of receives and of
+ * batches of sends are parsed.
  *
  * @param messages the most that the call sends or receives
- * @param waitSeconds of a receive; {@link #QUEUES_WAIT} when the call names none
+ * @param waitSeconds the wait time of a receive; {@link #QUEUES_WAIT} when the call names none
  */
 record SqsCall(SqsAction action, int messages, int waitSeconds) {
-  /** The receive waits as long as its queue says, which only the broker knows. */
+  /** The receive uses its queue's default wait time, which only the broker has. */
   static final int QUEUES_WAIT = -1;
 
   static final int WAIT_SECONDS_MAX = 20;
@@ -77,7 +78,10 @@ record SqsCall(SqsAction action, int messages, int waitSeconds) {
     return SqsError.INVALID_ACTION.because("'%s' is not an SQS action".formatted(shown));
   }
 
-  /** The parameters as they were sent. */
+  /**
+   * Collects the raw values of an SQS request's action, batch size and wait time, and counts its
+   * batch entries.
+   */
   private static final class Parameters {
     String action;
     String batch;

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The proxy's refusals as errors of SQS. */
+/** Translates the proxy's own refusals into SQS errors, and SQS errors into refusals. */
 final class SqsErrors {
   private static final Map<String, SqsError> BY_CODE =
       Arrays.stream(SqsError.values())
@@ -30,7 +30,7 @@ final class SqsErrors {
   }
 
   /**
-   * A refusal in the words of SQS.
+   * Translates a refusal into an SQS error.
    *
    * @param action null when it is not known
    */

@@ -15,7 +15,10 @@ import dev.queencell.proxy.edge.Refusals;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The calls of SQS on the tenants' listener, and the route for a key's SQS pair. Thread-safe. */
+/**
+ * Routes the SQS calls that arrive on the proxy's public port, and serves the endpoint that returns
+ * an API key's SQS credentials. Thread-safe.
+ */
 public final class SqsFront implements AsyncRoutes<ConnectionExchange> {
   private static final String PAIR_PATH = "/api/v1/sqs/credentials";
 
@@ -66,9 +69,9 @@ public final class SqsFront implements AsyncRoutes<ConnectionExchange> {
   }
 
   /**
-   * Tells the holder of an API key the key's SQS pair. May wait for the tenant state.
+   * Returns an API key's SQS credentials to its holder. May wait for the tenant state.
    *
-   * @throws HttpProblem 403 for a session, 404 when the tenant state has no pairs
+   * @throws HttpProblem 403 for a session, 404 when SQS credentials are disabled
    */
   private byte[] pair(Credential credential) {
     if (credential.keyHash() == null) {

@@ -11,11 +11,12 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * The actions of SQS as routes, so that they are limited, repeated and billed like native calls: a
- * send is a push, a receive is a pop, and a delete or a change of visibility is an acknowledgement.
+ * Maps each SQS action to a route, so that SQS calls are limited, retried and billed like native
+ * calls: a send is a push, a receive is a pop, and a delete or a change of visibility is an
+ * acknowledgement.
  */
 final class SqsRoutes {
-  /** Stands for a call whose action has not been read, and for the call that asks for a pair. */
+  /** The route of a call whose action has not been read, and of the request for SQS credentials. */
   static final Route UNREAD = route(SqsAction.GET_QUEUE_URL);
 
   private static final Map<SqsAction, Route> ROUTES = new EnumMap<>(SqsAction.class);

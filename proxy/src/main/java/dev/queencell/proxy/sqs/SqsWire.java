@@ -34,13 +34,15 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * The wire of one SQS call. The broker gets the client's body and learns from {@link SqsHeaders}
- * what the signature and the plan say; its answer's headers say what to meter.
+ * The protocol-specific steps of serving one SQS call in the proxy. The client's body is forwarded
+ * to the broker, with the signer and the plan's limits in {@link SqsHeaders}; the response's
+ * headers carry the counts to meter.
  *
- * <p>A receive is never refused for a temporary cause, such as a rate limit or an absent broker:
- * after one refusal a worker of Celery stops consuming for good. It becomes a {@link HeldReceive}.
+ * <p>A receive is never refused for a temporary cause, such as a rate limit or an unavailable
+ * broker, because after one refusal a Celery worker stops consuming for good. It becomes a {@link
+ * HeldReceive} instead.
  *
- * <p>Serves one request, one step at a time.
+ * <p>Not thread-safe; one instance per request.
  */
 final class SqsWire implements Wire {
   private static final List<String> CLIENT_HEADERS =
@@ -200,7 +202,7 @@ final class SqsWire implements Wire {
       head.header(SqsHeaders.REGION, signature.region());
     }
     if (receives()) {
-      // All tries share one wait, and the receive's pauses count too.
+      // All attempts share one wait, and the receive's delays count too.
       long leftMs = exchange.waiting.timeoutMs(edge.policy) - exchange.elapsedMs();
       head.header(SqsHeaders.WAIT_MS_MAX, Math.max(0, leftMs));
       head.header(SqsHeaders.BATCH_MAX, batchMax);

@@ -11,11 +11,11 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Function;
 
 /**
- * Asks the questions that come together in one call. A lone question leaves at once. Calls begin at
- * least 10 ms apart and at most four run at a time, so a crowd or a slow server makes the calls
- * larger, not more.
+ * Coalesces concurrent lookups into batched calls to a server. A lone lookup is sent at once. Calls
+ * begin at least 10 ms apart and at most four run at a time, so high load or a slow server makes
+ * the batches larger, not more frequent.
  *
- * <p>Thread-safe. Has no thread while nobody asks.
+ * <p>Thread-safe. Uses no thread while idle.
  */
 public final class Batcher<Q, A> {
   private record Waiting<Q, A>(Q question, CompletableFuture<A> response) {}
@@ -32,8 +32,8 @@ public final class Batcher<Q, A> {
   private boolean dispatching;
 
   /**
-   * @param name of the threads
-   * @param call asks some questions, and gives the function that finds the answer to each
+   * @param name the name of the threads
+   * @param call runs a batch of lookups, and returns a function from each lookup to its result
    */
   public Batcher(String name, int batchMax, Function<List<Q>, Function<Q, A>> call) {
     this.name = name;
@@ -42,8 +42,8 @@ public final class Batcher<Q, A> {
   }
 
   /**
-   * The answer to come. It fails as its call fails, or with {@link RejectedExecutionException} when
-   * too many questions wait. Does not block.
+   * Queues a lookup without blocking. The result fails if its call fails, or with {@link
+   * RejectedExecutionException} when too many lookups are waiting.
    */
   public synchronized CompletableFuture<A> ask(Q question) {
     if (waiting.size() >= WAITING_MAX) {

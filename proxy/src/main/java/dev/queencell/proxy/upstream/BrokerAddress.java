@@ -2,7 +2,7 @@ package dev.queencell.proxy.upstream;
 
 import java.net.URI;
 
-/** Where a broker listens. */
+/** The host and port of a broker. */
 public record BrokerAddress(String host, int port) {
   private static final int HTTP_PORT = 80;
 

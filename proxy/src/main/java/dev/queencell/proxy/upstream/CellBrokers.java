@@ -5,7 +5,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The brokers of one cell, as the tenant state lists them. Any of them may be the owner.
+ * The addresses of the brokers of one cell, as the tenant-state service lists them. Any of them may
+ * be the active one (the owner); the others are standbys.
  *
  * @param all at least one
  */

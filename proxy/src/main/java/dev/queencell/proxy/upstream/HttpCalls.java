@@ -19,14 +19,14 @@ import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 
 /**
- * The proxy's own questions, to the tenant state and to brokers; what it forwards goes another way.
- * A question that only reads is worth one more try when its connection died unnoticed; the number
- * of calls at once is bounded.
+ * A blocking HTTP client for the proxy's own requests to the tenant-state service and to brokers;
+ * tenants' requests are forwarded by another client. A read is retried once if its pooled
+ * connection turns out to be dead. The number of concurrent calls is bounded.
  *
- * <p>Thread-safe; calls block, so make them on virtual threads.
+ * <p>Thread-safe; call it on virtual threads.
  */
 public final class HttpCalls implements AutoCloseable {
-  /** A complete answer, of any status. */
+  /** A fully read HTTP response, of any status. */
   public record Response(int status, List<Header> headers, byte[] body) {}
 
   private static final int CONNECTIONS_PER_SERVER_MAX = 32;
@@ -60,9 +60,9 @@ public final class HttpCalls implements AutoCloseable {
           .build();
 
   /**
-   * Asks, and reads the whole answer.
+   * Sends a request, and reads the whole response.
    *
-   * @throws IOException when there was none in time
+   * @throws IOException when there was no response in time
    */
   public Response send(HttpUriRequestBase request, long timeoutMs, int responseBytesMax)
       throws IOException {
@@ -92,8 +92,8 @@ public final class HttpCalls implements AutoCloseable {
   }
 
   /**
-   * A connection that broke is tried once more. An answer is an answer: one of 429 would be waited
-   * out here, as long as it says, with the client waiting too.
+   * A retry strategy that retries once after a broken connection, and never after a response. The
+   * default would wait out the {@code Retry-After} of a 429 here, while the client waits too.
    */
   private static final class OnceMore extends DefaultHttpRequestRetryStrategy {
     OnceMore() {

@@ -22,25 +22,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where requests wait whose broker is away: it restarts, loads, was killed, or another one takes
- * over. One thread for each such broker probes whether it is back, and where: see {@link Owners}.
- * Then the requests are released in batches: tenants in turn, each one's oldest first. A request
- * that fails again returns, and the probes back off, so that a broker that reports health and still
- * refuses is not flooded.
+ * Queues requests while their broker is unavailable, as during a restart or a failover. One thread
+ * for each such cell probes whether a broker is back, and which: see {@link Owners}. The requests
+ * are then released in batches, round robin by tenant and oldest first. A request that fails again
+ * is queued again, and the probes back off, so that a broker that reports health but still refuses
+ * is not flooded.
  *
- * <p>Thread-safe. Bounded by a number of requests and of bytes, each a {@link Budget}; waiting pops
- * have slots of their own elsewhere and don't count.
+ * <p>Thread-safe. Bounded by a number of requests and of bytes, each a {@link Budget}; long polls
+ * have their own limit and don't count.
  */
 public final class OutageQueue implements AutoCloseable {
   /**
-   * A request that waits.
+   * A request that waits for an unavailable broker, with its deadline and callbacks.
    *
-   * @param cell as the tenant state names it
-   * @param counts whether it counts for the room's bounds
-   * @param bytes of memory that it holds
+   * @param cell the brokers that it waits for
+   * @param counts whether it counts towards the limits on waiting requests
+   * @param bytes the memory that it holds
    * @param needsOwner false for a push, which a broker can spool without owning the database
-   * @param back is called when it may be sent again; on any thread, quickly
-   * @param late is called instead when its time is over before
+   * @param back is called when the request may be retried; on any thread, and must not block
+   * @param late is called instead when the deadline comes first
    */
   public record Guest(
       CellBrokers cell,
@@ -90,14 +90,17 @@ public final class OutageQueue implements AutoCloseable {
   private final AtomicLong refused = new AtomicLong();
 
   /**
-   * @param bytesMax that waiting requests may hold together
+   * @param bytesMax the most memory that all waiting requests may hold
    */
   public OutageQueue(Owners owners, long bytesMax) {
     this.owners = owners;
     this.memory = new Budget<>(bytesMax);
   }
 
-  /** The handle of a waiting request, which is released, expires or is cancelled exactly once. */
+  /**
+   * The handle of a request that waits for a broker. The wait ends exactly once: by release,
+   * timeout or cancellation.
+   */
   public final class Ticket {
     private final Guest guest;
     private final AtomicBoolean over = new AtomicBoolean();
@@ -132,7 +135,7 @@ public final class OutageQueue implements AutoCloseable {
     }
   }
 
-  /** Lets a request wait; null when there is no room for it. */
+  /** Queues a request; null when the limits don't allow it. */
   public synchronized Ticket enter(Guest guest) {
     if (closed || (guest.counts && !take(guest))) {
       refused.incrementAndGet();
@@ -160,7 +163,7 @@ public final class OutageQueue implements AutoCloseable {
     return Math.min(guest.bytes, memory.capacity() / LARGE_REQUESTS);
   }
 
-  /** True while nothing answers where the broker should be, so that there is no use in trying. */
+  /** True while no broker of the cell responds, so that an attempt would be useless. */
   public boolean isGone(CellBrokers cell) {
     return !gone.isEmpty() && gone.contains(cell);
   }
@@ -170,7 +173,7 @@ public final class OutageQueue implements AutoCloseable {
     return waiting.get();
   }
 
-  /** The places that requests take, waiting pops aside. */
+  /** The number of waiting requests against its limit, without long polls. */
   public BudgetUse requestUse() {
     return places.use();
   }
@@ -184,12 +187,12 @@ public final class OutageQueue implements AutoCloseable {
     return wentOn.get();
   }
 
-  /** Requests whose time was over before their broker was back. */
+  /** Requests that timed out before their broker was back. */
   public long gaveUp() {
     return gaveUp.get();
   }
 
-  /** Requests for which there was no room. */
+  /** Requests that were refused because too many were waiting. */
   public long refused() {
     return refused.get();
   }
@@ -246,7 +249,7 @@ public final class OutageQueue implements AutoCloseable {
     return queues.get(cell) == queue;
   }
 
-  /** Asks for the state of the cell's owner, and notes whether the cell is gone. */
+  /** Probes the cell's owner, and records whether the cell is unreachable. */
   private Owners.State probe(CellBrokers cell) {
     var state = owners.probe(cell);
     if (state == Owners.State.AWAY) {

@@ -16,19 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the owner among the brokers of a cell. The brokers of a cell that has several are asked
- * twice a second while the cell is in use: a machine that vanishes fails no request for a long
- * time, and a standby forwards without a word. A single broker is asked only while requests wait
- * for it.
+ * Finds the active broker (the owner) among the brokers of a cell, by probing their health. A cell
+ * with several brokers is probed twice a second while it is in use, because requests alone would
+ * not reveal a failover: calls to a dead machine hang for long, and a standby forwards them
+ * silently. A single broker is probed only while requests wait for it.
  *
- * <p>Thread-safe. Bounded by the cells of the tenant state.
+ * <p>Thread-safe. Bounded by the number of cells.
  */
 public final class Owners implements AutoCloseable {
   /** The result of a broker's health probe. */
   enum State {
-    /** Nothing answers, or it is about to end. */
+    /** The broker does not respond, or is shutting down. */
     AWAY,
-    /** It is there, and loads or waits for its database. */
+    /** The broker responds, but is loading or waits for its database. */
     ANSWERS,
     /** Requests can be sent to it. */
     SERVES,
@@ -52,7 +52,7 @@ public final class Owners implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * @param onReplaced is told of a broker that does not answer and whose place another has taken
+   * @param onReplaced is called with a broker that does not respond and that another has replaced
    */
   public Owners(HttpCalls calls, Consumer<BrokerAddress> onReplaced) {
     this.calls = calls;
@@ -67,7 +67,7 @@ public final class Owners implements AutoCloseable {
     return last(cell);
   }
 
-  /** Whether the owner said at its last probe that it recognises the tries of a named push. */
+  /** Whether the owner reported at its last probe that it recognises retries of a named push. */
   public boolean findsRepeats(CellBrokers cell) {
     return findsRepeats.getOrDefault(last(cell), false);
   }
@@ -78,7 +78,7 @@ public final class Owners implements AutoCloseable {
   }
 
   /**
-   * Asks the brokers, and answers the state of the best one: the owner, else a broker that can
+   * Probes the brokers, and returns the state of the best one: the owner, else a broker that can
    * spool pushes. Among equals the last choice stays, so that pushes stay in one spool.
    */
   State probe(CellBrokers cell) {
@@ -95,7 +95,10 @@ public final class Owners implements AutoCloseable {
     return states.get(last);
   }
 
-  /** Asks until the owner answers. A standby may name an owner that the tenant state lacks. */
+  /**
+   * Probes the brokers until the owner responds. A standby may name an owner that the tenant state
+   * lacks.
+   */
   private Map<BrokerAddress, State> ask(CellBrokers cell, BrokerAddress last) {
     var states = new LinkedHashMap<BrokerAddress, State>();
     var left = new ArrayDeque<>(cell.all());

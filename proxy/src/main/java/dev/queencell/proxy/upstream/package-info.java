@@ -1,6 +1,6 @@
 /**
- * The way to the brokers: requests as bytes, the proxy's own questions, and the room in which
- * requests wait while a broker is away. Never decides whether a request that may have been carried
- * out is sent again.
+ * The proxy's access to the brokers: their addresses, finding the active one, an HTTP client for
+ * the proxy's own lookups, and the queue in which requests wait while a broker is unavailable.
+ * Never decides whether a request that may have been executed is retried.
  */
 package dev.queencell.proxy.upstream;
