@@ -12,10 +12,11 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Serves {@code /console} to everybody: the files hold no data. The address of a screen is answered
- * with the page, which then asks {@code /console/visitor} how people sign in at this server.
+ * Serves the web console's static files under {@code /console}, without authentication: they hold
+ * no data. Every screen's URL returns the same page, whose script then calls {@code
+ * /console/visitor} to find out how users sign in at this server.
  *
- * <p>A file is read and compressed when it is first asked for. Thread-safe.
+ * <p>A file is read and compressed on its first request. Thread-safe.
  */
 public final class ConsolePage {
   private static final String PATH = "/console";
@@ -32,25 +33,26 @@ public final class ConsolePage {
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " frame-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-  /** Only files that exist, so that the jar is its bound. */
+  /** A cache of existing files only, so the jar's content bounds it. */
   private final Map<String, PageFile> files = new ConcurrentHashMap<>();
 
   private final Function<Context, ObjectNode> visitor;
 
   /**
-   * @param visitor the answer of {@code /console/visitor}, which {@code kit/session.js} reads
+   * @param visitor builds the response of {@code /console/visitor}, which {@code kit/session.js}
+   *     reads
    */
   public ConsolePage(Function<Context, ObjectNode> visitor) {
     this.visitor = visitor;
   }
 
-  /** True for the paths that {@link #serve} answers. */
+  /** True for the paths that {@link #serve} handles. */
   public static boolean owns(String rawPath) {
     return rawPath.equals(PATH) || rawPath.startsWith(PATH + "/");
   }
 
   /**
-   * Answers a request for a path that the console {@link #owns}.
+   * Serves a request for a path that the console {@link #owns}.
    *
    * @throws HttpProblem 404 for an unknown file, 405 for a method other than GET and HEAD
    */

@@ -9,9 +9,9 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The Java client and its Spring Boot starter, in the layout of a Maven repository. The proxy's
- * build copies their jars and poms into its own jar. The broker's has none, because the client's
- * tests depend on the broker.
+ * Serves the Java client and its Spring Boot starter for download, in the layout of a Maven
+ * repository. The proxy's build copies their jars and poms into its own jar. The broker's jar has
+ * none, because the client's tests depend on the broker.
  */
 final class MavenRepository {
   static final String FOLDER = "maven/dev/queencell/";

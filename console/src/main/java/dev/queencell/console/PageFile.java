@@ -12,7 +12,10 @@ import java.util.Objects;
 import java.util.zip.GZIPOutputStream;
 import org.eclipse.jetty.http.QuotedQualityCSV;
 
-/** A file of the console. Browsers keep it, and ask by its tag whether an upgrade changed it. */
+/**
+ * A static file of the web console, plain and gzipped, with an ETag. Browsers cache it, and
+ * revalidate by the ETag to detect an upgrade.
+ */
 record PageFile(String type, String tag, byte[] plain, byte[] compressed) {
   private static final Map<String, String> TYPES =
       Map.of(

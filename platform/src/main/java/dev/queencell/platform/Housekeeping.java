@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodic work, one round at a time, on a virtual thread of its own. A round that fails is logged
- * and comes again. Thread-safe.
+ * Runs periodic or on-demand background tasks, one at a time, on its own virtual thread. A run (a
+ * round) that fails is logged, and the task runs again at its next time. Thread-safe.
  */
 public final class Housekeeping implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
@@ -24,15 +24,15 @@ public final class Housekeeping implements AutoCloseable {
 
   /** Schedules rounds with a pause between them; a failure is logged as "can't WHAT now". */
   public Housekeeping every(String what, long firstAfterMs, long pauseMs, Runnable work) {
-    // A round never throws, so that the future has nothing to tell.
+    // A round never throws, so the future can be ignored.
     Runnable round = () -> round(what, work);
     var _ = executor.scheduleWithFixedDelay(round, firstAfterMs, pauseMs, TimeUnit.MILLISECONDS);
     return this;
   }
 
   /**
-   * Rounds that come when they are asked for. The returned call never waits; all calls before a
-   * round begins share that round.
+   * Returns a trigger that schedules a round. The trigger never waits; all calls before a round
+   * begins share that round.
    */
   public Runnable onDemand(String what, Runnable work) {
     var asked = new AtomicBoolean();
@@ -84,7 +84,7 @@ public final class Housekeeping implements AutoCloseable {
     try {
       work.run();
     } catch (Error e) {
-      // The executor would end these rounds for good, and tell nobody.
+      // The executor would silently cancel these rounds for good.
       LOG.error("can't {} now", what, e);
     } catch (RuntimeException e) {
       if (!executor.isShutdown()) {

@@ -5,20 +5,20 @@ import java.util.Locale;
 import java.util.function.BiConsumer;
 
 /**
- * A refusal that a client is told about: the status, a text for people and, where the API defines
- * one, a code for programs. Rendered as {@code {"error": text, "code": code}} by {@link
- * HttpServer}.
+ * An exception that becomes an HTTP error response: a status, a message for people and, where the
+ * API defines one, a code for programs. The HTTP server renders it as {@code {"error": text,
+ * "code": code}}.
  */
 public final class HttpProblem extends RuntimeException {
-  /** Tells whoever may repeat a request for its client, see {@link Done}. */
+  /** The header from which a proxy or standby learns whether a retry is safe, see {@link Done}. */
   public static final String DONE_HEADER = "x-queen-done";
 
   /** Names the limit of a plan that a request has reached. */
   public static final String LIMITED_HEADER = "x-queen-limited";
 
   /**
-   * Published client libraries go on after an error only if its text holds this; after any other
-   * one their consumers end for good.
+   * Published client libraries keep consuming after an error only if its text contains this; any
+   * other error stops their consumers for good.
    */
   private static final String GO_ON = "upstream timeout: ";
 
@@ -31,20 +31,23 @@ public final class HttpProblem extends RuntimeException {
   private final String code;
   private final int retryAfterSeconds;
 
-  /** Tells refusals of one code apart; null for none. */
+  /** Distinguishes refusals with the same code; null for none. */
   private final String reason;
 
-  /** Null when the refusal does not tell whether the request was done. */
+  /** Null when the refusal does not report whether the request was executed. */
   private final Done done;
 
   /** The value of {@value #LIMITED_HEADER}; null for none. */
   private final String limit;
 
-  /** What had become of a request when it was refused for now, as {@value #DONE_HEADER} says it. */
+  /**
+   * Whether a request that failed with a temporary error was executed, which decides whether a
+   * retry is safe. Sent in the header {@value #DONE_HEADER}.
+   */
   public enum Done {
-    /** Nothing of it was done: it may be sent again as it is. */
+    /** Nothing was executed: the request may be retried as it is. */
     NO,
-    /** Nobody can tell whether it was done. */
+    /** The request may or may not have been executed. */
     UNKNOWN
   }
 
@@ -64,7 +67,7 @@ public final class HttpProblem extends RuntimeException {
       Done done,
       String reason,
       String limit) {
-    // A refusal is an answer, not a fault: no stack trace is worth its cost.
+    // A refusal is an expected outcome, so a stack trace is not worth its cost.
     super(text, null, false, false);
     this.status = status;
     this.code = code;
@@ -82,7 +85,7 @@ public final class HttpProblem extends RuntimeException {
     return new HttpProblem(400, text, null);
   }
 
-  /** A refusal for a reason that passes by itself: 503, in words on which clients go on. */
+  /** A temporary refusal: 503, with a text on which client libraries keep consuming. */
   public static HttpProblem unavailable(String why, String code, Done done) {
     return new HttpProblem(503, GO_ON + why, code, RETRY_AFTER_SECONDS, done, null, null);
   }

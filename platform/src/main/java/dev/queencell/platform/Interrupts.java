@@ -1,8 +1,11 @@
 package dev.queencell.platform;
 
-/** Waits that an interrupt simply ends. The thread stays marked as interrupted. */
+/**
+ * Runs blocking waits without the checked {@code InterruptedException}: an interrupt ends the wait
+ * with the result false, and the thread's interrupt flag stays set.
+ */
 public final class Interrupts {
-  /** A wait that tells whether the awaited thing came. */
+  /** An interruptible blocking operation, which returns whether the awaited event has happened. */
   @FunctionalInterface
   public interface Wait {
     boolean run() throws InterruptedException;

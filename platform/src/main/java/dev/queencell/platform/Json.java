@@ -8,8 +8,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The one JSON codec for documents that are worth a tree: settings, control-plane calls, status
- * pages. Message payloads never pass through it; the broker slices those out of the request bytes.
+ * The shared Jackson mappers and methods for JSON documents that are read as a tree: settings,
+ * control-plane calls, status pages. Message payloads never pass through it; the broker slices
+ * those out of the request bytes.
  *
  * <p>Thread-safe.
  */
@@ -90,12 +91,12 @@ public final class Json {
       }
       return tokens > SMALL_TOKENS_MAX;
     } catch (JacksonException e) {
-      // The reader of the tree stops at the same place, and says where.
+      // Building the tree fails at the same place, and reports where.
       return false;
     }
   }
 
-  /** Reads a body that is somebody else's to refuse: what is no JSON object reads as empty. */
+  /** Reads a body leniently: anything but a JSON object reads as an empty object. */
   public static ObjectNode readObjectOrEmpty(byte[] body) {
     try {
       return readObject(body);

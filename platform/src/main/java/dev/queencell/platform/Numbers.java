@@ -2,7 +2,7 @@ package dev.queencell.platform;
 
 import java.util.OptionalLong;
 
-/** Whole numbers in settings, headers and queries. */
+/** Parses whole numbers from settings, headers and queries, with a range check. */
 public final class Numbers {
   private Numbers() {}
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** Files in the service's own jar. */
+/** Reads text resources from the service's class path. */
 public final class Resources {
   private Resources() {}
 

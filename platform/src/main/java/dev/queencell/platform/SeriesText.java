@@ -5,8 +5,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Writes series in Prometheus' text format straight to a page. A registry keeps some hundred bytes
- * for each series, which is too much for series of thousands of tenants that come and go.
+ * Writes metrics in Prometheus' text format directly into a scrape response, without a registry. A
+ * registry keeps some hundred bytes for each series, which is too much for the series of thousands
+ * of tenants that come and go.
  *
  * <p>Not thread-safe.
  */

@@ -12,14 +12,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Reads a service's settings from its environment, once, at start. Every read names the setting,
- * its default and what it accepts; problems are gathered, so that one start reports all of them.
+ * Reads and validates a service's settings from its environment, once, at start. Every read names
+ * the setting, its default and its accepted values; errors are collected, so that one start reports
+ * all of them.
  *
- * <p>Use: read everything into the service's own {@code Config} record, then call {@link
+ * <p>Usage: read everything into the service's own {@code Config} record, then call {@link
  * #conclude()} before the first socket opens. Not thread-safe; discard after use.
  *
- * <p>What a person wrote into a {@link SettingsOrigin file of settings} is named with its line
- * where it can't be used, and a name in it that nobody reads is a problem too.
+ * <p>For a setting from a {@link SettingsOrigin settings file}, an error names its line, and an
+ * unknown name is an error too.
  */
 public final class Settings {
   private static final Pattern LINE_ENDS_AROUND = Pattern.compile("\\A[\\r\\n]+|[\\r\\n]+\\z");

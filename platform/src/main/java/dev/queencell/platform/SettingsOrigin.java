@@ -8,11 +8,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Which settings a person wrote into a file, and in which line: the kit reads such a file into the
- * service's environment and tells this beside it.
+ * Records which settings come from an operator's settings file, and from which line, for error
+ * messages. The start scripts load that file into the service's environment, and pass this
+ * information in two further variables.
  *
  * @param file empty when there is none
- * @param lines by the setting's name
+ * @param lines the line number of each setting, by name
  */
 record SettingsOrigin(String file, Map<String, Integer> lines) {
   static final String FILE = "QUEENCELL_SETTINGS_FILE";

@@ -6,14 +6,18 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Deadlines that one thread checks four times a second. A timer for each would wake a thread at
- * nearly every request, to be cancelled a millisecond later. So a deadline may be noticed late by
- * one interval, and a wait that has ended is remembered until the next check. Thread-safe.
+ * Checks the deadlines of many pending operations on one thread, four times a second. A timer for
+ * each would wake a thread at nearly every request, only to be cancelled a millisecond later. So a
+ * deadline may be noticed one interval late, and a finished wait stays registered until the next
+ * check. Thread-safe.
  */
 public final class Waits implements AutoCloseable {
   private static final long CHECK_INTERVAL_MS = 250;
 
-  /** Something that waits. */
+  /**
+   * A pending operation with a deadline, which is polled periodically until it reports that it has
+   * ended.
+   */
   @FunctionalInterface
   public interface Wait {
     /** Does what is due at this time, without blocking; true when the wait is over. */

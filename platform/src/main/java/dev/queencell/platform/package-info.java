@@ -1,8 +1,7 @@
 /**
- * Holds what every service process is made of, apart from its sockets. This package has the
- * settings, the JSON codec, the shape of an error, the text of metrics, deadlines and periodic
- * work.
+ * The basics that every service process uses, apart from networking. This package has the settings,
+ * the JSON codec, the error type, the text format of metrics, deadlines and periodic tasks.
  *
- * <p>The module knows no HTTP server, no route, and no table of a service.
+ * <p>The module contains no HTTP server, no route, and no table of a service.
  */
 package dev.queencell.platform;

@@ -9,9 +9,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The {@code x-queen-} headers between proxy and broker: one row for each. The proxy sends a limit
- * as its row says, and strips every request header of this table from a client's request. A standby
- * forwards all of them, both ways.
+ * The table of the internal {@code x-queen-} HTTP headers between proxy and broker. Each entry
+ * defines when its header is sent, and which plan limit it carries, if any. The proxy strips all
+ * request headers of this table from clients' requests. A standby broker forwards all of them, both
+ * ways.
  */
 public enum InternalHeader {
   TENANT("x-queen-tenant", Use.REQUEST),
@@ -57,7 +58,10 @@ public enum InternalHeader {
   /** The stored bytes that a search has read, which the proxy meters. */
   SCANNED_BYTES("x-queen-scanned-bytes", Use.PUBLIC_RESPONSE);
 
-  /** When a header is sent. The header of a limit is missing while that limit does not apply. */
+  /**
+   * The requests or responses with which an internal header is sent. The header of a limit is left
+   * out while that limit does not apply.
+   */
   public enum Use {
     /** With the requests for which its sender has a value. */
     REQUEST,

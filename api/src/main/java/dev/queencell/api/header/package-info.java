@@ -1,2 +1,4 @@
-/** The table of the HTTP headers between proxy and broker. Sends and reads none of them. */
+/**
+ * The table of the HTTP headers between proxy and broker. Only defines them; sends and reads none.
+ */
 package dev.queencell.api.header;

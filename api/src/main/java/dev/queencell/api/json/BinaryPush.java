@@ -2,7 +2,10 @@ package dev.queencell.api.json;
 
 import dev.queencell.platform.HttpProblem;
 
-/** Recognises the binary pushes of Queen MQ's libraries, which would pass for malformed JSON. */
+/**
+ * Detects the binary push format of Queen MQ's client libraries, which is not supported, so that it
+ * gets a clear error instead of one about malformed JSON.
+ */
 public final class BinaryPush {
   private BinaryPush() {}
 

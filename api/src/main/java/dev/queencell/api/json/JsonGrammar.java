@@ -7,14 +7,14 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * The grammar of RFC 8259 over bytes that are known to be UTF-8: each method takes the index where
- * something starts and returns the index behind it, or refuses. Nothing is decoded and nothing is
- * built, so that a payload costs one pass and no memory, whatever is in it.
+ * A validating JSON scanner (RFC 8259) over UTF-8 bytes. Each method takes the index at which a
+ * token or value starts and returns the index after it, or throws. Nothing is decoded or built, so
+ * any payload costs one pass and no memory.
  *
- * <p>Not left to Jackson's parser, which decodes and remembers the names of every object it skips:
- * that refuses names with half a surrogate pair, which are valid JSON and must come out as they
- * went in, and makes foreign names cost time and memory. Loops instead of recursion: depth costs a
- * bit per level. Not thread-safe.
+ * <p>Jackson's parser is not used, because it decodes and caches the field names of every object
+ * that it skips. That rejects names with half a surrogate pair, which are valid JSON and must be
+ * preserved, and makes users' names cost time and memory. Nesting uses loops instead of recursion,
+ * at one bit per level. Not thread-safe.
  */
 public final class JsonGrammar {
   /** Deeper nesting is refused: most readers of the message would fail on it. */

@@ -5,21 +5,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * One walk over a JSON request body, pulled by whoever knows its shape. Strict JSON, or the request
- * is refused. Broker and proxy both read with this class, so they agree on what a body says.
+ * A pull parser for JSON request bodies, which rejects anything but strict JSON. Broker and proxy
+ * both use this class, so they always read a body in the same way.
  *
- * <p>Use: open an object or an array, ask for its fields or elements until there are no more, and
- * take or skip exactly one value after each. Refusals start with {@code bad body: }. Not
- * thread-safe.
+ * <p>Usage: open an object or an array, iterate over its fields or elements until there are no
+ * more, and read or skip exactly one value after each. Error messages start with {@code bad body:
+ * }. Not thread-safe.
  */
 public class JsonScan {
-  /** What {@link #nextField} returns for a name that nobody asked for. */
+  /** What {@link #nextField} returns for a name that is not among the known ones. */
   static final String UNKNOWN = "";
 
   /** The byte order mark that some editors and libraries put before a text. */
   private static final byte[] MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
 
-  /** What a value is, told by its first byte. */
+  /** The type of a JSON value, determined by its first byte. */
   public enum Kind {
     OBJECT,
     ARRAY,

@@ -2,7 +2,10 @@ package dev.queencell.api.json;
 
 import java.nio.charset.StandardCharsets;
 
-/** Undoes the escapes of JSON strings, for the few texts of a body that are read. */
+/**
+ * Decodes the escape sequences of JSON strings, for the few strings of a request body that are
+ * read.
+ */
 final class JsonStrings {
   private static final int HEX = 16;
 

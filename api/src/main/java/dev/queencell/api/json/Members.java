@@ -9,12 +9,13 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * A few members of a JSON object in a request, read with {@link JsonScan}. Only their places are
- * kept, since a tree takes up to thirty times the bytes of its text. Of a repeated name the last
- * one counts, as at the broker. Objects inside are searched for the same names.
+ * Gives lenient access to a few named fields of a JSON object in a request body, read with {@link
+ * JsonScan}. Only their offsets are kept, since a tree takes up to thirty times the bytes of its
+ * text. If a name is repeated, the last one counts, as at the broker. Nested objects are searched
+ * for the same names.
  *
- * <p>Nothing is refused here: a value that is no JSON object has no members, and a member of
- * another type than was asked for is absent. Such a body is the broker's to refuse.
+ * <p>Never throws: a value that is not a JSON object has no fields, and a field of an unexpected
+ * type counts as missing. Rejecting such a body is left to the broker.
  */
 public final class Members {
   /** Longer than any number that the broker takes; parsing one takes quadratic time. */
@@ -59,18 +60,18 @@ public final class Members {
     return isObject;
   }
 
-  /** True when one of the names that were asked for stands twice. */
+  /** True when one of the requested names occurs twice. */
   public boolean repeatsAName() {
     return repeatsAName;
   }
 
-  /** A string; null when it is absent. */
+  /** A string; null when it is missing. */
   public String text(String name) {
     var scan = before(name, Kind.STRING);
     return scan == null ? null : scan.text(null);
   }
 
-  /** A string, or a number as it is written; null when it is absent. */
+  /** A string, or a number as it is written; null when it is missing. */
   public String textOrNumber(String name) {
     var scan = before(name, Kind.NUMBER);
     if (scan == null) {
@@ -81,7 +82,7 @@ public final class Members {
     return new String(body, start, scan.mark() - start, StandardCharsets.US_ASCII);
   }
 
-  /** A number, which may be written as a string; null when it is absent. */
+  /** A number, which may be written as a string; null when it is missing. */
   public BigDecimal number(String name) {
     var text = textOrNumber(name);
     try {
@@ -91,7 +92,7 @@ public final class Members {
     }
   }
 
-  /** An object; without members when it is absent. */
+  /** An object; without members when it is missing. */
   public Members object(String name) {
     var scan = before(name, Kind.OBJECT);
     var object = new Members(body, names);
@@ -102,7 +103,7 @@ public final class Members {
     return before(name, Kind.ARRAY) != null;
   }
 
-  /** The number of elements of a list; 0 when it is absent. */
+  /** The number of elements of a list; 0 when it is missing. */
   public int size(String name) {
     return count(name, _ -> true);
   }

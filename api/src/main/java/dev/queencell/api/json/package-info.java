@@ -1,5 +1,5 @@
 /**
- * The one reader of JSON request bodies that broker and proxy share. Walks bytes, builds no trees,
- * and knows no route's fields.
+ * The parser for JSON request bodies that broker and proxy share. Scans bytes, builds no trees, and
+ * is independent of any route's fields.
  */
 package dev.queencell.api.json;

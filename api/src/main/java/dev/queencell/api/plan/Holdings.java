@@ -10,14 +10,15 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What holds the bytes that count towards a tenant's storage quota. The broker measures it and
- * words it in refusals, and the tenant state stores and shows it.
+ * A breakdown of the bytes that count towards a tenant's storage quota, by kind of data and by
+ * queue. The broker measures it and quotes it in refusals; the tenant-state service stores and
+ * shows it.
  *
  * @param completedBytes of messages that every group has completed
  * @param backlogBytes of all other messages
  * @param partitionBytes of the rows of the partitions beyond those that the plan includes
  * @param stateBytes of keys, the state of streams, and the deduplication ids of SQS
- * @param queues the {@value #QUEUES_MAX} that hold the most, largest first
+ * @param queues the {@value #QUEUES_MAX} largest queues, largest first
  */
 public record Holdings(
     long completedBytes,
@@ -32,7 +33,7 @@ public record Holdings(
 
   private static final List<String> UNITS = List.of("bytes", "KiB", "MiB", "GiB", "TiB");
 
-  /** What one queue holds. */
+  /** One queue's part of a tenant's stored bytes, by kind of data. */
   public record Queue(
       String name,
       long completedBytes,
@@ -69,10 +70,15 @@ public record Holdings(
     return Json.snakeCase().valueToTree(this);
   }
 
-  /** One kind of what is held, and what frees it. */
+  /**
+   * One kind of stored data, such as backlog or dead letters: its size, and advice to the user on
+   * how to free it.
+   */
   private record Kind(String name, long bytes, String advice) {}
 
-  /** For people: the kinds that hold anything, the queues, and what frees the largest kind. */
+  /**
+   * A summary for users: the bytes by kind, the largest queues, and how to free the largest kind.
+   */
   public String inWords() {
     var all =
         List.of(

@@ -4,12 +4,13 @@ import dev.queencell.platform.HttpProblem;
 import java.util.function.UnaryOperator;
 
 /**
- * The headers in which a proxy tells a broker the terms of a tenant's plan. Each header comes with
- * every request that its term may bound.
+ * The names of the HTTP headers in which a proxy sends a broker the limits of a tenant's plan. Each
+ * header comes with every request that its limit may apply to.
  */
 public final class PlanHeaders {
   /**
-   * {@link PlanLimit#DEFAULT_RETENTION_SECONDS}, or 0 for none. A request without it tells nothing.
+   * {@link PlanLimit#DEFAULT_RETENTION_SECONDS}, or 0 for none. A request without it changes
+   * nothing.
    */
   public static final String DEFAULT_RETENTION_SECONDS = "x-queen-default-retention-seconds";
 
@@ -49,7 +50,7 @@ public final class PlanHeaders {
   /** The code of the plan, which labels the tenant's series of metrics. */
   public static final String CODE = "x-queen-plan";
 
-  /** The longest code that a proxy tells. */
+  /** The longest code that a proxy sends. */
   public static final int CODE_CHARS_MAX = 64;
 
   /** The value of a limit whose header is missing. */

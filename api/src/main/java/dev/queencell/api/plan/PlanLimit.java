@@ -35,7 +35,10 @@ public enum PlanLimit {
   MAX_IDLE_DAYS(Type.AGE, "days", 1),
   MAX_DORMANT_DAYS(Type.AGE, "days", 7);
 
-  /** How a limit counts. Sizes and quotas always refuse; rates and caps only while enforced. */
+  /**
+   * The kinds of plan limit, by what the value means. Sizes and quotas always refuse a request that
+   * exceeds them; rates and caps only while the operator has enforcement switched on.
+   */
   public enum Type {
     /** So many units a second. */
     RATE,

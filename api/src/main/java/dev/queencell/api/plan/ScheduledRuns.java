@@ -4,10 +4,11 @@ import dev.queencell.platform.Json;
 import tools.jackson.databind.JsonNode;
 
 /**
- * How many messages a tenant's schedules have made. The broker counts them, the proxy passes the
- * count on, and the tenant state bills its rise, so a report may be lost or repeated.
+ * The running count of the messages that a tenant's recurring schedules have created. The broker
+ * counts them, the proxy passes the count on, and the tenant-state service bills its increase, so a
+ * lost or repeated report is harmless.
  *
- * @param sinceMicros when the count began; a later value means that it has begun anew
+ * @param sinceMicros when the count began; a later value means that it was reset
  */
 public record ScheduledRuns(long sinceMicros, long total) {
   /** Reads what {@link #toJson} wrote; null for anything else. */

@@ -1,6 +1,9 @@
 package dev.queencell.api.route;
 
-/** The access that a route asks of its caller. Levels are sets of roles, not steps of a ladder. */
+/**
+ * The access level that a route requires of its caller's token at the broker. Each level is a set
+ * of roles; the levels are not ordered.
+ */
 public enum AccessLevel {
   PUBLIC,
   READ_ONLY,

@@ -2,7 +2,7 @@ package dev.queencell.api.route;
 
 import java.util.Locale;
 
-/** Families of routes that a plan has or has not. */
+/** The optional features that a plan can include, each of which enables a group of routes. */
 public enum Feature {
   STREAMS,
   TRACES,

@@ -13,10 +13,9 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * The query parameters and body fields that a destructive call honours. Such a call refuses all
- * others, and any that comes twice: a filter that was misspelt, or sent in the wrong place, would
- * be ignored, and the call would take more than was asked. A field that is {@code null} asks for
- * nothing.
+ * The query parameters and body fields that a destructive call accepts. Such a call rejects all
+ * others, and any that is repeated. Otherwise a misspelt or misplaced filter would be ignored, and
+ * the call would affect more than was intended. An unknown field that is {@code null} is ignored.
  */
 public record KnownInputs(List<String> parameters, List<String> fields) {
   /** The inputs of a call that takes only its path. */

@@ -4,10 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The paths of the messages' API that hold names of queues, partitions, groups, ids and traces.
- * Client libraries write those with their slashes as they are: {@code /api/v1/pop/queue/orders/eu}.
- * The text in a name's position is one name, however many slashes it has; where two readings are
- * possible, the one with the shorter names counts, and an encoded slash settles it.
+ * Percent-encodes the slashes inside names in API paths. Client libraries put the names of queues,
+ * partitions, groups, ids and traces into paths with their slashes unencoded, as in {@code
+ * /api/v1/pop/queue/orders/eu}. The text in a name's position is one name, however many slashes it
+ * has. An ambiguous path is read with the shorter names; a client can avoid that by encoding its
+ * slashes.
  */
 public final class NamedPaths {
   private static final String ROOT = "/api/v1/";
@@ -67,10 +68,10 @@ public final class NamedPaths {
   }
 
   /**
-   * The shape of a path with names.
+   * A path pattern with names in it, defined by the fixed texts around them.
    *
-   * @param before the first name, behind the root
-   * @param behind each name
+   * @param before the text between the API's root and the first name
+   * @param behind the text after each name
    */
   private record Template(String method, String before, List<String> behind) {
     Template(String method, String before, String... behind) {

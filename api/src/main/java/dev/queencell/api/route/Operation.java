@@ -1,6 +1,9 @@
 package dev.queencell.api.route;
 
-/** What a route does, where the proxy must know that to count, limit or repeat its requests. */
+/**
+ * The kind of operation that a route performs, where the proxy needs that to count, limit or retry
+ * its requests.
+ */
 public enum Operation {
   PUSH,
   TRANSACTION,
@@ -25,7 +28,7 @@ public enum Operation {
   /** An action on one message or lease, which the audit trail also holds when a key makes it. */
   INTERVENTION,
   EPHEMERAL_ACK,
-  /** The proxy asks the broker for the tenant's view of the OpenAPI document. */
+  /** The proxy requests the tenant's view of the OpenAPI document from the broker. */
   API_DOCUMENT,
   /** A monitoring system reads the tenant's metrics. */
   SCRAPE,

@@ -3,30 +3,32 @@ package dev.queencell.api.route;
 import dev.queencell.api.json.Members;
 
 /**
- * Whether a request is sent again when its answer was lost, so that the broker may have carried it
- * out. The proxy and a standby both follow this rule. A request that was not carried out may always
- * be sent again.
+ * A route's retry rule: whether a request may be sent again after its response was lost, when the
+ * broker may already have executed it. The proxy and a standby broker both follow this rule. A
+ * request that was certainly not executed may always be retried.
  */
 public enum Repeat {
-  /** A second try could undo another client's change, or answer that the first one had lost. */
+  /**
+   * A retry could undo another client's change, or wrongly report that the request had lost a race.
+   */
   NEVER,
   /**
-   * Reads, renewals and pops. Every try of a pop names the same lease, and so do its
+   * Reads, renewals and pops. Every attempt of a pop names the same lease, and so do its
    * acknowledgements.
    */
   ALWAYS,
   /**
-   * A push whose messages all have a transaction id. The next try says {@code again=true}, and the
-   * broker refuses what deduplication does not cover. The proxy also repeats other pushes, under a
-   * name by which the broker finds the earlier tries.
+   * A push whose messages all have a transaction id. A retry has {@code again=true}, and the broker
+   * refuses what deduplication does not cover. The proxy also retries other pushes, under a name by
+   * which the broker finds the earlier attempts.
    */
   WITH_IDS,
-  /** SQS sends and transactions. Only the proxy repeats them, under a name as for a push. */
+  /** SQS sends and transactions. Only the proxy retries them, under a name as for a push. */
   BY_NAME,
   /** Acknowledgements that all name their lease or complete their message. */
   WITH_LEASE;
 
-  /** Follows the name of a request whose earlier try may have been carried out. */
+  /** The suffix of the name of a request whose earlier attempt may have been executed. */
   public static final String AGAIN = ";again";
 
   /** True when carrying out a request with this body twice is the same as doing so once. */
@@ -51,7 +53,10 @@ public enum Repeat {
         : request.isObject() && isBoundToLease(request);
   }
 
-  /** Without its lease a failure could be counted for somebody else's try of the message. */
+  /**
+   * Without its lease, a failure could be counted against another consumer's delivery of the
+   * message.
+   */
   private static boolean isBoundToLease(Members item) {
     var status = item.text("status");
     return isGiven(item.text("leaseId")) || status == null || status.equals("completed");

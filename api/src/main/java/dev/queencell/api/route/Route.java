@@ -1,16 +1,18 @@
 package dev.queencell.api.route;
 
 /**
- * One row of the {@link RouteTable}.
+ * The description of one API route in the {@link RouteTable}: its permissions, billing class, retry
+ * rule and size limits.
  *
  * @param path with <code>{name}</code> for one segment and {@code <name>} for the rest of a path
  * @param level what a token must allow at the broker
- * @param routeClass which keys and sessions the proxy lets in
+ * @param routeClass which keys and sessions the proxy admits
  * @param feature what the cluster's plan must include; null for nothing
  * @param bodyBytesMax a larger body is refused before it is parsed; settings may lower the bound
- * @param responseBytesMax an answer of stored items ends behind the item that reaches this size; 0
- *     for an answer that is no page of payloads
- * @param takes all that a destructive call may say; null for a call that ignores unknown inputs
+ * @param responseBytesMax a response of stored items ends after the item that reaches this size; 0
+ *     for a response that is not a page of payloads
+ * @param takes the only inputs that a destructive call accepts; null for a call that ignores
+ *     unknown inputs
  */
 public record Route(
     String method,
@@ -27,15 +29,15 @@ public record Route(
     KnownInputs takes) {
 
   /**
-   * The query parameter by which a proxy asks for the acknowledgements alone of a request that
-   * {@link #acksAndPops}, and the field of the answer that repeats its value.
+   * The query parameter by which a proxy requests only the acknowledgements of a request that
+   * {@link #acksAndPops}, and the field of the response that repeats its value.
    */
   public static final String POP_REFUSED = "popRefused";
 
   /** The query by which a proxy asks for the OpenAPI document that describes a tenant's API. */
   public static final String TENANT_DOCUMENT = "audience=tenant";
 
-  /** The class of usage that a request counts in. */
+  /** The usage category under which the requests of a route are billed. */
   public enum Billing {
     PUSH,
     TXN,
@@ -44,9 +46,9 @@ public record Route(
     READ
   }
 
-  /** Where a request says how long it waits for messages. */
+  /** Whether a route can long-poll for messages, and where its requests give the timeout. */
   public enum Waiting {
-    /** The request is answered at once. */
+    /** The route does not long-poll. */
     NONE,
     /** In the parameters {@code wait} and {@code timeout}. */
     QUERY,

@@ -3,7 +3,8 @@ package dev.queencell.api.route;
 import java.util.Locale;
 
 /**
- * Which keys and sessions may call a route at the proxy: the classes of its authorization matrix.
+ * The authorisation class of a route, which decides which API keys and sessions may call it at the
+ * proxy.
  */
 public enum RouteClass {
   PRODUCE,

@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** The id of an API key's SQS pair: {@code QK} and the key's id in 32 upper-case hex digits. */
+/**
+ * Converts between an API key's id and the access key id of its SQS credentials, which is {@code
+ * QK} followed by the key's id in 32 upper-case hex digits.
+ */
 public final class AccessKeyId {
   private static final Pattern FORM = Pattern.compile("QK[0-9A-F]{32}");
 

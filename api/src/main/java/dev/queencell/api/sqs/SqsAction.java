@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The actions of SQS, one row for each: who may call the action, how it is billed, and whether it
- * is sent again when its answer was lost.
+ * The table of SQS actions: the scope that each one needs, how it is billed, and whether it may be
+ * retried after its response was lost.
  */
 public enum SqsAction {
   CREATE_QUEUE("CreateQueue", Access.WRITE, Billing.CONFIGURE, ALWAYS),
@@ -37,12 +37,12 @@ public enum SqsAction {
   CHANGE_MESSAGE_VISIBILITY("ChangeMessageVisibility", Access.CONSUME, Billing.READ, ALWAYS),
   CHANGE_MESSAGE_VISIBILITY_BATCH(
       "ChangeMessageVisibilityBatch", Access.CONSUME, Billing.READ, ALWAYS),
-  /** Left out: the answer is {@link SqsError#UNSUPPORTED_OPERATION}. */
+  /** Not supported: the response is {@link SqsError#UNSUPPORTED_OPERATION}. */
   ADD_PERMISSION("AddPermission", Access.ANY, Billing.READ, ALWAYS),
-  /** Left out likewise. */
+  /** Not supported either. */
   REMOVE_PERMISSION("RemovePermission", Access.ANY, Billing.READ, ALWAYS);
 
-  /** The scope that a key needs for an action. */
+  /** The scope that an API key needs to call an SQS action. */
   public enum Access {
     ANY,
     /** Any scope but {@code read}: producers and consumers create the queues that they use. */

@@ -1,8 +1,8 @@
 package dev.queencell.api.sqs;
 
 /**
- * The errors of SQS. An SDK takes the class of its exception from the type, and the exception's
- * code from the code, which is the only name that the Query protocol knows.
+ * The SQS errors, each with its type, code and HTTP status. An AWS SDK chooses its exception class
+ * by the type and the exception's error code by the code; the Query protocol has only the code.
  */
 public enum SqsError {
   QUEUE_DOES_NOT_EXIST("QueueDoesNotExist", "AWS.SimpleQueueService.NonExistentQueue", 400),
@@ -36,7 +36,10 @@ public enum SqsError {
   SERVICE_UNAVAILABLE("ServiceUnavailable", Code.SAME, 503),
   INTERNAL_FAILURE("InternalFailure", Code.SAME, 500);
 
-  /** How a code follows from its type. */
+  /**
+   * How an SQS error's code is derived from its type: the same text, or prefixed with {@code
+   * AWS.SimpleQueueService}.
+   */
   private enum Code {
     SAME,
     PREFIXED

@@ -11,7 +11,10 @@ import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
-/** A refusal of an SQS call, and its form in both protocols. Made by {@link SqsError#because}. */
+/**
+ * An SQS error with its message, which can be written as a response in either SQS protocol (JSON or
+ * XML). Created by {@link SqsError#because}.
+ */
 public final class SqsException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
@@ -22,7 +25,7 @@ public final class SqsException extends RuntimeException {
   private final SqsError error;
 
   SqsException(SqsError error, String text) {
-    // A refusal is an answer, not a fault: no stack trace is worth its cost.
+    // A refusal is an expected outcome, so a stack trace is not worth its cost.
     super(NOT_XML.matcher(text).replaceAll("?"), null, false, false);
     this.error = error;
   }
@@ -31,7 +34,7 @@ public final class SqsException extends RuntimeException {
     return error;
   }
 
-  /** Answers a request, whose body need not have been read. */
+  /** Sends this error as the response to a request, whose body need not have been read. */
   public void send(AsyncExchange exchange, SqsProtocol protocol) {
     var requestId = SqsProtocol.requestId();
     headers(protocol, requestId, exchange::responseHeader);

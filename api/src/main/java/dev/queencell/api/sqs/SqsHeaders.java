@@ -3,9 +3,10 @@ package dev.queencell.api.sqs;
 import dev.queencell.api.plan.PlanHeaders;
 
 /**
- * The names of the header fields of SQS, and of those between proxy and broker. The proxy tells the
- * broker what the signature and the plan say; the broker tells the proxy what to meter, so that the
- * proxy never reads an answer's body. No {@code x-queen-} field crosses the proxy either way.
+ * The names of the HTTP headers of SQS, and of the internal ones for SQS calls between proxy and
+ * broker. The proxy sends the signer's data and the plan's limits; the broker returns the counts to
+ * meter, so that the proxy never reads a response's body. No {@code x-queen-} header passes from or
+ * to the client.
  */
 public final class SqsHeaders {
   public static final String TARGET = "X-Amz-Target";
@@ -38,14 +39,14 @@ public final class SqsHeaders {
   public static final String MESSAGE_GROUPS_MAX = PlanHeaders.MESSAGE_GROUPS_MAX;
   public static final String OPEN_MESSAGES_MAX = PlanHeaders.OPEN_MESSAGES_MAX;
 
-  /** Of an answer: the messages that were stored or delivered, or that a move task will move. */
+  /** In a response: the messages that were stored or delivered, or that a move task will move. */
   public static final String MESSAGES = "x-queen-sqs-messages";
 
   /** Of an {@code OverLimit}: {@code queues} or {@code message_groups}. */
   public static final String LIMIT = "x-queen-sqs-limit";
 
   /**
-   * Of an answer: the name of the queue that was deleted. Only a proxy of release 0.4 or older
+   * In a response: the name of the queue that was deleted. Only a proxy of release 0.4 or older
    * reads it.
    */
   public static final String DELETED = "x-queen-sqs-deleted";

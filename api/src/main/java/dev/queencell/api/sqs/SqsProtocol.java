@@ -5,11 +5,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
-/** The two wire protocols of SQS. An answer uses the protocol of its request. */
+/** The two wire protocols of SQS. A response uses the protocol of its request. */
 public enum SqsProtocol {
   /** A JSON body, and the action in the header {@code X-Amz-Target}. */
   JSON("application/x-amz-json-1.0"),
-  /** Form parameters in the body or the query, and answers in XML. */
+  /** Form parameters in the body or the query, and responses in XML. */
   QUERY("text/xml");
 
   public static final String XML_NAMESPACE = "http://queue.amazonaws.com/doc/2012-11-05/";
@@ -59,13 +59,13 @@ public enum SqsProtocol {
     return type != null && type.startsWith("application/x-amz-json") ? JSON : QUERY;
   }
 
-  /** A new id for an answer. Only logs of clients show the id, so it need not be unguessable. */
+  /** A new id for a response. Only logs of clients show the id, so it need not be unguessable. */
   public static String requestId() {
     var random = ThreadLocalRandom.current();
     return new UUID(random.nextLong(), random.nextLong()).toString();
   }
 
-  /** The {@code Content-Type} of answers. */
+  /** The {@code Content-Type} of responses. */
   public String contentType() {
     return contentType;
   }

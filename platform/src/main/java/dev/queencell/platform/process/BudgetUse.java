@@ -4,8 +4,8 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
 
 /**
- * How much is taken of something that all tenants of a process share. Broker and proxy show each
- * such budget in the same two metrics, so that one alert covers all of them.
+ * The used amount and the capacity of a resource that all tenants of a process share. Broker and
+ * proxy export every such resource in the same two metrics, so that one alert covers all of them.
  */
 public record BudgetUse(long used, long capacity) {
   public static final String USED = "queencell.budget.used";
@@ -15,7 +15,7 @@ public record BudgetUse(long used, long capacity) {
 
   /**
    * The old generation after its last collection. The present use would count garbage, and a JVM
-   * spends its time collecting once that generation is full, whatever room the young one has.
+   * spends its time collecting once that generation is full, however empty the young one is.
    */
   public static BudgetUse ofHeap() {
     long usedBytes = 0;

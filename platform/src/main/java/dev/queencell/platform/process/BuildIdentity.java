@@ -12,8 +12,8 @@ import java.util.Properties;
  * The exact build of the running process, so that a measurement can be traced to its code.
  *
  * @param version the Maven version
- * @param commit the git commit it was built from, with {@code -dirty}
- * @param jarSha256 of the jar that holds the classes, hashed when it is asked for
+ * @param commit the git commit it was built from, with {@code -dirty} for uncommitted changes
+ * @param jarSha256 the hash of the jar that holds the classes, computed on first use
  * @param jvm the Java runtime's version
  * @param jvmFlags the flags that the JVM was started with
  */

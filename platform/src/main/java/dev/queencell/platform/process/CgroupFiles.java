@@ -6,11 +6,11 @@ import static dev.queencell.platform.process.KernelText.words;
 import java.nio.file.Path;
 
 /**
- * Reads use and caps of a control group, in version 1 or 2. Every user may read the files. A cap
- * that is not set, and a value whose file is missing, are NaN.
+ * Reads the CPU and memory usage and limits of a Linux control group, in version 1 or 2. Needs no
+ * privileges. A limit that is not set, and a value whose file is missing, are NaN.
  *
  * @param mount where the hierarchies are mounted
- * @param name of the group below the top of a hierarchy
+ * @param name the group's path below the root of a hierarchy
  * @param isUnified true for version 2
  */
 public record CgroupFiles(Path mount, String name, boolean isUnified) {

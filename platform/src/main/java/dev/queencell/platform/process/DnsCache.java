@@ -2,13 +2,16 @@ package dev.queencell.platform.process;
 
 import java.security.Security;
 
-/** How long this JVM remembers the address of a name. The JVM's own default is 30 s. */
+/**
+ * Shortens the time for which the JVM caches DNS lookups, 30 s by default, so that connections soon
+ * follow a changed address.
+ */
 public final class DnsCache {
   private DnsCache() {}
 
   /**
-   * Makes new connections follow a moved name within 5 s: 2 s here, and 2 s for a last try at the
-   * former address. Call it before the first look-up.
+   * Makes new connections follow a moved name within 5 s: 2 s here, and 2 s for a last attempt at
+   * the former address. Call it before the first lookup.
    */
   public static void shorten() {
     Security.setProperty("networkaddress.cache.ttl", "2");

@@ -2,7 +2,7 @@ package dev.queencell.platform.process;
 
 import java.lang.management.ManagementFactory;
 
-/** What this JVM has allocated on its heap. Thread-safe. */
+/** Reads the total bytes that this JVM has allocated on its heap since it started. Thread-safe. */
 public final class JvmAllocation {
   private JvmAllocation() {}
 

@@ -3,10 +3,10 @@ package dev.queencell.platform.process;
 import java.io.PrintStream;
 
 /**
- * Ends the process when one of its threads dies of an {@link Error}, and when its main thread dies
- * at all: what is left would go on listening, and never serve. Whoever supervises the service then
- * starts it anew. Requests' own threads are virtual, and an error in one concerns its request
- * alone.
+ * The uncaught-exception handler of a service. It halts the process when a platform thread dies of
+ * an {@link Error}, or the main thread dies of any exception, because the rest would keep listening
+ * without serving. The supervisor then restarts the service. Requests run on virtual threads, where
+ * an error affects only its request.
  */
 public final class LastWords {
   private static final int STATUS = 70;
@@ -15,9 +15,9 @@ public final class LastWords {
   private LastWords() {}
 
   /**
-   * Watches over all threads from here on.
+   * Installs the handler for all threads.
    *
-   * @param service begins the line that says why the process ends
+   * @param service the prefix of the log line that explains why the process ends
    */
   @SuppressWarnings("SystemOut")
   public static void of(String service) {
@@ -33,7 +33,8 @@ public final class LastWords {
       cause.printStackTrace(out);
     } finally {
       if (ends) {
-        // Not in order: what an Error leaves can't be trusted, and a kill loses nothing answered.
+        // No orderly shutdown: the state after an Error can't be trusted, and a kill loses nothing
+        // confirmed.
         Runtime.getRuntime().halt(STATUS);
       }
     }

@@ -13,13 +13,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Keeps log files within a bound while their writers run: of this process, and of others that can't
- * do so themselves. The writers keep their files open and append, so a file that is full is copied
- * into its neighbour {@code FILE.1}, over what that held, and emptied. What is written in the
- * instant between the two is lost.
+ * Rotates log files by copy and truncate, for this process and for others that can't rotate their
+ * own. The writers keep their files open and append, so a full file is copied over {@code FILE.1}
+ * and then emptied. Lines written between the two steps are lost.
  *
- * @param files each with its neighbour in place, since a service may not write into their folder
- * @param bytesMax of a file and of its neighbour each; what comes within one interval may exceed it
+ * @param files the log files; each {@code FILE.1} must exist, since a service may not create files
+ *     in their folder
+ * @param bytesMax the size limit of a file and of its copy each; one interval's output may exceed
+ *     it
  */
 public record LogBound(List<Path> files, long bytesMax) {
   private static final long INTERVAL_MS = 5_000;
@@ -55,7 +56,7 @@ public record LogBound(List<Path> files, long bytesMax) {
           turnOver(file);
         }
       } catch (IOException | RuntimeException e) {
-        // A log that can't be read or emptied is the one place where this could be told.
+        // This failure could only be reported in the log that can't be read or emptied.
       }
     }
   }

@@ -12,10 +12,10 @@ import java.security.DigestInputStream;
 import java.util.HexFormat;
 
 /**
- * The jar that this process runs from. It is opened at once and hashed when somebody asks for the
- * first time: the hash is that of the file that was there at the start, whatever took its place
- * since, and a start does not wait for it (tens of megabytes, without the processor's own
- * instructions where only the quick compiler runs). Safe for any thread.
+ * The SHA-256 of the jar that this process runs from. The file is opened at start and hashed on
+ * first use. So the hash is that of the original file even if it was replaced since, and the start
+ * does not wait for it (tens of megabytes, and without the CPU's SHA instructions where only the C1
+ * compiler runs). Thread-safe.
  */
 public final class OwnJar {
   /** Classes that come from a folder. */

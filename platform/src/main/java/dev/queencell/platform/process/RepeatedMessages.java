@@ -11,19 +11,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Makes complaints that repeat rarer in the log: the same text of the same logger, whatever its
- * values, comes after one second, two, four and so on, at last every ten minutes, and says how many
- * like it were left out. After ten quiet minutes it is new again. The appender in each service's
- * {@code logback.xml}: a turbo filter would be asked in each of Jetty's many {@code isDebugEnabled}
- * calls. Thread-safe.
+ * A Logback appender that suppresses repeated warnings and errors with exponential backoff. The
+ * same message template of the same logger is logged again after one second, two, four and so on,
+ * up to every ten minutes, with the number of suppressed messages. A long quiet period resets the
+ * backoff. Each service's {@code logback.xml} uses it; a turbo filter would run in each of Jetty's
+ * many {@code isDebugEnabled} calls. Thread-safe.
  */
 public final class RepeatedMessages extends ConsoleAppender<ILoggingEvent> {
   private static final long PAUSE_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
   private static final long PAUSE_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
-  /**
-   * Bounds the remembered texts, since texts with values in them are many. All are then dropped.
-   */
+  /** Bounds the tracked texts, since texts with values in them are many. All are then dropped. */
   private static final int TEXTS_MAX = 1_000;
 
   private final LongSupplier nanoTime;

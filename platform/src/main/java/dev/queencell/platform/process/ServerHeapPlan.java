@@ -1,9 +1,9 @@
 package dev.queencell.platform.process;
 
 /**
- * What an HTTP server may keep in a heap: its connections and requests, as far as the file
- * descriptors allow. For the tenant state this is the whole plan. A broker's connections have no
- * part of their own, and use what its budgets don't fill.
+ * Computes how many connections and concurrent requests an HTTP server can hold, from its heap size
+ * and its limit on file descriptors. The tenant-state service has no other heap budget. In a
+ * broker, connections have no reserved share, and use the heap that its budgets leave free.
  */
 public record ServerHeapPlan(long heapBytes) {
   public static final ServerHeapPlan OWN = new ServerHeapPlan(Runtime.getRuntime().maxMemory());
@@ -22,7 +22,7 @@ public record ServerHeapPlan(long heapBytes) {
   /** A request over a link, without its body; a parked pop takes 800 bytes. */
   private static final long LINKED_REQUEST_BYTES = 4 * 1024;
 
-  /** As many pops as a broker lets wait, and room for what wakes them. */
+  /** As many pops as a broker lets wait, plus the pushes that wake them. */
   private static final int LINKED_REQUESTS_MAX = 120_000;
 
   private static final long SMALL_HEAP_BYTES = 512L << 20;

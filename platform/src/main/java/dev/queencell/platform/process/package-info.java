@@ -1,5 +1,5 @@
 /**
- * Looks after a service's process: its build identity, allocation, log volume and crash message.
- * Never serves a request.
+ * Facts and safeguards of a service's process: its build identity, heap and control-group figures,
+ * log rotation and crash handling. Never serves a request.
  */
 package dev.queencell.platform.process;

@@ -14,15 +14,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes the expired rows of {@link Tier}s, and adds them up into the next coarser table in the
- * same transaction. So each count is in exactly one table at any moment, and a statement that reads
- * all tables of a series gets exact sums. Nothing else is stored: a run may be killed, repeated, or
- * made by two processes at once, and a wrong clock changes only when rows get coarser.
+ * Applies retention and downsampling to time-series tables ({@link Tier}s): removes their expired
+ * rows, and adds them up into the next coarser table in the same transaction. So each count is in
+ * exactly one table at any moment, and a query over all tables of a series gets exact sums. No
+ * other state is stored: a run may be killed, repeated, or made by two processes at once, and a
+ * wrong clock changes only when rows are downsampled.
  *
- * <p>A slot that holds one expired period is truncated, which frees its disk at once and leaves
- * nothing to vacuum. Other expired rows are deleted in steps: those of a late report, of an
- * upgrade, or of a retention longer than the ring. The set of tables never changes, so dumps and
- * logical replication need no care.
+ * <p>A table partition (slot) that holds one expired period is truncated, which frees its disk
+ * space at once and leaves nothing to vacuum. Other expired rows are deleted in batches: those of a
+ * late report, of an upgrade, or of a retention longer than the slots cover. The set of tables
+ * never changes, so dumps and logical replication are unaffected.
  *
  * <p>Not thread-safe.
  */

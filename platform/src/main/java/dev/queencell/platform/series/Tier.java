@@ -9,20 +9,23 @@ import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 
 /**
- * A table of a time series, and what becomes of its rows with age.
+ * One table of a time series at one resolution, with its retention and downsampling rule.
  *
- * @param table with its schema
- * @param time the column with a row's time; it has an index
+ * @param table the name with its schema
+ * @param time the indexed column with a row's time
  * @param kept rows stay at least this long, and at most a period longer
  * @param period the rows of one period expire together; periods are counted from the epoch
- * @param fold what is done with rows before they go; null where they are only dropped
+ * @param fold how expired rows are added up into a coarser table; null where they are only dropped
  */
 public record Tier(
     String table, Column time, Duration kept, Duration period, Layout layout, Fold fold) {
   /** The partitions of a ring: five for a retention of four periods, and one to be emptied. */
   public static final int SLOTS = 6;
 
-  /** How a table stores its rows. */
+  /**
+   * How a time-series table stores its rows: in a ring of table partitions that are truncated in
+   * turn, or in one plain table.
+   */
   public enum Layout {
     /**
      * Partitioned by the column {@code slot} into {@code TABLE_0} to {@code TABLE_5}. Writers set
@@ -39,22 +42,25 @@ public record Tier(
   }
 
   /**
-   * Adds rows up into a coarser table.
+   * The downsampling rule that adds expired rows of a time series up into a coarser table.
    *
-   * @param statement an {@code INSERT} that reads the rows from {@code due}, and adds them to rows
-   *     that exist
+   * @param statement an {@code INSERT} that reads the rows from {@code due}, and adds them to
+   *     existing rows
    * @param grain the time that one row of the coarser table covers
    */
   public record Fold(String statement, Duration grain) {}
 
-  /** The type of a column with a time. */
+  /** The representation of the time in the time column of a time-series table. */
   public enum Type {
     MINUTES_SINCE_EPOCH,
     TIMESTAMP,
     UTC_DATE
   }
 
-  /** A column with a time, or the expression by which that column is indexed. */
+  /**
+   * The time column of a time-series table: its name, or the expression by which it is indexed, and
+   * its type.
+   */
   public record Column(String name, Type type) {
     Object valueOf(Instant time) {
       return switch (type) {

@@ -7,14 +7,14 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * An amount that tenants share, such as bytes of heap. A tenant may hold as much as stays free, so
- * one tenant alone gets half, the next one half of the rest, and a newcomer always finds some. What
- * a tenant may still take under this rule is its <em>room</em>.
+ * Shares a limited resource, such as bytes of heap, among tenants. A tenant may hold at most as
+ * much as stays free, so one tenant alone gets half, the next one half of the rest, and a newcomer
+ * always finds some. {@link #available} is the amount that a tenant may still take under this rule.
  *
- * <p>Allocates only when a tenant that holds nothing takes something. The owner guards a budget
+ * <p>Allocates only when a tenant that holds nothing takes something. The caller guards a budget
  * with its own lock or thread; {@link #free} and {@link #use} may be called by any thread.
  *
- * @param <K> names a tenant
+ * @param <K> the tenant's key
  */
 public final class Budget<K> {
   private final LongSupplier capacity;
@@ -39,9 +39,7 @@ public final class Budget<K> {
     return (free() - held(tenant)) / 2;
   }
 
-  /**
-   * Whether an amount fits a tenant's room. A tenant that holds nothing may take all that is free.
-   */
+  /** Whether a tenant may take an amount. A tenant that holds nothing may take all that is free. */
   public boolean allows(K tenant, long amount) {
     long held = held(tenant);
     return amount <= (held == 0 ? free() : available(tenant));
@@ -56,7 +54,7 @@ public final class Budget<K> {
     return allowed;
   }
 
-  /** Takes an amount whatever the room, for what is in use already. May overdraw the budget. */
+  /** Takes an amount unconditionally, for what is in use already. May overdraw the budget. */
   public void take(K tenant, long amount) {
     if (amount < 0) {
       throw new IllegalArgumentException("tenant " + tenant + " takes " + amount);

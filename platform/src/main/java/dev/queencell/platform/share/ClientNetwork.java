@@ -4,7 +4,10 @@ import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.HexFormat;
 
-/** Names a client for limits that apply before it is authenticated. */
+/**
+ * Derives a rate-limit key from a client's IP address, for limits that apply before the client is
+ * authenticated.
+ */
 public final class ClientNetwork {
   private static final int IPV6_PREFIX_BYTES = 8;
 

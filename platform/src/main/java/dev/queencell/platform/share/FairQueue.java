@@ -12,18 +12,18 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * A queue in which tenants take turns, and each tenant's items keep their order. The next turn goes
- * to the tenant that has been charged least, and among equals to the one whose last turn is longest
+ * A queue that serves tenants fairly, and each tenant's items in FIFO order. The next turn goes to
+ * the tenant that has been charged least, and among equals to the one whose last turn is longest
  * ago. Without charges that is round robin.
  *
  * <p>A tenant joins at no less than the cost of the tenant served last, so idling earns no credit
- * (start-time fair queueing). Its cost is forgotten with its last item.
+ * (start-time fair queueing). Its cost is dropped with its last item.
  *
- * <p>Allocates only for items that wait, so a caller on a hot path asks {@link #isEmpty} first. The
- * owner guards a queue with its own lock or thread. Predicates must not change the queue.
+ * <p>Allocates only for items that wait, so a caller on a hot path checks {@link #isEmpty} first.
+ * The caller guards a queue with its own lock or thread. Predicates must not change the queue.
  *
- * @param <K> names a tenant
- * @param <T> what waits
+ * @param <K> the tenant's key
+ * @param <T> the type of the items
  */
 public final class FairQueue<K, T> {
   private final Function<T, K> tenantOf;
@@ -39,7 +39,10 @@ public final class FairQueue<K, T> {
   private long nextSequence;
   private int size;
 
-  /** One tenant's items. Cost and sequence change only while the line is out of the turns. */
+  /**
+   * One tenant's FIFO of waiting items, with the cost and sequence number that order it among the
+   * tenants. Those two change only while it is outside the sorted set of turns.
+   */
   private static final class Line<K, T> {
     final K tenant;
     final ArrayDeque<T> items = new ArrayDeque<>(1);

@@ -1,12 +1,11 @@
 package dev.queencell.platform.share;
 
 /**
- * A rate with a burst: a token bucket that starts full and may go into debt. A caller that refuses
- * what is over the rate uses {@link #tryTake}. A caller that slows its user down uses {@link #take}
- * and waits for {@link #waitNanos}.
+ * A token bucket that starts full and may go into debt. To reject what exceeds the rate, use {@link
+ * #tryTake}. To delay it instead, use {@link #take} and wait for {@link #waitNanos}.
  *
- * <p>Every call passes the time, from one clock like {@link System#nanoTime}. The time may be an
- * earlier one, so that work can be charged from its start. Never allocates. Thread-safe.
+ * <p>Every call passes the current time, from one clock like {@link System#nanoTime}. An earlier
+ * time is allowed, so that work can be charged from its start. Never allocates. Thread-safe.
  */
 public final class Throttle {
   /** The balance counts billionths of a unit, which keeps whole rates and amounts exact. */
@@ -41,7 +40,7 @@ public final class Throttle {
    * is made up for by a larger next one, up to the units of one second.
    */
   public static Throttle ofSteps(int perSecond, long nanoTime) {
-    // The burst has room for a fraction beside them, or a low rate would lose one at every step.
+    // The burst also holds a fraction of a unit, or a low rate would lose one at every step.
     var pace = new Throttle(perSecond, perSecond + 0.999, nanoTime);
     pace.emptyAt(nanoTime);
     return pace;
@@ -78,7 +77,7 @@ public final class Throttle {
     return waitNanos(0, nanoTime);
   }
 
-  /** How long until so many units have come in, as if the burst had room for them. */
+  /** How long until so many units have come in, ignoring the limit of the burst. */
   public synchronized long waitNanos(long units, long nanoTime) {
     double missing = units * SCALE - balance(nanoTime);
     return missing <= 0 ? 0 : (long) Math.ceil(missing / perSecond);

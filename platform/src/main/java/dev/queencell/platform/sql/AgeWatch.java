@@ -13,11 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a server's {@link DatabaseAges} every few seconds.
+ * Polls a PostgreSQL server's {@link DatabaseAges}, such as the age of its oldest snapshot, every
+ * few seconds.
  *
  * <p>PostgreSQL shows every role which transactions are open, but not when those of other roles
- * began, and it keeps no time for the snapshots of replicas. So the watch also notes when it first
- * saw each holder, and counts from the earlier of the two times. Thread-safe.
+ * began, and it keeps no time for the snapshots of replicas. So this class also records when it
+ * first saw each transaction or replica, and counts from the earlier of the two times. Thread-safe.
  */
 final class AgeWatch {
   private static final Logger LOG = LoggerFactory.getLogger(AgeWatch.class);
@@ -28,7 +29,10 @@ final class AgeWatch {
   private boolean warned;
   private volatile DatabaseAges ages = DatabaseAges.NONE;
 
-  /** A row of the statement {@code primary/ages}, which describes the columns. */
+  /**
+   * One thing that ages in PostgreSQL, such as an open transaction or a replication slot, with its
+   * size and age. A row of the statement {@code primary/ages}, which describes the columns.
+   */
   private record Holder(String kind, String identity, String name, long amount, long seconds) {
     static Holder of(ResultSet row) throws SQLException {
       return new Holder(

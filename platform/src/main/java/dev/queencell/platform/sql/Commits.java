@@ -6,11 +6,11 @@ import java.sql.SQLWarning;
 import org.postgresql.util.PSQLWarning;
 
 /**
- * Tells a replicated commit from one whose wait for the synchronous standby was cancelled.
+ * Distinguishes a replicated commit from one whose wait for the synchronous standby was cancelled.
  * PostgreSQL reports the second as a success with a warning, although a failover would lose it.
  */
 public final class Commits {
-  /** A synchronous standby that confirms nothing for so long is taken for away. */
+  /** A synchronous standby that confirms nothing for so long counts as unavailable. */
   private static final int CONFIRMATION_SECONDS_MAX = 4;
 
   /** The standard's "transaction resolution unknown". */

@@ -12,11 +12,13 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 
 /**
- * The hosts that may hold a database, and how a service logs in there.
+ * The connection settings of a PostgreSQL database: its candidate hosts, TLS options and
+ * credentials.
  *
  * @param jdbcUrl with all hosts and the TLS parameters, without a secret
  * @param password null for none
- * @param identityFile keeps identifier and timeline over a restart; null for none
+ * @param identityFile stores the server's system identifier and timeline across restarts; null for
+ *     none
  */
 public record DatabaseAddress(String jdbcUrl, String user, String password, Path identityFile) {
   private static final String SCHEME = "jdbc:postgresql://";

@@ -6,12 +6,13 @@ import java.util.function.ToLongFunction;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The ages that harm a PostgreSQL server as they grow. Each number is the largest of its kind, or
+ * Health indicators of a PostgreSQL server that become harmful as they grow: the ages of snapshots,
+ * replication slots, transaction ids and unarchived WAL. Each number is the largest of its kind, or
  * 0.
  *
  * @param snapshotSeconds how long a transaction has been open, or a replica has held its snapshot
  * @param snapshotTransactions how many transactions have begun since such a snapshot was taken
- * @param snapshotHolder who holds the oldest snapshot; empty for nobody
+ * @param snapshotHolder the holder of the oldest snapshot; empty for none
  * @param slotSeconds how long a replication slot has been without a consumer
  * @param slotWalBytes the WAL that a replication slot keeps
  * @param slot the name of the slot that keeps the most WAL; empty without slots
@@ -32,10 +33,13 @@ public record DatabaseAges(
   /** Before the first reading. */
   public static final DatabaseAges NONE = new DatabaseAges(0, 0, "", 0, 0, "", 0, 0, "");
 
-  /** One of the numbers as a metric. */
+  /**
+   * The definition of a Prometheus gauge for one of the database's ages: its name, help text and
+   * accessor.
+   */
   public record Gauge(String name, String help, ToLongFunction<DatabaseAges> value) {}
 
-  /** The metrics of both databases, which the label {@code database} tells apart. */
+  /** The metrics of both databases, which the label {@code database} distinguishes. */
   public static final List<Gauge> GAUGES =
       List.of(
           new Gauge(
@@ -63,7 +67,7 @@ public record DatabaseAges(
               "How long a finished WAL file has waited for the archiver",
               DatabaseAges::archiveSeconds));
 
-  /** The record as services tell it; null before the first reading. */
+  /** The record as services report it; null before the first reading. */
   public JsonNode json() {
     return equals(NONE) ? null : Json.mapper().valueToTree(this);
   }

@@ -11,7 +11,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.postgresql.Driver;
 
-/** A new session on one host that takes writes, with the server's identity. */
+/**
+ * A new JDBC connection to one writable PostgreSQL host, with that server's system identifier and
+ * timeline.
+ */
 final class HostSession {
   private static final Statements SQL = Statements.beside(HostSession.class);
 

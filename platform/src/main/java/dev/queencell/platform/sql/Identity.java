@@ -8,7 +8,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * Which database a server holds, and how far along its promotions.
+ * Identifies a PostgreSQL server's database and its generation of failovers, so that another
+ * database or a former primary can be rejected.
  *
  * @param identifier the {@code system_identifier}, which a primary and its standbys share
  * @param timeline rises with every promotion

@@ -1,6 +1,9 @@
 package dev.queencell.platform.sql;
 
-/** A later release has migrated the database. A service must not start on it, or try again. */
+/**
+ * Thrown when a later release has already migrated the database's schema. The service must neither
+ * start nor retry.
+ */
 public final class NewerSchemaException extends IllegalStateException {
   private static final long serialVersionUID = 1;
 

@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens sessions on the one host that is a database's primary now.
+ * Opens JDBC connections to whichever of several PostgreSQL hosts is the primary now.
  *
- * <p>Every new session must take writes, show the system identifier that was seen before, and a
- * timeline that is not older. Sessions go to the host that served last. After a failure all hosts
- * are asked at once and the newest timeline wins; the driver's own search would stop at a former
- * primary that woke up. The first session on a newer timeline cuts all earlier sessions, so that a
- * process never works with two primaries. Thread-safe.
+ * <p>Every new connection must accept writes, and show the system identifier that was seen before
+ * and a timeline that is not older. Connections go to the host that served last. After a failure
+ * all hosts are tried at once and the newest timeline wins; the driver's own search would stop at a
+ * former primary that has come back. The first connection on a newer timeline closes all earlier
+ * ones, so that a process never works with two primaries. Thread-safe.
  */
 public final class Primary {
   private static final Logger LOG = LoggerFactory.getLogger(Primary.class);
@@ -35,7 +35,7 @@ public final class Primary {
   /** The time-out of a session whose statements and transactions may take any time. */
   public static final int NO_TIMEOUT = 0;
 
-  /** Once a primary has answered, the other hosts get so long to show a newer timeline. */
+  /** Once a primary has responded, the other hosts get so long to show a newer timeline. */
   private static final long OTHER_HOSTS_MS = 1_000;
 
   private static final String NO_PRIMARY = "08001";
@@ -240,7 +240,7 @@ public final class Primary {
     return session.connection;
   }
 
-  /** Has the next session ask all hosts. */
+  /** Makes the next session search all hosts. */
   public synchronized void searchAgain() {
     searching = true;
   }
@@ -253,7 +253,7 @@ public final class Primary {
   }
 
   /**
-   * Asks a session's server for its standbys and its {@link DatabaseAges}. Writes nothing.
+   * Queries a session's server for its standbys and its {@link DatabaseAges}. Writes nothing.
    *
    * @throws SQLException also when the server takes no writes any more
    */
@@ -310,7 +310,7 @@ public final class Primary {
     searchAgain();
   }
 
-  /** What was seen last; asks no server. */
+  /** The last observed status; queries no server. */
   public synchronized PrimaryStatus status() {
     return new PrimaryStatus(
         host,

@@ -4,7 +4,7 @@ import java.time.Instant;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The primary as a service saw it last.
+ * The last observed state of the PostgreSQL primary, for a service's health report.
  *
  * @param address host and port from the settings; null before the first session
  * @param timeline 0 when the server withholds it
@@ -34,7 +34,7 @@ public record PrimaryStatus(
   static final String NOT_SYNCHRONOUS =
       "the primary has replicas and none is synchronous: a failover loses the last commits";
 
-  /** Adds the fields to a health answer for operators; they name internal addresses. */
+  /** Adds the fields to a health response for operators; they name internal addresses. */
   public void addTo(ObjectNode health) {
     if (unreachable != null || unwritable != null) {
       health.put("reason", unreachable == null ? unwritable : unreachable);

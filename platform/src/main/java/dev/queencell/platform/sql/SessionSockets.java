@@ -7,9 +7,9 @@ import javax.net.SocketFactory;
 import jdk.net.ExtendedSocketOptions;
 
 /**
- * Makes the driver's sockets. Their keep-alive finds a vanished host within 40 s and keeps an idle
- * flow in a NAT's table; the kernel's default begins after two hours. Public because the driver
- * makes the factory by its name.
+ * The socket factory of the PostgreSQL driver. It shortens the TCP keep-alive, which then detects a
+ * vanished host within 40 s and keeps an idle connection in a NAT's table; the kernel's default
+ * begins after two hours. Public because the driver instantiates it by name.
  */
 public final class SessionSockets extends SocketFactory {
   /** Sees the sockets of the login that runs on this thread. */
@@ -19,7 +19,10 @@ public final class SessionSockets extends SocketFactory {
   static final int PROBE_INTERVAL_SECONDS = 5;
   static final int PROBES = 4;
 
-  /** Takes note of a socket that is not connected yet, or refuses it. */
+  /**
+   * A callback for each socket that the JDBC driver creates, before it is connected; it may reject
+   * the socket by throwing.
+   */
   interface Listener {
     void made(Socket socket) throws IOException;
   }

@@ -6,10 +6,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 
 /**
- * The SQL statements in the {@code .sql} resources of a folder. The name {@code reader} stands for
- * the whole of {@code reader.sql}; {@code keys/revoke} stands for the part of {@code keys.sql} that
- * begins with the line {@code -- name: revoke}. Comments are sent along, and show in PostgreSQL's
- * own views. Thread-safe.
+ * Loads and caches named SQL statements from the {@code .sql} resources of a folder. The name
+ * {@code reader} stands for the whole of {@code reader.sql}; {@code keys/revoke} stands for the
+ * part of {@code keys.sql} that begins with the line {@code -- name: revoke}. Comments are sent
+ * along, and show in PostgreSQL's own views. Thread-safe.
  */
 public final class Statements {
   private static final String SECTION = "-- name: ";

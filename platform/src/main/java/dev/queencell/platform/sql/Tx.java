@@ -37,13 +37,13 @@ public class Tx {
   private final Connection connection;
   private final UnaryOperator<String> sqlOfName;
 
-  /** Makes a value of the row at which a result stands. */
+  /** Maps the current row of a {@code ResultSet} to a value. */
   @FunctionalInterface
   public interface Row<T> {
     T read(ResultSet row) throws SQLException;
   }
 
-  /** Takes the row at which a result stands. */
+  /** A callback that processes the current row of a {@code ResultSet}. */
   public interface Visitor {
     void visit(ResultSet row) throws SQLException;
   }
@@ -140,7 +140,7 @@ public class Tx {
     };
   }
 
-  /** Runs a statement for its effect; answers how many rows it changed. */
+  /** Runs a statement for its effect; returns how many rows it changed. */
   public int change(String statement, Object... parameters) throws SQLException {
     try (var prepared = prepare(statement, parameters)) {
       int changed = prepared.execute() ? 0 : prepared.getUpdateCount();

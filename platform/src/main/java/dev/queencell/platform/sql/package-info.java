@@ -1,6 +1,6 @@
 /**
- * PostgreSQL as all services use it: sessions on the primary among several hosts, commits that a
- * synchronous standby has confirmed, statements by name from {@code .sql} resources, values as
- * parameters, rows as records. Keeps no pool and knows no service's tables.
+ * The PostgreSQL access that all services share: connections to the primary among several hosts,
+ * commits that a synchronous standby has confirmed, named statements from {@code .sql} resources,
+ * and rows mapped to records. Has no connection pool, and is independent of any service's tables.
  */
 package dev.queencell.platform.sql;

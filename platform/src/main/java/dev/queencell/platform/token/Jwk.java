@@ -14,7 +14,9 @@ import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Public keys as JSON Web Keys (RFC 7517): RSA (RFC 7518) and Ed25519 (RFC 8037). */
+/**
+ * Converts public keys from and to JSON Web Keys (RFC 7517): RSA (RFC 7518) and Ed25519 (RFC 8037).
+ */
 public final class Jwk {
   /** What an encoded Ed25519 key begins with (RFC 8410); its own 32 bytes follow. */
   private static final byte[] ED25519_HEAD = HexFormat.of().parseHex("302a300506032b6570032100");

@@ -8,7 +8,7 @@ import java.util.HexFormat;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** SHA-256 and its HMAC. A text counts as its UTF-8 bytes. Thread-safe. */
+/** Computes SHA-256 hashes and HMACs. Strings are hashed as UTF-8. Thread-safe. */
 public final class Sha256 {
   /** A new digest takes 500 bytes, and a signed request needs two. */
   private static final ThreadLocal<MessageDigest> DIGEST = ThreadLocal.withInitial(Sha256::empty);

@@ -16,8 +16,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * A JSON Web Token in its compact form (RFC 7515, RFC 7519), signed with HS256 to HS512, RS256 to
- * RS512 (RFC 7518) or EdDSA over Ed25519 (RFC 8037). Its reader sees the header first and chooses
- * the key for it; the claims show only when the signature is good. Immutable.
+ * RS512 (RFC 7518) or EdDSA over Ed25519 (RFC 8037). The caller reads the header first and chooses
+ * the key by it; the claims are accessible only if the signature is valid. Immutable.
  */
 public final class SignedToken {
   private final ObjectNode header;
