@@ -27,8 +27,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * One server, and the headers that every call to it carries. A call never throws for the server's
- * sake: a connection that fails is an answer with status 0. Thread-safe.
+ * A blocking HTTP client for one server's API, which adds fixed headers to every call. A failure of
+ * the server or the network never throws: it becomes a response with status 0. Thread-safe.
  */
 public final class Api implements AutoCloseable {
   /** Payloads are the users' JSON, which the broker never parses, so they may be of any shape. */
@@ -49,10 +49,10 @@ public final class Api implements AutoCloseable {
   private final HttpClient client;
 
   /**
-   * A server's answer.
+   * The status and body of an HTTP response.
    *
-   * @param status 0 when no whole answer came
-   * @param body with status 0, the reason
+   * @param status 0 when no complete response arrived
+   * @param body with status 0, the reason for the failure
    */
   public record Response(int status, String body) {
     public boolean isSuccess() {

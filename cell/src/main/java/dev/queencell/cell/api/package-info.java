@@ -1,5 +1,5 @@
 /**
- * Single calls of a broker's or a proxy's HTTP API, for commands. Nothing here retries, or knows a
- * route.
+ * An HTTP client for single calls to a broker's or a proxy's API from command-line tools. Never
+ * retries, and is independent of any route.
  */
 package dev.queencell.cell.api;

@@ -1,7 +1,7 @@
 package dev.queencell.cell.cgroup;
 
 /**
- * What a group may use at most.
+ * The CPU and memory limits of a Linux control group.
  *
  * @param cpus CPUs, fractions allowed; 0 means no cap
  * @param memoryBytes memory with its page cache; 0 means no cap
@@ -34,7 +34,7 @@ public record Caps(double cpus, long memoryBytes) {
     return new Caps(cpus, Math.round(memoryGib * (1L << 30)));
   }
 
-  /** CPU time per {@link #PERIOD_MICROS}, or the kernel's word for no cap. */
+  /** CPU time per {@link #PERIOD_MICROS}, or the kernel's value for no cap. */
   String quotaMicrosOr(String none) {
     long quota = Math.max(QUOTA_MICROS_MIN, Math.round(cpus * PERIOD_MICROS));
     return cpus > 0 ? Long.toString(quota) : none;

@@ -3,7 +3,10 @@ package dev.queencell.cell.cgroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code cgroup}: changes and removes the control groups of a cell. */
+/**
+ * The subcommand {@code cgroup}, which changes the CPU and memory limits of a cell's Linux control
+ * groups, or removes the groups.
+ */
 @Command(
     name = "cgroup",
     description = "Control groups of a cell: one parent with the caps, a child for each process.",

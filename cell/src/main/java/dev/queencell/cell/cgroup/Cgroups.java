@@ -10,8 +10,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /**
- * The groups of cells on this machine. A group is named by its path below the top of the hierarchy:
- * {@code queencell} is a cell, {@code queencell/broker} one of its processes.
+ * Creates, limits, reads and removes the Linux control groups of the cells on this machine. A group
+ * is named by its path below the root of the hierarchy: {@code queencell} is a cell, {@code
+ * queencell/broker} one of its processes.
  *
  * <p>Every method fails with an {@link IllegalStateException} that names the file and the kernel's
  * reason. Stateless; two processes may use it at once.
@@ -159,7 +160,7 @@ public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
     try {
       remove(cell);
     } catch (IllegalStateException e) {
-      // The failure that led here is the one to tell; an empty group harms nobody.
+      // The earlier failure is the one to report; an empty group is harmless.
     }
   }
 

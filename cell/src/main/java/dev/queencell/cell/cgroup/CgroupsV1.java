@@ -13,9 +13,9 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Version 1: a cell is the same path in the hierarchy of every controller that is there, and a
- * process must be put into each. Where a version 2 hierarchy without controllers is mounted beside
- * them, the cell is made there too, since only that one tells pressure.
+ * The implementation for Linux cgroup v1: a cell has the same path in the hierarchy of every
+ * mounted controller, and a process must be put into each. If a v2 hierarchy without controllers is
+ * mounted too, the cell is also created there, since only that one reports pressure stalls (PSI).
  *
  * <p>See the kernel's Documentation/admin-guide/cgroup-v1 and scheduler/sched-bwc.
  */
@@ -52,7 +52,7 @@ final class CgroupsV1 extends Cgroups {
 
   @Override
   void prepareCell(String cell) throws IOException {
-    // Kernels before 5.11 count a parent's memory without its children unless told to.
+    // Kernels before 5.11 count a parent's memory without its children by default.
     var hierarchical = folder("memory", cell).resolve("memory.use_hierarchy");
     if (KernelFile.firstLine(hierarchical).equals("0")) {
       kernel.write(hierarchical, "1");

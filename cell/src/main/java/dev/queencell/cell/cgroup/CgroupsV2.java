@@ -10,8 +10,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Version 2: one hierarchy. A controller works in a group when every group above it hands it down,
- * and a group that hands down may hold no processes itself: the cell's parent never does.
+ * The implementation for Linux cgroup v2, which has one hierarchy. A controller works in a group
+ * when every ancestor enables it for its children, and such an ancestor may hold no processes
+ * itself; a cell's parent group never does.
  *
  * <p>See the kernel's Documentation/admin-guide/cgroup-v2.
  */

@@ -8,11 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Whether caps can be put on a cell here. Not by looking at permissions: a group is made, capped,
- * read back and removed, since read-only and half-delegated hierarchies show it only then.
+ * The result of probing whether control groups can limit a cell on this machine. The probe creates,
+ * limits, reads back and removes a group, since permissions alone don't reveal a read-only or
+ * partly delegated hierarchy.
  *
- * @param cgroups the way to them; empty when there is none
- * @param reason why, or why not, for people
+ * @param cgroups the usable control groups; empty when there are none
+ * @param reason an explanation for the user
  */
 public record Detection(Optional<Cgroups> cgroups, String reason) {
   /** The mounts of this process. */
@@ -93,7 +94,9 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
         : "cgroup v1 is mounted without " + String.join(" and ", missing);
   }
 
-  /** The usual reason on version 2 inside of a container, which the kernel tells as "busy" only. */
+  /**
+   * The usual reason on version 2 inside of a container, which the kernel reports only as "busy".
+   */
   private static String internalProcesses(Hierarchies hierarchies) {
     if (!hierarchies.v1().isEmpty() || hierarchies.v2().isEmpty()) {
       return "";

@@ -4,17 +4,17 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * What a group and those below it used since it was made, and what they hold now. Empty where the
- * kernel does not say.
+ * The resource usage of a Linux control group and its children: totals since its creation, and
+ * current memory. A value is empty where the kernel does not report it.
  *
  * @param cpuMicros CPU time
  * @param throttledMicros time that runnable threads were held back by this group's own cap, summed
  *     over CPUs; a child of a capped group shows none
- * @param periods spans in which the cap was watched
- * @param throttledPeriods those of them that hit it
- * @param memoryBytes memory held, page cache included
- * @param memoryPeakBytes the most it was
- * @param oomKills processes that the kernel ended for want of memory
+ * @param periods the number of scheduler periods in which the cap applied
+ * @param throttledPeriods the periods in which the cap was reached
+ * @param memoryBytes current memory, page cache included
+ * @param memoryPeakBytes the peak of that memory
+ * @param oomKills processes that the kernel killed for lack of memory
  * @param ioReadBytes read from devices
  * @param ioWriteBytes written to devices; version 1 does not see buffered writes
  * @param pressureMicros by {@code cpu}, {@code memory} and {@code io}: time in which some thread
@@ -31,7 +31,7 @@ public record GroupUsage(
     OptionalLong ioReadBytes,
     OptionalLong ioWriteBytes,
     Map<String, Long> pressureMicros) {
-  /** What is known of no group. */
+  /** A usage whose values are all unknown. */
   public static final GroupUsage UNKNOWN = allUnknown(OptionalLong.empty());
 
   /** Makes the record's map its own. */

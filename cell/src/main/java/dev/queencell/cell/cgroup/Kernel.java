@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * How groups are changed: a folder made or removed, a line written to a control file. A seam,
- * because on the real file system the kernel fills a new folder with control files; a test's
- * stand-in does that itself.
+ * The file operations that change control groups: creating or removing a folder, and writing a line
+ * to a control file. A seam for tests, because on the real file system the kernel fills a new
+ * folder with control files, which a test double has to do itself.
  */
 class Kernel {
 

@@ -13,10 +13,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A cell's home folder and what its {@code cell.env} says. Immutable.
+ * The home directory of a cell (one installation), and the settings in its {@code cell.env} file.
+ * Immutable.
  *
- * @param folder the home, absolute
- * @param settings the lines of {@code cell.env}
+ * @param folder the directory's absolute path
+ * @param settings the variables of {@code cell.env}
  */
 public record CellHome(Path folder, Map<String, String> settings) {
   /** As the kit writes it, and as a person may have changed it; see tools/lib/settings.sh. */

@@ -6,7 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A text file as an editor saved it: in UTF-8, or in UTF-16 with a byte order mark. */
+/**
+ * Reads a text file in the encodings that editors save: UTF-8, or UTF-16 with a byte order mark.
+ */
 public final class TextFile {
   private TextFile() {}
 

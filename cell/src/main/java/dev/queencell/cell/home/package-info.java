@@ -1,6 +1,7 @@
 /**
- * Reads a cell's home: {@code cell.env} and password files.
+ * Reads the files in a cell's home directory: the settings in {@code cell.env}, passwords and
+ * certificates.
  *
- * <p>Writes nothing.
+ * <p>Changes none of them.
  */
 package dev.queencell.cell.home;

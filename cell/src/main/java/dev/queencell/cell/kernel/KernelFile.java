@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/** Reads the few formats of the kernel's files; a file that is gone or forbidden reads as empty. */
+/**
+ * Parses the text formats of the files in {@code /proc} and of control groups. A file that is
+ * missing or unreadable reads as empty.
+ */
 public final class KernelFile {
   private static final Pattern BETWEEN_WORDS = Pattern.compile("[:\\s]+");
   private static final Pattern NUMBER = Pattern.compile("-?\\d+");

@@ -4,11 +4,12 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * One process as {@code /proc} shows it.
+ * The state and CPU time of one process, from {@code /proc/PID/stat}.
  *
- * @param name the command's, at most 15 characters
+ * @param name the command's name, at most 15 characters
  * @param parent the parent's pid; 0 when it can't be seen from here
- * @param startTicks when it started, in clock ticks since boot; with the pid it names one process
+ * @param startTicks when it started, in clock ticks since boot; with the pid it identifies one
+ *     process
  * @param ownCpuMicros user and system time so far
  * @param cpuMicros the same with that of its ended children
  */

@@ -1,6 +1,7 @@
 /**
- * Reads the kernel's files, those of {@code /proc} and of control groups, for status and samples.
+ * Reads the kernel's files in {@code /proc} and of control groups, for status reports and
+ * measurements.
  *
- * <p>Writes nothing and knows no cell.
+ * <p>Writes nothing, and is independent of any cell.
  */
 package dev.queencell.cell.kernel;

@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Comma-separated values as in RFC 4180, with line feeds. */
+/** Formats comma-separated values as in RFC 4180, but with line feeds as line ends. */
 public final class Csv {
   private static final Pattern NEEDS_QUOTES = Pattern.compile("[,\"\r\n]");
 

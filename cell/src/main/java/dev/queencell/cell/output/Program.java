@@ -10,9 +10,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * A jar whose first argument is one of its subcommands. Every failure is one line on standard
- * error: exit 2 for a wrong command line, exit 1 for anything that went wrong afterwards. {@code
- * QUEENCELL_TRACE=1} adds the stack trace.
+ * The base class of a command-line program whose first argument is a subcommand. Every failure is
+ * one line on standard error: exit 2 for a wrong command line, exit 1 for anything that went wrong
+ * afterwards. {@code QUEENCELL_TRACE=1} adds the stack trace.
  */
 public abstract class Program implements Runnable {
   @Spec private CommandSpec spec;
@@ -65,7 +65,7 @@ public abstract class Program implements Runnable {
     return CommandLine.ExitCode.USAGE;
   }
 
-  /** Tells why a command failed, on one line. */
+  /** Prints why a command failed, on one line. */
   public static int failed(Exception e, CommandLine command, CommandLine.ParseResult parsed) {
     PrintWriter err = command.getErr();
     var text = e.getMessage() == null ? e.toString() : e.getMessage();

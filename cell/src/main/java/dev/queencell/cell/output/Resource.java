@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 
-/** A text that lies in the jar beside a class: a statement, a script. */
+/** Reads a text resource, such as an SQL statement or a script, from the package of a class. */
 public final class Resource {
   private Resource() {}
 

@@ -4,7 +4,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** A subcommand with {@code --help} that prints to the writer of its command line. */
+/**
+ * The base class of a picocli subcommand: adds {@code --help}, and prints to the command line's
+ * output writer.
+ */
 @Command(mixinStandardHelpOptions = true)
 public abstract class Subcommand {
   @Spec protected CommandSpec spec;

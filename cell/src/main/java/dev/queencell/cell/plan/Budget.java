@@ -4,12 +4,13 @@ import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * What a cell may use, all processes together.
+ * The CPUs and memory that all processes of a cell may use together, from which their settings are
+ * computed.
  *
  * @param cpus CPUs to size for, fractions allowed
  * @param memoryBytes memory to size for
- * @param cpuCapped whether a cap on CPU is meant to be in force
- * @param memoryCapped whether a cap on memory is meant to be in force
+ * @param cpuCapped whether a cap on CPU was requested
+ * @param memoryCapped whether a cap on memory was requested
  */
 public record Budget(double cpus, long memoryBytes, boolean cpuCapped, boolean memoryCapped) {
   /** The smallest cell whose five processes fit. */
@@ -23,7 +24,7 @@ public record Budget(double cpus, long memoryBytes, boolean cpuCapped, boolean m
   static final long GIB = 1L << 30;
 
   /**
-   * What the machine has.
+   * The CPUs and memory of the machine or container.
    *
    * @param cpus CPUs online
    * @param memoryBytes physical memory

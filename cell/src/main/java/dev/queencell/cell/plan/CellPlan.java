@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The whole plan for a budget: five processes that fit under it together, with the rest left to the
- * page cache. The same budget gives the same plan.
+ * The division of a cell's CPU and memory budget among its five processes: three JVMs and two
+ * PostgreSQL servers. The remaining memory is left to the page cache. The same budget always gives
+ * the same plan.
  *
- * @param budget what was to be divided
- * @param messages the messages' PostgreSQL
- * @param tenantState the tenants' PostgreSQL
- * @param jvms broker, proxy and state service, in this order
+ * @param messages the PostgreSQL server that stores the messages
+ * @param tenantState the PostgreSQL server that stores the tenants
+ * @param jvms broker, proxy and tenant-state service, in this order
  */
 public record CellPlan(
     Budget budget, PostgresPlan messages, PostgresPlan tenantState, List<JvmPlan> jvms) {

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One service's JVM: sizes that are hard ceilings (heap, direct memory, code cache) and the
- * estimate for what no flag bounds.
+ * The memory sizes and flags of one service's JVM: hard limits for heap, direct memory and code
+ * cache, plus an estimate of the memory that no flag limits.
  *
  * @param name broker, proxy or state
  * @param heapBytes {@code -Xmx}

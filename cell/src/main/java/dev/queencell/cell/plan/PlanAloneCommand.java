@@ -4,7 +4,10 @@ import dev.queencell.cell.output.Subcommand;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code plan-alone}: the budget of a service that has a container to itself. */
+/**
+ * The subcommand {@code plan-alone}, which prints the JVM flags for one service that has a
+ * container to itself.
+ */
 @Command(
     name = "plan-alone",
     description = "Prints JVM flags for one service that may use all of this container's limits.")

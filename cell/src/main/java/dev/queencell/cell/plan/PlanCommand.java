@@ -6,7 +6,10 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code plan}: prints the budget, whole or the part that one process reads. */
+/**
+ * The subcommand {@code plan}, which prints how a cell's CPUs and memory are divided among its
+ * processes, or the settings of one process.
+ */
 @Command(
     name = "plan",
     description = {
@@ -31,7 +34,7 @@ public final class PlanCommand extends Subcommand implements Runnable {
 
   @ArgGroup private Format format = new Format();
 
-  /** At most one of them. */
+  /** The mutually exclusive options that choose the output format of {@code plan}. */
   private static final class Format {
     @Option(names = "--json", description = "the whole plan as JSON")
     private boolean json;

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The plan in the words of each of its readers. */
+/**
+ * Formats a cell's resource plan: as PostgreSQL settings, JVM flags, environment variables, JSON,
+ * or tables for people.
+ */
 record PlanPrinter(CellPlan plan) {
 
   /** Lines for {@code postgresql.conf}. */

@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One PostgreSQL server: its settings and what it may come to hold.
+ * The computed settings of one PostgreSQL server, and the most memory that it is expected to use.
  *
- * @param sharedBytes shared buffers and the WAL buffers beside them
- * @param privateBytes what its processes hold each for themselves, together
- * @param settings in the words of {@code postgresql.conf}
+ * @param sharedBytes shared buffers and WAL buffers
+ * @param privateBytes the sum of its processes' private memory
+ * @param settings the settings for {@code postgresql.conf}
  */
 record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings) {
   /** The share of the CELL's memory, whatever the machine has. */
@@ -198,7 +198,10 @@ record PostgresPlan(long sharedBytes, long privateBytes, List<Setting> settings)
         "the measured sync time goes with every result; one clock reading per sync");
   }
 
-  /** Collects settings in the order in which they are printed. */
+  /**
+   * A builder that collects PostgreSQL settings, each with its reason, in the order in which they
+   * are printed.
+   */
   private static final class Settings {
     final List<Setting> all = new ArrayList<>();
 

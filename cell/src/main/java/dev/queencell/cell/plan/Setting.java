@@ -1,10 +1,10 @@
 package dev.queencell.cell.plan;
 
 /**
- * One number that the plan decided.
+ * One computed setting of a process: a JVM flag, a PostgreSQL parameter or an environment variable.
  *
- * @param name as the program that takes it calls it
- * @param value as that program reads it
+ * @param name the name that the process expects
+ * @param value the value in that process's syntax
  * @param reason why this value, for {@code --explain}
  */
 public record Setting(String name, String value, String reason) {}

@@ -1,5 +1,5 @@
 /**
- * Divides a cell's CPUs and memory among its five processes. The shares leave room for the page
+ * Divides a cell's CPUs and memory among its five processes. The shares leave memory for the page
  * cache, which counts against the cap.
  *
  * <p>Only computes, and gives each number's reason. Never reads a database or a control group, and

@@ -9,7 +9,10 @@ import java.sql.SQLException;
 import org.postgresql.ds.PGSimpleDataSource;
 import picocli.CommandLine.Option;
 
-/** Options of every subcommand that connects to a database. The password never is an argument. */
+/**
+ * The command-line options of every subcommand that connects to a database. The password is never
+ * an argument: it comes from a file or the environment.
+ */
 public final class ConnectionOptions {
   private static final int CONNECT_TIMEOUT_S = 10;
   private static final int LOGIN_TIMEOUT_S = 60;

@@ -6,9 +6,9 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 
 /**
- * A server that somebody else runs, and whether it can hold the messages. The broker keeps state in
- * its sessions (an advisory lock, prepared statements), which a pooler that hands a session from
- * client to client between transactions takes away.
+ * Checks whether an external PostgreSQL server is suitable for storing the messages. The broker
+ * keeps state in its sessions (an advisory lock, prepared statements), so a connection pooler in
+ * transaction mode is rejected.
  */
 public final class ExistingServer {
   /** The oldest release that will do. */
@@ -17,7 +17,10 @@ public final class ExistingServer {
   /** Two do for an idle pool; the others are for a pool that has other clients. */
   private static final int FURTHER_QUESTIONS = 8;
 
-  /** The answers of {@code server-facts.sql}. */
+  /**
+   * The properties of a PostgreSQL server that decide whether it is usable, as {@code
+   * server-facts.sql} returns them.
+   */
   record Facts(int major, boolean isStandby, boolean mayCreate, String encoding) {}
 
   private ExistingServer() {}

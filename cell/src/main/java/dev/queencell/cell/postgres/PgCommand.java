@@ -2,7 +2,10 @@ package dev.queencell.cell.postgres;
 
 import picocli.CommandLine.Command;
 
-/** {@code pg}: PostgreSQL's programs, and what a database holds. */
+/**
+ * The command group {@code pg}, whose subcommands install PostgreSQL, empty the broker's database
+ * and set passwords.
+ */
 @Command(
     name = "pg",
     description = "Installs PostgreSQL, empties databases, sets passwords.",

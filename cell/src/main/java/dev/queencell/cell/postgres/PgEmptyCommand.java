@@ -10,10 +10,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code pg empty}: drops the broker's schema, which the broker makes anew when it starts. Whatever
- * else is in the database stays: it may be another application's. Ends with a checkpoint where the
- * role may ask for one, so that what is measured next does not pay for writing back what was
- * before.
+ * The subcommand {@code pg empty}, which drops the broker's schema with all messages; the broker
+ * recreates it when it starts. Everything else in the database stays, since it may be another
+ * application's. Ends with a checkpoint if the role may run one, so that the next measurement does
+ * not pay for earlier writes.
  */
 @Command(
     name = "empty",

@@ -12,7 +12,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pg password}: gives a cell's own running servers the passwords in its secrets. */
+/**
+ * The subcommand {@code pg password}, which sets the superuser passwords of a cell's own running
+ * PostgreSQL servers from its password files.
+ */
 @Command(name = "password", description = "Sets the passwords of a cell's own running servers.")
 final class PgPasswordCommand extends Subcommand implements Runnable {
 

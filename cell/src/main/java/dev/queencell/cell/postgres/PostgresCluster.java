@@ -23,16 +23,17 @@ import org.postgresql.PGConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A data directory: made by {@code initdb}, set up by one file of settings of our own.
+ * A PostgreSQL data directory: creates it with {@code initdb}, and configures it through one
+ * generated settings file.
  *
- * <p>Always with passwords by SCRAM (also over the socket), data checksums, UTF-8 and the built-in
+ * <p>It always has SCRAM passwords (also over the socket), data checksums, UTF-8 and the built-in
  * {@code C.UTF-8} locale, so that neither the machine's locales nor an update of its C library can
- * change an index's order. Initialisation happens beside the final place and is renamed into it: a
- * data directory is whole or not there. A folder that exists may be a mount point, which no rename
- * replaces: there initialisation happens inside, and {@code PG_VERSION} is moved up last.
+ * change an index's order. It is initialised beside its final path and then renamed, so it is
+ * either complete or missing. An existing folder may be a mount point, which a rename can't
+ * replace: it is initialised in a subfolder, and {@code PG_VERSION} is moved up last.
  *
- * @param binaries whose {@code initdb} and {@code postgres} are used
- * @param user whom the files belong to
+ * @param binaries the {@code initdb} and {@code postgres} to use
+ * @param user the owner of the files
  * @param data the data directory
  */
 public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path data) {
@@ -177,7 +178,7 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
     var password = source.getPassword();
     try (var session = connectWithPresentPassword(source);
         var statement = session.createStatement()) {
-      // A synchronous standby may be away.
+      // A synchronous standby may be unavailable.
       statement.execute("SET synchronous_commit = local");
       session
           .unwrap(PGConnection.class)

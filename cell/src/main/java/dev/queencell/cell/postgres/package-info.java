@@ -2,6 +2,6 @@
  * Manages the cell's PostgreSQL: its binaries, a data directory, and the scripts' database
  * commands.
  *
- * <p>Knows no schema and chooses no size: settings come from {@code plan}.
+ * <p>Defines no schema and chooses no size: settings come from {@code plan}.
  */
 package dev.queencell.cell.postgres;

@@ -9,10 +9,10 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 
 /**
- * Who carries a cell's cap.
+ * The mechanism that enforces a cell's CPU and memory limits, which this class also sets up.
  *
  * @param how systemd, cgroup or none
- * @param why what decided that, for people
+ * @param why the reason for that choice, for the user
  */
 record CellCap(String how, String why) {
   /** Takes the cap that systemd has made, or makes one with control groups where that is wanted. */

@@ -12,8 +12,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code prepare}: all that a cell needs before its first process starts, in one JVM, since each
- * takes longer to start than to do its work. What is there already is only brought up to date.
+ * The subcommand {@code prepare}, which sets up everything that a cell needs before its first
+ * process starts: PostgreSQL, settings and control groups. All steps share one JVM, since starting
+ * a JVM takes longer than a step. What already exists is only brought up to date.
  */
 @Command(
     name = "prepare",

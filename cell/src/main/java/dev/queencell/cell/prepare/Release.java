@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import java.util.zip.ZipFile;
 
 /**
- * The release of a service's jar, and the migrations that the jar brings.
+ * The version of a service's jar and the database migrations that it contains, for checking an
+ * upgrade.
  *
  * @param name version and commit
  * @param migrations the description of each, by its number

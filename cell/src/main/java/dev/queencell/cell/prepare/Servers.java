@@ -18,9 +18,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The PostgreSQL servers that a cell runs itself, before they run.
+ * Prepares the PostgreSQL servers that a cell runs itself, before they start: initialises their
+ * data directories and writes their settings.
  *
- * @param major the release of the programs
+ * @param major the major version of the binaries
  */
 record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan plan) {
   /**
@@ -75,7 +76,7 @@ record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan pla
     return unit + (isNew ? " is new" : " kept its data");
   }
 
-  /** initdb tells its whole story; the first complaint in it is the reason. */
+  /** initdb prints all its steps; the first error among them is the reason. */
   private static String reason(Exception e) {
     var lines = (e instanceof IOException ? e.toString() : e.getMessage()).lines().toList();
     return lines.stream().filter(COMPLAINT.asPredicate()).findFirst().orElse(lines.getLast());

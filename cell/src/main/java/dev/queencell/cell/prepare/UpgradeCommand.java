@@ -11,7 +11,10 @@ import java.util.zip.ZipException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code upgrade}: compares the jars that ran in a home last with those that are to run. */
+/**
+ * The subcommand {@code upgrade}, which compares the jars that last ran in a cell with the new
+ * ones. It prints the migrations that would be applied, and fails on a downgrade.
+ */
 @Command(
     name = "upgrade",
     description = {

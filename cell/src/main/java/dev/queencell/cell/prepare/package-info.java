@@ -1,6 +1,6 @@
 /**
- * Makes a cell's home ready for its processes: PostgreSQL's programs and data, the settings that
- * the budget gives each process, and the control groups that carry the cap. Starts nothing that
- * stays.
+ * Prepares a cell's home directory before its processes start: PostgreSQL's binaries and data, each
+ * process's settings, and the control groups that enforce the CPU and memory limits. Starts no
+ * long-running process.
  */
 package dev.queencell.cell.prepare;

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Runs a short program to its end and returns what it printed. */
+/** Runs a short external program, waits for it with a timeout, and returns its output. */
 public final class Command {
   private static final int SHOWN_LINES_MAX = 20;
 

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * As whom a process of the cell runs. Started by root, it runs as an unprivileged user with an
- * entry in the passwd database (PostgreSQL refuses to start otherwise); started by anybody else, as
- * that one.
+ * The operating-system user that a cell's processes run as. If root starts the cell, that is an
+ * unprivileged user with an entry in the passwd database (PostgreSQL refuses to start otherwise);
+ * else it is the current user.
  *
- * @param name the user to become; empty when the current one already is unprivileged
+ * @param name the user to switch to; empty when the current one already is unprivileged
  */
 public record ServiceUser(Optional<String> name) {
   /** Environment variable that picks the user when root starts a cell. */

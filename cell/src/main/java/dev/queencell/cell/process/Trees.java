@@ -6,7 +6,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Folders with all that is in them. */
+/** Deletes directory trees recursively. */
 public final class Trees {
   private Trees() {}
 

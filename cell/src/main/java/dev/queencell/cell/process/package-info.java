@@ -1,6 +1,7 @@
 /**
- * Child processes: the user that they run as, their deadlines, and the files that they leave.
+ * Runs child processes: the user that they run as, their timeouts, and deleting the files that they
+ * leave.
  *
- * <p>Knows no particular program; PostgreSQL's own ways are in {@code postgres}.
+ * <p>Independent of any particular program; PostgreSQL's specifics are in {@code postgres}.
  */
 package dev.queencell.cell.process;

@@ -5,7 +5,10 @@ import static dev.queencell.cell.queue.QueueCommands.body;
 
 import tools.jackson.databind.util.RawValue;
 
-/** The commands of {@code tools/queue.sh} that do what a program does with a queue. */
+/**
+ * The commands of {@code tools/queue.sh} that act as an ordinary client: push, pop, ack and
+ * configure.
+ */
 record MessageCommands(QueueCommands calls, QueueOptions options) {
   private static final int NO_CONTENT = 204;
 

@@ -16,8 +16,9 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The commands of {@code tools/queue.sh}: each calls its routes, and prints the answer as a table
- * or as JSON. A refusal is an {@link IllegalStateException} with the server's words.
+ * The commands of the admin tool {@code tools/queue.sh}: each calls the HTTP API, and prints the
+ * response as a table or as JSON. A refusal becomes an {@link IllegalStateException} with the
+ * server's error message.
  */
 record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter err) {
   private static final String ROWS_DEFAULT = "20";

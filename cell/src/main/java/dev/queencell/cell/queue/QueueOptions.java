@@ -9,7 +9,10 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The command line of {@code tools/queue.sh}, whose {@code -h} explains it. Empty is not given. */
+/**
+ * The parsed command line of {@code tools/queue.sh}, and its validation; {@code -h} explains the
+ * options. An empty value means that the option was not given.
+ */
 final class QueueOptions {
   private static final Set<String> OF_ALL =
       Set.of(
@@ -150,7 +153,7 @@ final class QueueOptions {
   @Option(names = "--check", description = "Checks the command line, and calls no server.")
   boolean checksOnly;
 
-  /** A command line that is wrong. */
+  /** Thrown for an invalid command line. */
   static final class WrongUse extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -160,7 +163,7 @@ final class QueueOptions {
   }
 
   /**
-   * Checks the words against each other.
+   * Checks that the command, its argument and its options fit together.
    *
    * @param given the names of the options that were given
    */

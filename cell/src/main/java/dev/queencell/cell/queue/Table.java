@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Rows of an answer for a terminal, every column aligned to the left. Names and errors come from
- * clients, so their control characters are printed as blanks.
+ * Formats the rows of an API response as a left-aligned table for a terminal. Names and errors come
+ * from clients, so their control characters are printed as blanks.
  */
 final class Table {
   private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");

@@ -1,5 +1,5 @@
 /**
- * The command behind {@code tools/queue.sh}: looks into queues and recovers them, by the routes
- * that the console uses. It never reads a home or a database.
+ * The implementation of {@code tools/queue.sh}, which inspects and repairs queues through the same
+ * HTTP routes as the console. It never reads a cell's home directory or a database.
  */
 package dev.queencell.cell.queue;

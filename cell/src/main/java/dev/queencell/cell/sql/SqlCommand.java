@@ -16,8 +16,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code sql}: runs statements from the command line or from standard input, each on its own. At a
- * terminal it prompts and goes on after an error; otherwise the first error ends it.
+ * The subcommand {@code sql}, a small substitute for psql: runs statements from the command line or
+ * from standard input, each in its own transaction. At a terminal it prompts and continues after an
+ * error; otherwise the first error ends it.
  */
 @Command(name = "sql", description = "Runs SQL and prints the result; a small stand-in for psql.")
 public final class SqlCommand extends Subcommand implements Runnable {

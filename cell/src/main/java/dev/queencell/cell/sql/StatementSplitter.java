@@ -6,9 +6,9 @@ import java.util.regex.Pattern;
 import org.postgresql.core.Parser;
 
 /**
- * Cuts text into statements at the semicolons that end one: not those in quotes, dollar quotes or
- * comments (PostgreSQL manual, 4.1 Lexical Structure). Fed piece by piece; what is unfinished waits
- * for more. Not thread-safe.
+ * Splits SQL text into statements at semicolons, except those in quotes, dollar quotes or comments
+ * (PostgreSQL manual, 4.1 Lexical Structure). Text is fed incrementally, and an unfinished
+ * statement is kept until more arrives. Not thread-safe.
  */
 final class StatementSplitter {
   /** A semicolon, or text that hides one. An open quote reaches to the end of the text. */

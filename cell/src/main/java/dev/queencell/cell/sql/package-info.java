@@ -2,6 +2,6 @@
  * Replaces {@code psql} on machines without one: runs statements over JDBC and prints their
  * results.
  *
- * <p>Knows no schema, and no meta-command but {@code \q}.
+ * <p>Independent of any schema; the only meta-command is {@code \q}.
  */
 package dev.queencell.cell.sql;

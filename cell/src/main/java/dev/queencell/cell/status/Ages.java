@@ -3,12 +3,13 @@ package dev.queencell.cell.status;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The ages in a database, as its service tells them under {@code primary.ages}. Only a process that
- * keeps watching can time the transactions of other roles, so the status does not ask PostgreSQL.
- * The services write them from {@code DatabaseAges}; this module depends on no other, and so reads
- * the JSON into a record of its own.
+ * The ages of a PostgreSQL server's oldest snapshot, replication slots, transaction ids and
+ * unarchived WAL, as a service's health response reports them under {@code primary.ages}. Only a
+ * process that keeps polling can time the transactions of other roles, so the status command does
+ * not query PostgreSQL for them. The services write them from {@code DatabaseAges}; this module
+ * depends on no other, and so has its own record.
  *
- * @param snapshotHolder who holds the oldest snapshot; empty for nobody
+ * @param snapshotHolder the holder of the oldest snapshot; empty for none
  * @param slotSeconds how long a replication slot has been without a consumer
  * @param slot the name of the slot that keeps the most WAL; empty without slots
  * @param transactionIds the age of the oldest transaction id that is not frozen
@@ -32,7 +33,7 @@ record Ages(
   private static final long ARCHIVE_SECONDS_MAX = 60;
   private static final long TRANSACTION_IDS_MAX = 500_000_000;
 
-  /** The ages in a health answer; null when it has none. */
+  /** The ages in a health response; null when it has none. */
   static Ages of(JsonNode health) {
     var json = health.at("/primary/ages");
     return json.isObject()

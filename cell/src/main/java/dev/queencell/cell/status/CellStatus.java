@@ -6,19 +6,19 @@ import java.util.Optional;
 import java.util.StringJoiner;
 
 /**
- * A whole cell at one moment.
+ * A snapshot of a whole cell's state, which the {@code status} command prints.
  *
- * @param home where it lives
+ * @param home the cell's home directory
  * @param isUp whether it was brought up and not taken down since
- * @param caps what was asked for and what the kernel enforces
- * @param processes the units that the cell runs, in the order of their start
- * @param proxyAdminPort where the proxy answers its operator
- * @param isEnforcing whether the proxy refuses what is over a limit, or only counts it
- * @param pg the server of the messages
+ * @param caps the requested and the enforced CPU and memory limits
+ * @param processes the cell's processes, in the order of their start
+ * @param proxyAdminPort the port of the proxy's metrics and health
+ * @param isEnforcing whether the proxy refuses requests over a limit, or only counts them
+ * @param pg the PostgreSQL server of the messages
  * @param pgMode embedded, system or external
- * @param statePg the server of the tenant state
- * @param disk bytes that the home and its databases take, and that are left
- * @param console where people sign in
+ * @param statePg the PostgreSQL server of the tenant-state service
+ * @param disk the used and free disk space
+ * @param console the web console's URL and account
  */
 record CellStatus(
     String home,
@@ -34,9 +34,9 @@ record CellStatus(
     Console console) {
 
   /**
-   * The web console.
+   * The URL of the web console, and the operator's account for signing in to it.
    *
-   * @param email of the operator's account; empty, like the file, when {@code up} made none
+   * @param email of the operator's account; empty, like the file, when {@code up} created none
    */
   record Console(String url, String email, String passwordFile) {}
 
@@ -76,11 +76,13 @@ record CellStatus(
   }
 
   /**
-   * @param how systemd, cgroup or none
-   * @param why what decided that
+   * The CPU and memory limits that were requested for a cell, and those that the kernel enforces.
+   *
+   * @param how the mechanism: systemd, cgroup or none
+   * @param why the reason for that mechanism
    * @param askedCpus 0 for no cap
    * @param askedMemoryGib 0 for no cap
-   * @param group the whole cell's group as the kernel shows it
+   * @param group the whole cell's control group as the kernel shows it
    */
   record Caps(String how, String why, double askedCpus, double askedMemoryGib, GroupUse group) {
     /** Whether the kernel holds the cell to any number at all. */
@@ -105,14 +107,14 @@ record CellStatus(
   }
 
   /**
-   * One process of the cell.
+   * The state, resource usage and health of one process of the cell.
    *
    * @param name like {@code broker}
    * @param cgroup its group below the hierarchy's root; empty when it has none
    * @param cpuMicros processor time so far, of its group where it has one
-   * @param cpuPercent of one CPU, over the moment that was looked at
-   * @param memoryBytes charged to its group, files in memory included; without a group what is
-   *     resident
+   * @param cpuPercent of one CPU, over a short sampling interval
+   * @param memoryBytes charged to its group, page cache included; without a group its resident
+   *     memory
    * @param residentBytes in use by its processes, shared pages counted once
    */
   record UnitStatus(
@@ -132,10 +134,11 @@ record CellStatus(
   }
 
   /**
-   * The sizes of three folders and of the whole home, and the room on its file system.
+   * A cell's disk usage: the sizes of its databases, logs and whole home directory, the free space,
+   * and storage facts that the status warns about.
    *
-   * @param promisedBytes the sum of the storage quotas of the cell's clusters; null when the tenant
-   *     state does not tell, or the messages are on another disk
+   * @param promisedBytes the sum of the storage quotas of the cell's clusters; null when it is
+   *     unknown, or the messages are on another disk
    * @param plansWithoutRetention the codes of plans that have no default retention
    * @param raisedQuotas the clusters whose storage quota an upgrade has raised
    * @param lateDeletions deleted tenants that still have rows, each with the reason

@@ -1,13 +1,13 @@
 package dev.queencell.cell.status;
 
 /**
- * The answer of a process to the question whether it is well.
+ * The result of a health check of one process.
  *
- * @param detail what it said beyond yes, or why not; may be empty
- * @param ages in the service's database; null when it told none
- * @param clocks of the broker; null for another process
+ * @param detail further information, or the reason why it is unhealthy; may be empty
+ * @param ages the ages in the service's database; null when not reported
+ * @param clocks the broker's clocks; null for another process
  * @param isWarming whether its JIT warm-up still runs
- * @param isEnforcing whether the proxy enforces plan limits; null when it did not say
+ * @param isEnforcing whether the proxy enforces plan limits; null when not reported
  */
 record Health(
     boolean isHealthy,

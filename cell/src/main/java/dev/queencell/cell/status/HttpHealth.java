@@ -12,14 +12,14 @@ import java.time.format.DateTimeParseException;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** Asks a service's health endpoint. Thread-safe. */
+/** Calls a service's HTTP health endpoint, and parses the response. Thread-safe. */
 final class HttpHealth implements AutoCloseable {
   private static final int DETAIL_CHARACTERS_MAX = 120;
 
   private final Duration responseDeadline;
   private final HttpClient client;
 
-  /** Gives each answer {@code responseDeadline} to come. */
+  /** Creates a client with a timeout for each response. */
   HttpHealth(Duration responseDeadline) {
     this.responseDeadline = responseDeadline;
     this.client =

@@ -14,12 +14,12 @@ import java.util.TreeMap;
 import org.postgresql.Driver;
 
 /**
- * A PostgreSQL server as it sees itself.
+ * The health, version, settings and size of a PostgreSQL server, read by querying it.
  *
- * @param health whether it answers a query
- * @param version like {@code 18.6}; empty when it does not answer
+ * @param health whether it responds to a query
+ * @param version like {@code 18.6}; empty when it does not respond
  * @param settings those that differ from PostgreSQL's own defaults, with units
- * @param databaseBytes size of the cell's database; empty when the server does not tell
+ * @param databaseBytes the size of the cell's database; empty when unknown
  */
 record PostgresView(
     Health health, String version, Map<String, String> settings, OptionalLong databaseBytes) {
@@ -28,8 +28,8 @@ record PostgresView(
   }
 
   /**
-   * Connects and asks, each within {@code responseDeadline}; any failure is told in the health,
-   * never thrown.
+   * Connects and queries, each within the timeout; a failure is reported in the health, never
+   * thrown.
    */
   static PostgresView read(
       String jdbcUrl, String user, Path passwordFile, Duration responseDeadline) {

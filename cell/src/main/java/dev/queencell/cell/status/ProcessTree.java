@@ -7,11 +7,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A process and all that it started, taken together: PostgreSQL is a process per session.
+ * The total CPU time and memory of a process and all its descendants, since PostgreSQL runs a
+ * process per session.
  *
  * @param cpuMicros processor time so far
- * @param residentBytes memory in use, pages shared between them counted once; 0 where this user may
- *     not see it
+ * @param residentBytes memory in use, with shared pages counted once; 0 where this user may not see
+ *     it
  */
 record ProcessTree(long cpuMicros, long residentBytes) {
   static ProcessTree read(Path proc, long pid) {

@@ -11,7 +11,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** {@code status}: prints a cell's status; the exit code says whether all is well. */
+/**
+ * The subcommand {@code status}, which prints a cell's status; its exit code shows whether the cell
+ * is healthy.
+ */
 @Command(
     name = "status",
     description = {

@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A cell's status for machines. Keys carry their units; a cap that is not in force and a number
- * that the kernel does not tell are null.
+ * Formats a cell's status as JSON. Keys carry their units; a cap that is not in force and a number
+ * that the kernel does not report are null.
  */
 final class StatusJson {
   private StatusJson() {}

@@ -26,8 +26,8 @@ import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 
 /**
- * Looks at every part of a cell at once: two readings of the processor time with a moment between
- * them, while the health questions are asked.
+ * Collects a cell's status from all its processes in parallel. CPU usage comes from two samples a
+ * short interval apart, while the health checks run.
  */
 record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseDeadline) {
   /** Long enough for a percentage of whole clock ticks, short enough to wait for. */
@@ -48,7 +48,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
       var broker = home.get("BROKER_URL");
       health.put(
           "broker", questions.submit(() -> http.ask(broker + "/health", broker + "/live"))::get);
-      // Asked only if it runs: its port is open, and silent, also while no proxy does.
+      // Checked only if it runs: its port is open, and silent, also while no proxy does.
       health.put("proxy", () -> http.ask(proxyUrl() + "/healthz", proxyAdminUrl() + "/healthz"));
       var units =
           home.units().stream()
@@ -79,7 +79,9 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
     }
   }
 
-  /** The proxy's word, because the tenant state and its own settings override the home's option. */
+  /**
+   * Taken from the proxy, because the tenant state and its own settings override the home's option.
+   */
   private boolean isEnforcing(List<UnitStatus> processes) {
     return processes.stream()
         .map(unit -> unit.health().isEnforcing())
@@ -88,7 +90,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         .orElse(home.get("ENFORCE").equals("1"));
   }
 
-  /** With TLS the admin port answers: the certificate need not name this machine. */
+  /** With TLS the admin port is used: the certificate need not name this machine. */
   private String proxyUrl() {
     return home.get("TLS_CERT").isEmpty() ? home.get("PROXY_URL") : proxyAdminUrl();
   }
@@ -178,7 +180,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         .orElse(null);
   }
 
-  /** A query's first column; empty when the database does not tell. */
+  /** A query's first column; empty when the query fails. */
   private <T> List<T> ask(String database, String file, Class<T> type, String... parameters) {
     var passwordFile = Path.of(home.get(database + "_PASSWORD_FILE"));
     try (var connection =

@@ -1,12 +1,13 @@
 package dev.queencell.cell.status;
 
 /**
- * A unit's state, as systemd or its supervisor reports it.
+ * The run state of one of a cell's processes (a unit), as systemd or the cell's supervisor script
+ * reports it.
  *
  * @param state whether its process runs
  * @param pid its process; 0 when there is none
- * @param restarts how often it was started again since the cell came up
- * @param waitMs how long it waits in all before it is started again; 0 unless it waits
+ * @param restarts how often it was restarted since the cell came up
+ * @param waitMs the backoff before its next restart; 0 unless it waits
  * @param lastExit how its process ended last; empty when that is not known
  */
 record UnitRun(State state, long pid, int restarts, long waitMs, String lastExit) {

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Asks systemd or the kit's supervisors about a cell's units. A unit that nobody knows is down. */
+/**
+ * Reads the run state of a cell's processes (units) from systemd, or from the files of the cell's
+ * supervisor scripts. An unknown unit counts as down.
+ */
 record UnitRuns(CellHome home) {
   private static final Duration SYSTEMD_DEADLINE = Duration.ofSeconds(10);
   private static final String PROPERTIES =

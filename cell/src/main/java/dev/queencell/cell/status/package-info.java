@@ -1,8 +1,8 @@
 /**
- * Reports a running cell's state: the enforced caps, each process's usage and health, the settings
- * in force, ports and disk.
+ * Reports a running cell's state: the enforced CPU and memory limits, each process's usage and
+ * health, the settings in force, ports and disk.
  *
- * <p>Only reads. The home's {@code cell.env}, which the scripts write, names the expected processes
- * and the place of their records.
+ * <p>Only reads. The file {@code cell.env}, which the scripts write, names the expected processes
+ * and the location of their state files.
  */
 package dev.queencell.cell.status;
