@@ -4,8 +4,9 @@ import dev.queencell.state.edge.ChangeFeed;
 import dev.queencell.state.store.Database;
 
 /**
- * The one question that an idle service asks its database: has the change feed moved, has a key
- * expired, is a purge or a mail due, or a move under way? Wakes whoever has work. One thread looks.
+ * Polls the database for background work with a single query, and wakes the task concerned: the
+ * change feed has advanced, a key has expired, a purge or a mail is due, or a move is running. This
+ * is the only query of an idle service. Used by one thread.
  */
 final class DueWork {
   private record Found(
@@ -19,7 +20,7 @@ final class DueWork {
   private final Runnable mail;
   private String feedPosition;
 
-  /** None of the calls may wait. */
+  /** None of the callbacks may block. */
   DueWork(
       Database database,
       ChangeFeed feed,
@@ -40,7 +41,8 @@ final class DueWork {
     try {
       found = database.transaction(tx -> tx.one("edge/due_work", Found.class)).orElseThrow();
     } catch (RuntimeException e) {
-      // The followers find the database away too, and stop taking the feed's silence for calm.
+      // The feed's followers then see the database outage too, and stop reading silence as "no
+      // changes".
       feed.wake();
       throw e;
     }

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Reads how people log in. Without any key there are no sessions, and API keys work all the same; a
- * key that can't be used is a reason not to start.
+ * Reads the settings for console sign-in sessions. Without a signing key, sessions are disabled and
+ * API keys still work. An invalid signing key prevents the start.
  */
 final class SessionSettings {
   private static final int LIFE_SECONDS_DEFAULT = 86_400;
@@ -52,7 +52,9 @@ final class SessionSettings {
     }
   }
 
-  /** The audience that a token must name if it names any: the setting, else the public host. */
+  /**
+   * The audience required of a token that has an audience claim: the setting, else the public host.
+   */
   private static Optional<String> audience(Settings settings) {
     var named = settings.text("QUEEN_PROXY_JWT_AUD", null);
     var publicUrl = settings.text("QUEEN_PROXY_PUBLIC_URL", null);

@@ -13,20 +13,20 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Everything that can be set, checked before the first socket opens.
+ * The settings of the tenant-state service, validated before the first socket opens.
  *
- * @param access the listener and its two tokens, neither of which has a default
- * @param database where the tenant state lives
- * @param usage sums and warnings
- * @param sessions how people log in
- * @param sqsPairs derives the SQS pairs of keys
- * @param smtp where notices are mailed, or nothing
- * @param links how one-time links reach people
+ * @param access the listen address and the two API tokens, neither of which has a default
+ * @param database the address of the tenant-state database
+ * @param usage settings for usage roll-ups and quota warnings
+ * @param sessions settings for sign-in sessions
+ * @param sqsPairs derives the SQS credentials of API keys
+ * @param smtp the server that sends mail, if any
+ * @param links how one-time links are delivered
  * @param incidentSeconds how long a group must have stalled before its tenant is notified; 0 for
  *     never
- * @param history what is sampled for the console
- * @param points the folder of measured points, or null
- * @param home the cell's home, or null
+ * @param history the sources of the metrics that are sampled for the console
+ * @param points the folder of benchmark results, or null
+ * @param home the cell's home directory, or null
  */
 record StateConfig(
     StateApi.Access access,
@@ -41,11 +41,11 @@ record StateConfig(
     Path points,
     Path home) {
   /**
-   * How usage is summed up and warned about.
+   * Settings for usage roll-ups and quota warnings.
    *
-   * @param rollUpMs how often minutes are added up and months looked at
-   * @param keepDays how long minutes are kept
-   * @param warnPercent of a monthly quota
+   * @param rollUpMs how often per-minute usage is rolled up and monthly quotas are checked
+   * @param keepDays how long per-minute usage is kept
+   * @param warnPercent the share of a monthly quota at which a tenant is warned
    */
   record Usage(long rollUpMs, int keepDays, int warnPercent) {}
 
@@ -114,7 +114,9 @@ record StateConfig(
         home == null ? null : Path.of(home));
   }
 
-  /** Links are made from the settings alone: a request's Host is up to whoever sends it. */
+  /**
+   * Links are built from the settings alone, because the sender controls a request's Host header.
+   */
   private static String linkAddress(Settings settings, boolean mails) {
     var address = settings.text("QUEEN_PROXY_PUBLIC_URL", settings.text("QUEENCELL_PROXY_URL", ""));
     if (mails && !address.matches("https?://[^\\s?#]+")) {

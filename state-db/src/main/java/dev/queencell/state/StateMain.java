@@ -29,7 +29,10 @@ import dev.queencell.state.watch.MeasuredPoints;
 import java.time.InstantSource;
 import java.util.List;
 
-/** Starts the tenant-state service, or says in one line why it can't. */
+/**
+ * The entry point of the tenant-state service. Starts the service, or prints in one line why it
+ * can't start.
+ */
 public final class StateMain implements AutoCloseable {
   private static final long STOP_MS = 3_000;
   private static final long PRUNE_INTERVAL_MS = 600_000;
@@ -42,8 +45,8 @@ public final class StateMain implements AutoCloseable {
   private final ChangeFeed feed;
   private final HttpServer server;
   private final Housekeeping housekeeping = new Housekeeping("housekeeping");
-  // A long roll-up or a broker that hangs must not keep keys from expiring, nor let the claim of a
-  // move run out.
+  // A long roll-up or a hanging broker must not delay the expiry of keys, nor let the claim on a
+  // move expire.
   private final Housekeeping looking = new Housekeeping("due-work");
   private final Housekeeping expiring = new Housekeeping("expiry");
   private final Housekeeping addingUp = new Housekeeping("roll-up");
@@ -112,7 +115,7 @@ public final class StateMain implements AutoCloseable {
         .every("reopen used tenants", REOPEN_INTERVAL_MS, REOPEN_INTERVAL_MS, closed::reopenUsed);
   }
 
-  /** Runs until the process is told to stop. */
+  /** Runs until the process is signalled to stop. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
     DnsCache.shorten();

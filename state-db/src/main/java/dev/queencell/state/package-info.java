@@ -1,7 +1,8 @@
 /**
- * The tenant-state service keeps tenants, their clusters, plans and keys, and a log of changes.
+ * The tenant-state service stores tenants, their clusters, plans and API keys, and a feed of
+ * changes that proxies follow.
  *
- * <p>Packages point one way: {@code http} to {@code control} and {@code edge}, those to {@code
- * policy} and {@code store}. Knows nothing of messages.
+ * <p>Dependencies point one way: {@code http} to {@code control} and {@code edge}, those to {@code
+ * policy} and {@code store}. The service never handles messages.
  */
 package dev.queencell.state;

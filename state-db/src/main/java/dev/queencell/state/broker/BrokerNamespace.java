@@ -11,12 +11,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
-/** One tenant's queues at its broker, over the broker's own HTTP API. Thread-safe. */
+/**
+ * A client for one tenant's namespace (its queues) at a broker, over the broker's HTTP API.
+ * Thread-safe.
+ */
 public final class BrokerNamespace implements AutoCloseable {
-  /** What one call has deleted; {@code complete} when nothing of the tenant is left. */
+  /**
+   * The counts that one delete call has removed; {@code complete} when nothing of the tenant is
+   * left.
+   */
   public record Deleted(long queues, long partitions, boolean complete) {}
 
-  /** The broker's status and body. */
+  /** The status and body of a broker's response. */
   public record Response(int status, byte[] body) {}
 
   static final String QUEUES = "/api/v1/resources/queues";
@@ -74,7 +80,7 @@ public final class BrokerNamespace implements AutoCloseable {
    * Calls the broker.
    *
    * @param body JSON, or null for none
-   * @param responseBytesMax a larger answer is a failure
+   * @param responseBytesMax a larger response fails the call
    */
   Response call(String method, String path, byte[] body, int responseBytesMax) throws IOException {
     var request = BlockingClient.request(brokerUrl() + path, RESPONSE_TIMEOUT, secret);
@@ -92,7 +98,7 @@ public final class BrokerNamespace implements AutoCloseable {
     }
   }
 
-  /** The first broker that answers; a standby forwards to the owner. */
+  /** The first broker that responds; a standby forwards to the owner. */
   private String brokerUrl() {
     for (int i = 0; chosenUrl == null; i++) {
       if (i == brokerUrls.size() - 1 || isWell(brokerUrls.get(i))) {

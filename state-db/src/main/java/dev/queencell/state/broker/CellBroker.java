@@ -18,15 +18,16 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Asks a cell's broker under the cell's secret: about the whole cell, or in a cluster's namespace.
- * The broker's answer is the answer; a broker that gives none is 503 {@code unavailable}. No limit
- * of a plan holds here: operators go past the edge. Thread-safe.
+ * Sends the operator's requests to a cell's broker, authenticated with the cell's secret, for the
+ * whole cell or for one cluster's namespace. The broker's response is passed on; an unreachable
+ * broker gives 503 {@code unavailable}. Plan limits do not apply, because these requests bypass the
+ * proxy. Thread-safe.
  */
 public final class CellBroker {
-  /** The broker that serves a cell, with its counters. */
+  /** The broker that currently serves a cell (not a standby), with its metrics. */
   public record Owner(String url, ObjectNode metrics) {}
 
-  /** Paths below {@code /api/v1} that only tell. */
+  /** Read-only paths below {@code /api/v1}. */
   public static final List<String> VIEWS =
       List.of(
           "status",
@@ -35,7 +36,7 @@ public final class CellBroker {
           "analytics/worker-metrics",
           "analytics/postgres-stats");
 
-  /** Paths below {@code /api/v1} that tell a switch and set it. */
+  /** Paths below {@code /api/v1} that read and set a switch. */
   public static final List<String> SWITCHES =
       List.of(
           "system/maintenance",
@@ -54,7 +55,7 @@ public final class CellBroker {
     this.transactions = transactions;
   }
 
-  /** Asks about the whole cell. */
+  /** Sends a GET request that concerns the whole cell. */
   public Response get(String cell, String path) {
     var found = find(cell);
     return call(found, found.brokerUrls(), "GET", path, null);
@@ -85,7 +86,7 @@ public final class CellBroker {
     }
   }
 
-  /** Finds the owner among the brokers: a standby answers {@code /metrics} with its own zeros. */
+  /** Finds the owner among the brokers: a standby's {@code /metrics} has only its own zeros. */
   public Optional<Owner> owner(String cell) {
     var found = find(cell);
     for (var url : found.brokerUrls()) {
@@ -97,7 +98,7 @@ public final class CellBroker {
           return Optional.of(new Owner(url, metrics));
         }
       } catch (HttpProblem e) {
-        // This broker is away; the next one may have taken over.
+        // This broker is unreachable; the next one may have taken over.
       }
     }
     return Optional.empty();
@@ -117,8 +118,8 @@ public final class CellBroker {
   }
 
   /**
-   * Configures a queue. What the broker took is audited under the queue's name; doing it again is
-   * audited again, because only the broker knows whether it changed anything.
+   * Configures a queue. A change that the broker accepts is audited under the queue's name. A
+   * repeat is audited again, because only the broker can detect whether it changed anything.
    */
   public Response configure(Cluster cluster, String queue, byte[] body) {
     cluster.requireStaying();

@@ -1,2 +1,5 @@
-/** Calls a cluster's broker for the control plane and for purges. */
+/**
+ * Clients for a cluster's broker, used by the control plane (the operator's API) and to delete a
+ * tenant's data.
+ */
 package dev.queencell.state.broker;

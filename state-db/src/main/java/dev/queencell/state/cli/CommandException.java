@@ -6,7 +6,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** A command that could not be done; the text says why. */
+/** The failure of a {@code tenant.sh} command; the message gives the reason. */
 final class CommandException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
@@ -17,7 +17,7 @@ final class CommandException extends RuntimeException {
     code = "";
   }
 
-  /** A refusal by the tenant state. */
+  /** For a request that the tenant-state service has refused. */
   CommandException(String text, String code) {
     super("%s (%s)".formatted(text, code), null, false, false);
     this.code = code;
@@ -33,7 +33,7 @@ final class CommandException extends RuntimeException {
     return new CommandException("can't read %s: %s".formatted(file, reason));
   }
 
-  /** The code of a refusal; empty for everything else. */
+  /** The error code of a refused request; empty for any other failure. */
   String code() {
     return code;
   }

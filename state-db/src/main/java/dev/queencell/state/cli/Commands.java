@@ -19,9 +19,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The commands of {@code tools/tenant.sh}: a method for each, of its name, or a class among the
- * subcommands. The script's {@code -h} describes them. What is left out goes to the control plane
- * as null, which means the same.
+ * The commands of {@code tools/tenant.sh}. Each is a method of the same name, or a subcommand
+ * class. The script's {@code -h} describes them. An omitted option is sent to the control plane as
+ * null, which the API treats as omitted.
  */
 @Command(
     name = "tenant.sh",
@@ -54,7 +54,7 @@ final class Commands {
 
   @Mixin private SqsHint sqs;
 
-  /** Prints the answer as it is instead of a text. */
+  /** Prints the raw JSON response instead of text. */
   @Option(names = "--json", scope = ScopeType.INHERIT)
   private boolean json;
 
@@ -142,7 +142,7 @@ final class Commands {
     print(response, "overrides %s".formatted(response.get("overrides")));
   }
 
-  /** Applies words of the form LIMIT=VALUE; null for none. */
+  /** Applies arguments of the form LIMIT=VALUE; null for none. */
   void putTerms(ObjectNode terms, List<String> changes) {
     for (var change : changes == null ? List.<String>of() : changes) {
       int equals = change.indexOf('=');
@@ -202,7 +202,7 @@ final class Commands {
     print(response, "%s is %s, with %s".formatted(slug, status, clusters(response)));
   }
 
-  /** The number of clusters in an answer, with its noun. */
+  /** The number of clusters in a response, with its noun. */
   static String clusters(JsonNode response) {
     int number = response.get("clusters").size();
     return number == 1 ? "1 cluster" : number + " clusters";
@@ -293,7 +293,8 @@ final class Commands {
             .put("password", Secrets.readOrNull(passwordFile));
     var response = plane.post("/users", body);
     warn(response);
-    // The call above has refused another tenant's account, and leaves a known account's password.
+    // The call above has refused another tenant's account, and has not changed an existing
+    // account's password.
     boolean replaced =
         passwordFile != null && plane.put("/users/password", body).get("changed").asBoolean();
     var note = replaced ? " has a new password; its sessions have ended" : "";
@@ -306,7 +307,7 @@ final class Commands {
     }
   }
 
-  /** Gives a role; {@code none} takes it away. */
+  /** Grants a role; {@code none} removes it. */
   @Command
   void member(
       @Parameters(paramLabel = "CLUSTER") String slug,
@@ -337,7 +338,7 @@ final class Commands {
     printTable(response, "members", "email", "role", "user_id", "verified_by", "link_seen_by");
   }
 
-  /** A month of a tenant: the numbers of its invoice. */
+  /** Prints a tenant's usage in one month: the numbers for its invoice. */
   @Command
   void usage(
       @Parameters(paramLabel = "SLUG") String slug, @Option(names = "--month") String month) {

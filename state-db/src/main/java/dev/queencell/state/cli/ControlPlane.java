@@ -11,7 +11,10 @@ import picocli.CommandLine.Option;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/** Calls to the control plane. What it refuses, and its silence, are {@link CommandException}s. */
+/**
+ * The command line's HTTP client for the control plane (the operator's API). Throws {@link
+ * CommandException} for an error response, and when the service is unreachable.
+ */
 final class ControlPlane {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
@@ -22,7 +25,7 @@ final class ControlPlane {
   @Option(names = "--admin-token-file", required = true)
   private String tokenFile;
 
-  // The first call makes both.
+  // The first call initialises both fields.
   private String token;
   private BlockingClient http;
 
@@ -42,7 +45,7 @@ final class ControlPlane {
     return call("DELETE", path, body);
   }
 
-  /** A text as one segment of a path or one value of a query. */
+  /** Encodes text as one path segment or one query value. */
   static String part(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }

@@ -6,7 +6,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code tenant.sh link}: an invitation with a role, and a reset link without one. */
+/**
+ * {@code tenant.sh link}: issues a one-time link. With a role it is an invitation, without one a
+ * password reset link.
+ */
 @Command(name = "link")
 final class LinkCommand implements Runnable {
   @ParentCommand private Commands commands;

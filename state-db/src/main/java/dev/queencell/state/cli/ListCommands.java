@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
 final class ListCommands {
   private ListCommands() {}
 
-  /** A parameter of a query with its ampersand; nothing for null. */
+  /** A query parameter with its ampersand; empty for a null value. */
   private static String parameter(String name, Object value) {
     return value == null ? "" : name + "=" + part(value.toString()) + "&";
   }

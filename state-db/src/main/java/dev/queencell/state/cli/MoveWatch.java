@@ -3,18 +3,21 @@ package dev.queencell.state.cli;
 import java.io.PrintStream;
 import tools.jackson.databind.JsonNode;
 
-/** Follows a cluster's move to its end. */
+/** Starts the move of a cluster to another cell, and polls its progress until it ends. */
 final class MoveWatch {
   private static final long LOOK_MS = 250;
 
-  /** The command stops following a move whose step has failed for so many looks. */
+  /** The command gives up when the move's step has been failing for this many polls. */
   private static final int FAILING_LOOKS_MAX = 120;
 
   private static final int LOOKS_PER_LINE = 20;
 
   private MoveWatch() {}
 
-  /** Begins the move, or finds it, and answers its last state; a move that is undone throws. */
+  /**
+   * Starts the move or finds the running one, and returns its final state. Throws if the move is
+   * undone.
+   */
   static JsonNode follow(ControlPlane plane, String cluster, JsonNode body, PrintStream progress)
       throws InterruptedException {
     var path = "/clusters/" + ControlPlane.part(cluster) + "/move";
@@ -43,7 +46,9 @@ final class MoveWatch {
     return move;
   }
 
-  /** A target that is away deletes its copy when it is back; nobody needs to wait for that. */
+  /**
+   * An unreachable target deletes its copy when it is back, so there is no need to wait for that.
+   */
   private static boolean isOver(JsonNode move) {
     return switch (move.get("state").asString()) {
       case "none", "done", "undone" -> true;

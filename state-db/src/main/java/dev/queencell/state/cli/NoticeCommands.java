@@ -32,7 +32,7 @@ final class NoticeCommands {
     }
   }
 
-  /** Lists a cluster's open incidents, after switching their mails if asked. */
+  /** Lists a cluster's open incidents, after optionally turning their mails on or off. */
   @Command(name = "incidents")
   static final class OpenIncidents implements Runnable {
     @ParentCommand private Commands commands;

@@ -20,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
 final class PeopleCommands {
   private PeopleCommands() {}
 
-  /** The lines that tell what the removal of an admin has ended, and which keys still work. */
+  /** Describes what the removal of an admin has revoked, and which keys still work. */
   static String describeRemoval(JsonNode response) {
     var text = new StringBuilder();
     for (var email : response.path("revoked_passwords")) {
@@ -35,7 +35,7 @@ final class PeopleCommands {
     return text.toString();
   }
 
-  /** The words that name an account. */
+  /** The command-line arguments that identify an account. */
   static final class AccountName {
     @Parameters(paramLabel = "EMAIL")
     private String email;
@@ -49,7 +49,9 @@ final class PeopleCommands {
     }
   }
 
-  /** Shows the rules of the sign-up and its waiting requests, after changing the named rules. */
+  /**
+   * Changes the given sign-up settings, then shows all of them and the pending sign-up requests.
+   */
   @Command(name = "sign-up")
   static final class SignUp implements Runnable {
     @ParentCommand private Commands commands;
@@ -139,7 +141,7 @@ final class PeopleCommands {
     }
   }
 
-  /** Prints the link of a waiting request, for the operator to send. */
+  /** Prints the confirmation link of a pending sign-up request, for the operator to send. */
   @Command(name = "sign-up-link")
   static final class SignUpLink implements Runnable {
     @ParentCommand private Commands commands;

@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** The commands of {@code tools/tenant.sh} that list, make, change and delete plans. */
+/** The commands of {@code tools/tenant.sh} that list, create, change and delete plans. */
 final class PlanCommands {
   private PlanCommands() {}
 
@@ -56,7 +56,7 @@ final class PlanCommands {
     }
   }
 
-  /** Makes a plan, or changes the named limits and leaves the others. */
+  /** Creates a plan, or changes the given limits of an existing plan and keeps the others. */
   @Command(name = "define-plan")
   static final class Define implements Runnable {
     @ParentCommand private Commands commands;

@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The end of a tenant: shut out, emptied at its broker, and, by {@link #delete}, forgotten. Each
- * step can be repeated, so that a command that was broken off is simply given again; also one that
- * was done.
+ * Removes a tenant from the command line: blocks its requests, deletes its data at the broker and,
+ * with {@link #delete}, deletes its records. Each step is idempotent, so an interrupted or finished
+ * command can be run again.
  */
 final class Removal {
   private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
@@ -23,7 +23,7 @@ final class Removal {
     this.path = "/tenants/" + ControlPlane.part(slug);
   }
 
-  /** Shuts the tenant out and waits until its broker is empty. */
+  /** Blocks the tenant's requests and waits until its data is deleted at the broker. */
   JsonNode purge() throws InterruptedException {
     plane.put(path + "/status", Json.object().put("status", "deleting"));
     var deadline = Instant.now().plus(DEADLINE);
@@ -42,7 +42,7 @@ final class Removal {
   }
 
   /**
-   * Purges the tenant and forgets it, also one that is gone.
+   * Purges the tenant and deletes its records. Also succeeds for a tenant that is already gone.
    *
    * @param force leaves its messages at the broker
    */

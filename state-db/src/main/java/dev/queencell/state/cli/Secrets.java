@@ -4,7 +4,7 @@ import dev.queencell.platform.TextFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Secrets come from files: the words of a command are everybody's to read. */
+/** Reads secrets from files, because every local user can read a command's arguments. */
 final class Secrets {
   private Secrets() {}
 

@@ -3,7 +3,10 @@ package dev.queencell.state.cli;
 import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
-/** What is printed behind a new key: its SQS pair, and calls that work as printed. */
+/**
+ * Builds the text that is printed after a new API key: its SQS credentials, and example commands
+ * that run as printed.
+ */
 final class SqsHint {
   @Option(names = "--proxy-url")
   private String givenUrl;
@@ -24,8 +27,8 @@ final class SqsHint {
   }
 
   /**
-   * Empty for an answer without a key. Scripts search the output for the key, so the push does not
-   * repeat it.
+   * Empty for a response without a key. Scripts search the output for the key, so the example push
+   * does not repeat it.
    */
   String firstPush(ControlPlane plane, JsonNode response) {
     return !response.hasNonNull("api_key")
@@ -40,7 +43,7 @@ final class SqsHint {
             .formatted(url(plane));
   }
 
-  /** Empty for an answer without a pair. */
+  /** Empty for a response without SQS credentials. */
   String text(ControlPlane plane, JsonNode response) {
     var pair = response.get("sqs");
     return pair == null

@@ -4,7 +4,10 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
-/** Rows of an answer in aligned columns: numbers to the right, nothing as a dash. */
+/**
+ * Formats JSON objects as a text table with aligned columns. Numbers are right-aligned, and a
+ * missing value is a dash.
+ */
 final class Table {
   private Table() {}
 

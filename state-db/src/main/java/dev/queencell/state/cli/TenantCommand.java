@@ -6,7 +6,10 @@ import picocli.CommandLine;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Runs one command of {@code tools/tenant.sh}, which says where the tenant state is. */
+/**
+ * The entry point that runs one command of {@code tools/tenant.sh}. The script supplies the address
+ * of the tenant-state service.
+ */
 public final class TenantCommand {
   private static final int FAILED = 1;
   private static final int BAD_USAGE = 2;
@@ -33,7 +36,7 @@ public final class TenantCommand {
         .registerConverter(Long.class, TenantCommand::number)
         .setParameterExceptionHandler(
             (e, _) -> {
-              // Its own text counts words that the script adds.
+              // The parser's own message counts arguments that the script adds.
               var text =
                   e instanceof UnmatchedArgumentException unmatched
                       ? unknown(unmatched)

@@ -9,7 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** Prints a month of all tenants as CSV. A failure prints nothing, so no file looks complete. */
+/**
+ * Prints one month's usage of all tenants as CSV. On failure it prints nothing, so a partial file
+ * never looks complete.
+ */
 @Command(name = "export")
 final class UsageExport implements Runnable {
   @ParentCommand private Commands commands;

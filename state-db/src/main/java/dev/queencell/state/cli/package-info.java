@@ -1,5 +1,5 @@
 /**
- * The operator's command line over the control plane: one call or a few per command, a table or the
- * answer's JSON. Knows the HTTP API and nothing of the database.
+ * The operator's command line for the control plane. Each command makes one or a few HTTP calls,
+ * and prints a table or the JSON response. Never accesses the database.
  */
 package dev.queencell.state.cli;

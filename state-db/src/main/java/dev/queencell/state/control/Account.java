@@ -3,14 +3,14 @@ package dev.queencell.state.control;
 import java.util.UUID;
 
 /**
- * A person's account.
+ * A user's account.
  *
- * @param tenantId the tenant that made the account; an unverified account has roles only there
+ * @param tenantId the tenant that created the account; an unverified account has roles only there
  * @param passwordHash null while the account has no password
- * @param passwordAtMs sessions that were opened before this time have ended
- * @param verified whether the account is known to belong to the owner of its address
+ * @param passwordAtMs sessions that were opened before this time are invalid
+ * @param verified whether the account is known to belong to the owner of its email address
  * @param seenByOthers whether an admin or operator saw its link or set its password, and so may
- *     hold it
+ *     control it
  */
 public record Account(
     UUID id,

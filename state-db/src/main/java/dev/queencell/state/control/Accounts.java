@@ -10,17 +10,15 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Finds accounts. An address has at most one verified account, which can have roles in several
- * tenants. Each other tenant can have an unverified account under the same address, so no tenant
- * can take an address from its owner.
+ * Looks up user accounts. An email address has at most one verified account, which can have roles
+ * in several tenants. Each other tenant can have an unverified account under the same address, so
+ * no tenant can take an address from its owner.
  */
 public final class Accounts {
   /** A cluster, and an account's role on it. */
   public record Role(UUID id, String slug, UUID tenantId, String role) implements ClusterRow {}
 
-  /**
-   * A sign-in compares its password with so many accounts of an address; each costs a bcrypt hash.
-   */
+  /** A sign-in checks at most this many accounts of an address; each costs a bcrypt hash. */
   private static final int OF_ADDRESS_MAX = 3;
 
   private static final int DAILY_SECURITY_MAILS_MAX = 10;
@@ -58,7 +56,7 @@ public final class Accounts {
     return ofAddress(tx, email).stream().filter(Account::verified).findFirst();
   }
 
-  /** The account of an address that a tenant has made, or that has a role in the tenant. */
+  /** The account of an address that the tenant has created, or that has a role in the tenant. */
   public static Optional<Account> inTenant(Tx tx, UUID tenantId, String email) throws SQLException {
     var id = tx.one("accounts/in_tenant", UUID.class, EmailAddress.spellings(email), tenantId);
     return id.isPresent() ? byId(tx, id.get()) : Optional.empty();
@@ -88,7 +86,7 @@ public final class Accounts {
     return tx.list("accounts/clusters", Role.class, account.id());
   }
 
-  /** Queues a mail that tells the account's address of a changed password or second factor. */
+  /** Queues a mail that notifies the account's address of a changed password or second factor. */
   public static void notifyOwner(Tx tx, Account account, String kind) throws SQLException {
     // The first operator's address has no mailbox.
     if (!account.email().endsWith("@localhost")) {

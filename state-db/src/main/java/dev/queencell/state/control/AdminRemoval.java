@@ -9,17 +9,17 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What ended, and what did not, when a person lost the role admin on a cluster, or the rights of an
- * operator. An admin who was shown a link may have used it, so the accounts of such links lose
- * their passwords. API keys are only listed, because programs depend on them.
+ * The side effects of removing a user's admin role on a cluster, or a user's operator rights. An
+ * admin who was shown another account's one-time link may have used it, so the passwords of such
+ * accounts are revoked. API keys are only listed, not revoked, because programs depend on them.
  *
- * @param revokedPasswords the addresses of the accounts that need a reset link now
- * @param keys the live keys that the person or one of those accounts made
+ * @param revokedPasswords the addresses of the accounts that now need a reset link
+ * @param keys the live API keys that the user or one of those accounts created
  */
 public record AdminRemoval(List<String> revokedPasswords, List<ObjectNode> keys) {
   public static final AdminRemoval NONE = new AdminRemoval(List.of(), List.of());
 
-  /** The outcome of this removal and of one from another cluster. */
+  /** Combines this removal with one from another cluster. */
   public AdminRemoval plus(AdminRemoval other) {
     return new AdminRemoval(
         Stream.concat(revokedPasswords.stream(), other.revokedPasswords.stream()).toList(),
@@ -33,8 +33,8 @@ public record AdminRemoval(List<String> revokedPasswords, List<ObjectNode> keys)
     for (var id :
         tx.list("accounts/seen_by", UUID.class, cluster.tenantId(), admin.id(), cluster.id())) {
       var account = Accounts.lock(tx, id);
-      // A verified account was seen with an operator's rights, and keeps its password until those
-      // end.
+      // Only an operator can have seen a verified account's link. Its password is revoked when the
+      // operator's rights end.
       if (!account.verified()) {
         revoke(tx, account, Target.in(cluster, id), admin);
         revoked.add(account.email());
@@ -51,9 +51,9 @@ public record AdminRemoval(List<String> revokedPasswords, List<ObjectNode> keys)
   }
 
   /**
-   * An operator was admin of every cluster, and may hold verified accounts too.
+   * An operator was admin of every cluster, and may control verified accounts too.
    *
-   * @param keepPasswords the caller vouches that the operator holds no other account
+   * @param keepPasswords the caller vouches that the operator controls no other account
    */
   public static AdminRemoval ofOperator(Mutation tx, Account operator, boolean keepPasswords)
       throws SQLException {

@@ -10,19 +10,20 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@link Provisioning#bootstrap} for many tenants, each with a cluster of its own slug and without
- * a person. The new tenants share each statement; the others go the way of a single bootstrap.
+ * Runs {@link Provisioning#bootstrap} for many tenants at once, each with one cluster of the same
+ * slug and without a user. New tenants are inserted by shared statements; existing ones are
+ * bootstrapped one by one.
  *
- * @param plan of new clusters; null takes the free one
+ * @param plan the plan of new clusters; null for the free plan
  * @param cell slug or id
  */
 public record BootstrapBatch(List<String> slugs, String plan, String cell, String keyName) {
   public static final int TENANTS_MAX = 100;
 
   /**
-   * A tenant that was made or found.
+   * A tenant that the batch has created or found.
    *
-   * @param apiKey the key, this once; null when the cluster had a key before
+   * @param apiKey the new key, returned only this once; null when the cluster already had a key
    */
   public record Tenant(
       String tenantSlug,
@@ -41,7 +42,7 @@ public record BootstrapBatch(List<String> slugs, String plan, String cell, Strin
   private record NewCluster(UUID id, String slug, UUID tenantId, UUID brokerTenantUuid, UUID keyId)
       implements ClusterRow {}
 
-  /** The tenants in the order asked; the refusal of one refuses all. */
+  /** Returns the tenants in request order. If one is refused, the whole batch is. */
   public List<Tenant> run(Mutation tx) throws SQLException {
     var made = makeNew(tx);
     var tenants = new ArrayList<Tenant>();

@@ -11,14 +11,17 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** The cells that clusters live on. */
+/**
+ * Registers and looks up cells (the installations that host clusters), and chooses the cell for a
+ * new cluster.
+ */
 public final class Cells {
   /**
-   * A cell.
+   * A registered cell.
    *
    * @param standbyUrls the other brokers on its database
-   * @param capacity clusters with which it is full; null for no bound
-   * @param cellSecret sent to the broker as a bearer token, and shown to nobody else
+   * @param capacity the number of clusters at which it is full; null for unlimited
+   * @param cellSecret sent to the broker as a bearer token, and never shown
    */
   public record Cell(
       UUID cellId,
@@ -47,10 +50,10 @@ public final class Cells {
 
   public static final int STANDBYS_MAX = 7;
 
-  /** The capacity by which a cell without one is compared with others. */
+  /** The capacity assumed for a cell without one, when cells are compared. */
   private static final int CAPACITY_ASSUMED = 1000;
 
-  /** Stored bytes that take as much of a cell's room as one more cluster. */
+  /** Stored bytes that use as much of a cell's capacity as one more cluster. */
   private static final long BYTES_PER_PLACE = 100L << 20;
 
   /** The same for the mean of requests and messages a second. */
@@ -59,9 +62,9 @@ public final class Cells {
   private Cells() {}
 
   /**
-   * Makes a cell known or brings a known one up to date.
+   * Registers a cell, or updates a registered one.
    *
-   * @param wanted without an id; null leaves a known cell's value as it is
+   * @param wanted without an id; a null field keeps the stored value
    */
   public static Made<Cell> register(Mutation tx, Cell wanted) throws SQLException {
     var made = store(tx, "cells/insert", wanted, wanted.standbyUrls());
@@ -73,11 +76,11 @@ public final class Cells {
   }
 
   /**
-   * Adds a broker to a known cell. The broker must show that it is on the cell's database: two
+   * Adds a broker to a registered cell. The broker must prove that it uses the cell's database: two
    * databases under one name would split the tenants' messages.
    *
-   * @param ownerUrl of the broker that owns this broker's database, or null
-   * @param formerUrl under which this broker was known, or null
+   * @param ownerUrl the URL of the broker that owns this broker's database, or null
+   * @param formerUrl the URL under which this broker was registered, or null
    */
   public static Cell join(Mutation tx, String slug, String url, String ownerUrl, String formerUrl)
       throws SQLException {
@@ -109,7 +112,7 @@ public final class Cells {
         .orElseThrow(() -> Refusal.invalid("cell: there is no cell '" + reference + "'"));
   }
 
-  /** The cell with the most room for a new cluster of a plan. */
+  /** The cell with the most free capacity for a new cluster of a plan. */
   static Cell roomiest(Tx tx, UUID plan) throws SQLException {
     var slug = roomiestSlug(tx, plan);
     if (slug.isPresent()) {
@@ -140,13 +143,14 @@ public final class Cells {
     var updated = store(tx, "cells/update", wanted, standbys(known, wanted));
     if (updated.isPresent()) {
       audit(tx, updated.get(), "cell_updated");
-      // Any cluster may live on it; cells change so rarely that asking for all again is cheap.
+      // Any cluster may be on this cell; cells change so rarely that reloading all clusters is
+      // cheap.
       tx.everythingChanged();
     }
     return updated.orElse(known);
   }
 
-  /** The row as it was written; nothing where the statement had nothing to write. */
+  /** Returns the written row; empty if the statement wrote none. */
   private static Optional<Cell> store(Tx tx, String statement, Cell cell, List<String> standbys)
       throws SQLException {
     return tx.one(

@@ -10,13 +10,14 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Closes and reopens tenants. A closed tenant is suspended and keeps all its data for {@link #DAYS}
- * days; its admins and the operators are told of each step. The caller holds the tenant's row.
+ * days; its admins and the operators are notified of each step. The caller must have locked the
+ * tenant's row.
  */
 public final class Closings {
   /**
-   * A closing that can still be undone.
+   * A tenant's closing that can still be undone, with the date of the tenant's deletion.
    *
-   * @param closedBy the admin's address; null where dormancy has closed the tenant
+   * @param closedBy the admin's email address; null if the tenant was closed for inactivity
    */
   public record Closing(String closedAt, String closedBy, String deletionAt) {}
 
@@ -54,9 +55,9 @@ public final class Closings {
   }
 
   /**
-   * Gives a closed tenant the status that it had before; false for a tenant that is not closed.
+   * Restores a closed tenant's previous status; false for a tenant that is not closed.
    *
-   * @param by who or what reopens the tenant, in words for the notice
+   * @param by who or what reopens the tenant, as text for the notice
    * @throws HttpProblem 409 {@code deleting} when it is too late
    */
   public static boolean reopen(Mutation tx, String slug, String by) throws SQLException {

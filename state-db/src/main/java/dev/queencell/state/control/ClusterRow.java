@@ -2,7 +2,10 @@ package dev.queencell.state.control;
 
 import java.util.UUID;
 
-/** A row about one cluster, with the names that the audit trail and the change feed need. */
+/**
+ * A database row that refers to one cluster, and provides the identifiers that the audit trail and
+ * the change feed need.
+ */
 public interface ClusterRow {
   UUID id();
 

@@ -9,15 +9,15 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Clusters, which customers see as "their Queen": one slug, one plan, one cell, one queue
- * namespace.
+ * Creates, finds and updates clusters. A cluster is a tenant's set of queues: it has one slug, one
+ * plan, one cell, and one namespace at that cell's broker.
  */
 public final class Clusters {
   /**
-   * A cluster as the control plane shows it.
+   * A cluster as the control plane's API returns it.
    *
-   * @param cell the slug of the cell that it lives on
-   * @param overrides empty when none are set
+   * @param cell the slug of the cell that hosts it
+   * @param overrides its overrides of the plan's limits; empty when none are set
    */
   public record Cluster(
       UUID id,
@@ -31,7 +31,7 @@ public final class Clusters {
       String cell,
       ObjectNode overrides)
       implements ClusterRow {
-    /** Refuses while the cluster or its tenant is being deleted. */
+    /** Throws while the cluster or its tenant is being deleted. */
     public void requireStaying() {
       if (status.equals("deleting") || tenantStatus.equals("deleting")) {
         throw Refusal.deleting("cluster %s is being deleted".formatted(slug));
@@ -44,12 +44,14 @@ public final class Clusters {
    *
    * @param tenantName used when the tenant is new; null takes the slug
    * @param plan used when the cluster is new; null takes the free one
-   * @param cell slug or id; null means the cell with the most room
+   * @param cell slug or id; null means the cell with the most free capacity
    */
   public record Creation(
       String tenantSlug, String tenantName, String slug, String plan, String cell) {}
 
-  /** A cluster, and which of it and its tenant this call made. */
+  /**
+   * A cluster that was found or created, and whether this call created the cluster and its tenant.
+   */
   public record Ensured(Cluster cluster, boolean created, boolean tenantCreated) {}
 
   public static final List<String> STATUSES =
@@ -62,7 +64,7 @@ public final class Clusters {
 
   private Clusters() {}
 
-  /** Makes a cluster, and its tenant if that is new, or finds it. */
+  /** Finds a cluster, or creates it, together with its tenant if that is new. */
   public static Made<Cluster> create(Mutation tx, Creation wanted) throws SQLException {
     var made = ensure(tx, wanted);
     if (made.created()) {
@@ -139,7 +141,7 @@ public final class Clusters {
         .orElseThrow(() -> Refusal.invalid("plan: there is no plan '" + code + "'"));
   }
 
-  /** Makes or finds a cluster and its tenant, and holds both rows until the transaction ends. */
+  /** Finds or creates a cluster and its tenant, and locks both rows until the transaction ends. */
   static Ensured ensure(Mutation tx, Creation wanted) throws SQLException {
     var tenant = Tenants.ensure(tx, wanted.tenantSlug(), wanted.tenantName());
     var tenantId = tenant.value().tenantId();
@@ -162,7 +164,7 @@ public final class Clusters {
     return new Ensured(cluster, false, tenant.created());
   }
 
-  /** Holds the cluster's row and reads it. */
+  /** Locks the cluster's row and reads it. */
   public static Cluster lock(Tx tx, UUID id) throws SQLException {
     var _ = tx.one("clusters/lock_by_id", UUID.class, id);
     return get(tx, id);

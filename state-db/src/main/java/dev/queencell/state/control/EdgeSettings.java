@@ -12,8 +12,8 @@ public final class EdgeSettings {
   /**
    * Switches between enforcing limits and only counting what would be refused.
    *
-   * @param enforce null leaves it to each proxy's own setting
-   * @return whether the setting was another before
+   * @param enforce null defers to each proxy's own setting
+   * @return whether the setting has changed
    */
   public static boolean setEnforce(Mutation tx, Boolean enforce) throws SQLException {
     var was = tx.one("edge/lock_settings", Boolean.class).orElse(null);

@@ -6,11 +6,14 @@ import java.text.Normalizer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The two spellings of an address with an internationalised domain: Unicode and Punycode. */
+/**
+ * Converts an email address with an internationalised domain between its Unicode and Punycode
+ * spellings.
+ */
 public final class EmailAddress {
   /**
-   * IDNA 2008, loaded for the first internationalised domain. The JDK has only IDNA 2003, which
-   * turns "ß" into "ss": a domain that somebody else may own.
+   * Holds the IDNA 2008 converter, which is loaded for the first internationalised domain. The JDK
+   * has only IDNA 2003, which turns "ß" into "ss": a domain that somebody else may own.
    */
   private static final class Domains {
     private static final IDNA RULES =

@@ -6,8 +6,9 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * The account with which the owner of a cell first signs in. The account lives in a tenant of its
- * own, whose cluster shows the queues that clients make at the broker without naming a tenant.
+ * Creates the initial operator account, with which the owner of a cell first signs in. The account
+ * has a tenant of its own, whose cluster shows the queues that clients create directly at the
+ * broker without naming a tenant.
  */
 public final class FirstOperator {
 
@@ -18,7 +19,7 @@ public final class FirstOperator {
   private static final String TENANT_NAME = "Operators";
   private static final String CLUSTER = "broker-default";
 
-  /** The plan without limits: nothing limits those clients at the broker either. */
+  /** The plan without limits, since the broker does not limit direct clients either. */
   static final String PLAN = "bench";
 
   private FirstOperator() {}
@@ -44,7 +45,7 @@ public final class FirstOperator {
   }
 
   /**
-   * Makes the account, or gives the known one this password. An account that has lost the
+   * Creates the account, or sets the existing one's password. An account that has lost the
    * operator's rights does not get them back, and a disabled account stays disabled.
    *
    * @param cell slug or id; null means the only cell

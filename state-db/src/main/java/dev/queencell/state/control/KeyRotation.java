@@ -6,14 +6,14 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Replaces a key by a new one with the same name and scopes, while the old one works on for an
- * overlap in which its users change over. An ended overlap revokes the old key like a call would.
+ * Rotates an API key: issues a new key with the same name and scopes. The old key stays valid for
+ * an overlap period in which its users switch, and is then revoked as if by a call.
  */
 public final class KeyRotation {
   /**
-   * The successor of a rotated key.
+   * The new key that a rotation has issued.
    *
-   * @param oldExpiresAt when the old key ends, RFC 3339
+   * @param oldExpiresAt when the old key expires, RFC 3339
    */
   public record Rotated(Keys.Issued issued, String oldExpiresAt) {}
 
@@ -22,10 +22,11 @@ public final class KeyRotation {
   private KeyRotation() {}
 
   /**
-   * Rotates a key. A key that was rotated answers its successor, without the text.
+   * Rotates a key. For a key that was already rotated, returns its successor without the key's
+   * text.
    *
-   * @param keyHash of a key that the caller minted; null mints one here
-   * @param overlapSeconds how long the old key works on; 0 revokes it in this call
+   * @param keyHash the hash of a key that the caller generated; null generates one here
+   * @param overlapSeconds how long the old key stays valid; 0 revokes it in this call
    * @throws HttpProblem 409 for a revoked key
    */
   public static Rotated rotate(Mutation tx, Keys.Key old, String keyHash, long overlapSeconds)

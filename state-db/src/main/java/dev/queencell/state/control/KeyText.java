@@ -8,10 +8,10 @@ import java.util.Base64;
 import java.util.zip.CRC32;
 
 /**
- * A freshly minted API key: {@code qk_<env>_<43 base64url characters>} over 28 random bytes and the
- * CRC-32 of all before it, so that a mistyped key can be told from an unknown one, and a key found
- * in a text from something that looks like one. The text leaves the process once, in the answer to
- * the call that made it; only the hash is stored.
+ * A newly generated API key: {@code qk_<env>_<43 base64url characters>}, which encode 28 random
+ * bytes and a CRC-32 of all before it. The checksum distinguishes a mistyped key from an unknown
+ * one, and a leaked key from text that only looks like one. The key leaves the process once, in the
+ * response to the call that created it; only its hash is stored.
  *
  * @param text the key itself
  * @param hash lower-case hex SHA-256 of the text
@@ -22,7 +22,7 @@ record KeyText(String text, String hash) {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /**
-   * @param env a word for people; what is not a letter or digit is left out
+   * @param env a label for human readers; only its letters and digits are used
    */
   static KeyText mint(String env) {
     var random = new byte[RANDOM_BYTES];

@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** API keys: issued, checked, revoked. The text of a key is never stored. */
+/** Issues, looks up and revokes API keys. Only a key's hash is stored. */
 public final class Keys {
   /**
-   * A request for a key.
+   * A request for an API key.
    *
-   * @param keyHash of a key that the caller minted; null mints one here
+   * @param keyHash the hash of a key that the caller generated; null generates one here
    */
   public record Issue(String name, String keyHash, List<String> scopes) {}
 
   /**
-   * A key that was issued or found.
+   * An API key that was issued or already existed.
    *
-   * @param text the key, this once; null when it existed or the caller minted it
+   * @param text the key, returned only this once; null when it existed or the caller generated it
    */
   public record Issued(UUID id, boolean existed, String text) {
     @Override
@@ -30,7 +30,7 @@ public final class Keys {
 
   private record Known(UUID id, UUID clusterId, boolean revoked) {}
 
-  /** A key and whose it is, its row held. */
+  /** An API key with the cluster that owns it, read under a row lock. */
   public record Key(
       UUID id,
       String name,
@@ -50,7 +50,7 @@ public final class Keys {
 
   private Keys() {}
 
-  /** Issues a key; asking again with the same hash finds it. */
+  /** Issues a key; a repeated request with the same hash returns the existing key. */
   public static Issued issue(Mutation tx, UUID clusterId, Issue wanted) throws SQLException {
     var cluster = Clusters.lock(tx, clusterId);
     var issued = insert(tx, cluster, wanted);
@@ -61,12 +61,12 @@ public final class Keys {
     return issued;
   }
 
-  /** Holds the key's row and reads it. */
+  /** Locks the key's row and reads it. */
   public static Optional<Key> lock(Tx tx, UUID id) throws SQLException {
     return tx.one("keys/lock_by_id", Key.class, id);
   }
 
-  /** Revokes a key; answers whether it already was. */
+  /** Revokes a key; returns whether it was already revoked. */
   public static boolean revoke(Mutation tx, Key key) throws SQLException {
     if (!key.revoked()) {
       tx.change("keys/revoke", key.id());

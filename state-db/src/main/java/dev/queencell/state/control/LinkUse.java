@@ -11,15 +11,16 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * What using a one-time link does. The caller reads this plan, checks passwords and codes outside
- * any transaction, and then applies the plan, which fails if an account has changed since.
+ * The planned effect of using a one-time link (an invitation, sign-up or password reset). The
+ * caller reads this plan, checks passwords and codes outside any transaction, and then applies the
+ * plan, which fails if an account has changed since.
  *
  * <p>Only a reset link replaces the password of a verified account. With any other link, the owner
  * of such an account signs in, and the account joins the link's tenant.
  *
- * @param account the account that the link opens; null if the link makes one
- * @param needsSignIn whether the person enters the account's present password instead of a new one
- * @param superseded unverified accounts of the address, whose roles go to the opened account
+ * @param account the account that the link applies to; null if the link creates one
+ * @param needsSignIn whether the user enters the account's current password instead of a new one
+ * @param superseded unverified accounts of the same address, whose roles move to the link's account
  */
 public record LinkUse(
     Links.Link link, Account account, boolean needsSignIn, Set<Account> superseded) {
@@ -40,7 +41,7 @@ public record LinkUse(
     }
     var owner = Accounts.verified(tx, link.email()).orElse(null);
     if (owner == null) {
-      // An unverified account without a role guards nothing, and its password may be revoked.
+      // An unverified account without a role protects nothing, so its password may be revoked.
       boolean hasRole = local.isPresent() && !Accounts.roles(tx, local.get()).isEmpty();
       return new LinkUse(link, local.orElse(null), hasRole && !verifies, Set.of());
     }
@@ -77,9 +78,9 @@ public record LinkUse(
   }
 
   /**
-   * Uses up an invitation or a reset link, and returns the opened account.
+   * Consumes an invitation or a reset link, and returns its account.
    *
-   * @param hash of the new password; null if the person has signed in
+   * @param hash the hash of the new password; null if the user has signed in
    */
   public Account apply(Mutation tx, String token, String hash) throws SQLException {
     var cluster = link.invites() ? Clusters.lock(tx, link.clusterId()) : null;
@@ -93,7 +94,7 @@ public record LinkUse(
     return opened;
   }
 
-  /** Ends the link; 404 if it no longer works, 409 if this plan is out of date. */
+  /** Consumes the link; 404 if it is no longer valid, 409 if this plan is out of date. */
   void claim(Mutation tx, String token) throws SQLException {
     tx.change("links/lock");
     if (account != null) {
@@ -108,7 +109,7 @@ public record LinkUse(
     tx.change("links/end", link.id());
   }
 
-  /** Makes or updates the account that is about to enter a tenant. */
+  /** Creates or updates the account that is about to join a tenant. */
   Account open(Mutation tx, UUID tenantId, String hash) throws SQLException {
     if (Accounts.inTenant(tx, tenantId, link.email()).isEmpty()) {
       requireCapacity(tx, tenantId);

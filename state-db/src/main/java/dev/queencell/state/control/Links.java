@@ -11,15 +11,16 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One-time links that invite a person or reset a password. A link's token is made when the link is
- * shown or mailed, and only its hash is stored. The token follows a {@code #}, which no browser
- * sends to a server. The right to a link is checked when it is issued, and again when it is used.
+ * Issues and looks up one-time links that invite a user or reset a password. A link's token is
+ * generated when the link is shown or mailed, and only its hash is stored. The token follows a
+ * {@code #}, so no browser sends it to a server. The issuer's permission is checked when the link
+ * is issued, and again when it is used.
  *
- * @param address where people reach the proxy, from the settings; empty where none is set
+ * @param address the proxy's public URL, from the settings; empty if none is set
  * @param mails whether the cell has an SMTP server
  */
 public record Links(String address, boolean mails) {
-  /** A link that works now; only an invitation has a role, and only a reset link an account. */
+  /** A valid one-time link. Only an invitation has a role, and only a reset link has an account. */
   public record Link(
       UUID id,
       String kind,
@@ -50,14 +51,17 @@ public record Links(String address, boolean mails) {
   }
 
   /**
-   * Who asks for a link.
+   * The caller who requests a one-time link.
    *
    * @param userId null for the admin token
-   * @param copies wants to see the link although the cell has mail
+   * @param copies whether the caller wants to see the link although the cell can mail it
    */
   public record Issuer(UUID userId, boolean isOperator, boolean copies) {}
 
-  /** What became of a request; an account that only got a role has neither link nor mail. */
+  /**
+   * The result of a request for a link: the link to show, or whether it is mailed. An existing
+   * account that was only given a role gets neither.
+   */
   public record Issued(String link, boolean mailed) {}
 
   private record Day(long toMailbox, long invitationsToMailbox, long ofAsker, long ofStrangers) {}
@@ -70,7 +74,10 @@ public record Links(String address, boolean mails) {
   private static final String RESET = "reset";
   private static final int INVITATION_DAYS = 7;
 
-  /** As long as a request counts: whoever uses up a person's requests leaves that person a link. */
+  /**
+   * As long as a request counts against the daily limit, so an attacker who exhausts a user's
+   * requests leaves that user a valid link.
+   */
   private static final int RESET_DAYS = 1;
 
   private static final int DAILY_TO_MAILBOX_MAX = 3;
@@ -109,7 +116,7 @@ public record Links(String address, boolean mails) {
     return issue(tx, issuer, INVITATION, Target.in(cluster, email), role, null);
   }
 
-  /** Ends an address's invitation to a cluster. */
+  /** Cancels an address's invitation to a cluster. */
   public static void withdraw(Mutation tx, UUID clusterId, String email) throws SQLException {
     var cluster = Clusters.get(tx, clusterId);
     if (tx.change("links/withdraw", cluster.tenantId(), clusterId, EmailAddress.spellings(email))
@@ -130,9 +137,9 @@ public record Links(String address, boolean mails) {
   }
 
   /**
-   * Notes a stranger's request for a reset link. Runs the same statements for every address, so
-   * that neither the answer nor its time tells of an account; the mailer drops the request of an
-   * unknown address.
+   * Records an anonymous request for a reset link. Runs the same statements for every address, so
+   * that neither the response nor its timing reveals an account; the mailer drops the request for
+   * an unknown address.
    */
   public void forgot(Mutation tx, String client, String email) throws SQLException {
     if (!mails) {
@@ -145,7 +152,7 @@ public record Links(String address, boolean mails) {
     ofStranger(tx, RESET, client, email);
   }
 
-  /** Stores a stranger's request; beyond the limit of the mailbox it is dropped in silence. */
+  /** Stores an anonymous request; beyond the mailbox's limit it is dropped silently. */
   void ofStranger(Mutation tx, String kind, String client, String email) throws SQLException {
     var day = day(tx, kind, email, null, client);
     if (day.ofAsker() >= DAILY_OF_CLIENT_MAX || day.ofStrangers() >= DAILY_OF_STRANGERS_MAX) {
@@ -173,7 +180,7 @@ public record Links(String address, boolean mails) {
     }
   }
 
-  /** Gives a link a new token, which ends any token before; answers the link's address. */
+  /** Gives a link a new token, which invalidates any earlier token, and returns the link's URL. */
   public String mint(Tx tx, UUID id) throws SQLException {
     var bytes = new byte[TOKEN_BYTES];
     RANDOM.nextBytes(bytes);
@@ -186,7 +193,7 @@ public record Links(String address, boolean mails) {
     return tx.one("links/live", Link.class, id);
   }
 
-  /** Holds the link of a token; 404 {@code link_unknown} for one that does not work. */
+  /** Locks and returns the link of a token; 404 {@code link_unknown} if it is not valid. */
   public static Link find(Tx tx, String token) throws SQLException {
     var id = tx.one("links/by_hash", UUID.class, Sha256.hex(token));
     return (id.isPresent() ? live(tx, id.get()) : Optional.<Link>empty())
@@ -198,13 +205,13 @@ public record Links(String address, boolean mails) {
                     "link_unknown"));
   }
 
-  /** Returns the link of a waiting sign-up, which the operator sends to its address. */
+  /** Returns the link of a pending sign-up, which the operator sends to its address. */
   public String showToOperator(Mutation tx, UUID id) throws SQLException {
     tx.change("links/show", OPERATOR, tx.person(), id);
     return mint(tx, id);
   }
 
-  /** Ends the reset links of an account that has a new password. */
+  /** Invalidates the reset links of an account that has a new password. */
   static void endResets(Tx tx, Account account) throws SQLException {
     var mailboxes = EmailAddress.spellings(account.email()).stream().map(Links::withoutTagAndDots);
     tx.change("links/end_resets", mailboxes.toList(), account.id());

@@ -1,4 +1,4 @@
 package dev.queencell.state.control;
 
-/** Something that a call made or found, and whether the call made it. */
+/** The result of a find-or-create call: the value, and whether the call created it. */
 public record Made<T>(T value, boolean created) {}

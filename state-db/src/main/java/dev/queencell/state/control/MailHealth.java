@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The outcomes of all attempts to send mail.
+ * Counters of all attempts to send mail, with the last error.
  *
  * @param dropped mails that were rejected permanently, or have failed for a day
  * @param consecutiveFailures failed attempts since the last sent mail, except those of a bad email

@@ -9,11 +9,12 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * People's roles on clusters. {@link #setRole} refuses to take a cluster's last admin away; {@link
- * Provisioning} stores any role, since the calling system keeps the roles.
+ * Manages users' roles on clusters. {@link #setRole} refuses to remove a cluster's last admin;
+ * {@link Provisioning} stores any role, since the external system that calls it manages the roles.
  *
- * <p>Whoever saw the link of an unverified account is an admin of every cluster on which the
- * account has a role, and so gains nothing by holding it. {@link #store} keeps this true.
+ * <p>{@link #store} maintains an invariant: anyone who saw the one-time link of an unverified
+ * account is an admin of every cluster on which that account has a role, and so gains nothing by
+ * taking the account over.
  */
 public final class Members {
 
@@ -22,11 +23,11 @@ public final class Members {
   private Members() {}
 
   /**
-   * Gives or changes a role; null takes the role away.
+   * Grants or changes a role; null removes the role.
    *
-   * @throws HttpProblem 404 {@code not_found} for an unknown or a foreign email alike, and where no
-   *     role is there to take away; 400 when the cluster would have no admin who can sign in; 409
-   *     when an unverified account may not join the cluster, and for a former member
+   * @throws HttpProblem 404 {@code not_found} alike for an unknown email and another tenant's, and
+   *     if there is no role to remove; 400 when the cluster would have no admin who can sign in;
+   *     409 when an unverified account may not join the cluster, and for a former member
    */
   public static AdminRemoval setRole(Mutation tx, UUID clusterId, String email, String role)
       throws SQLException {
@@ -56,7 +57,7 @@ public final class Members {
   /**
    * Checks the outcome of an admin's removal, which may have revoked other admins' passwords. The
    * refusal rolls all of it back. The control plane may leave only admins without a password: the
-   * operator must be able to shut out a stolen account at once, and can issue reset links.
+   * operator must be able to lock out a stolen account at once, and can issue reset links.
    *
    * @param managed the {@link #managedClusters} before the removal
    */
@@ -80,12 +81,14 @@ public final class Members {
     return tx.list("members/managed_clusters", UUID.class, cluster.tenantId());
   }
 
-  /** Holds a user's role and reads it; null for none. */
+  /** Locks a user's role and reads it; null for none. */
   static String lockRole(Tx tx, ClusterRow cluster, UUID user) throws SQLException {
     return tx.one("members/role_for_update", String.class, user, cluster.id()).orElse(null);
   }
 
-  /** Stores a changed role with its audit row, and tells the edge; null stands for no role. */
+  /**
+   * Stores a changed role with its audit row, and notifies the proxies; null stands for no role.
+   */
   static AdminRemoval store(
       Mutation tx, ClusterRow cluster, Account account, String was, String role)
       throws SQLException {
@@ -160,7 +163,7 @@ public final class Members {
         : AdminRemoval.NONE;
   }
 
-  /** An account of another tenant gets the refusal of an unknown one, and so stays hidden. */
+  /** Another tenant's account gets the same error as an unknown one, and so stays hidden. */
   private static HttpProblem nobody(String email) {
     return Refusal.notFound(
         "email: there is no account '%s' here; create or invite it first".formatted(email));

@@ -12,14 +12,18 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * One change under way: its transaction, in which it writes its audit rows, and what the edge must
- * forget because of it, which {@link TransactionRunner} writes last, just before the commit.
+ * A write transaction on the tenant state. It writes audit rows, and collects the cache
+ * invalidations for the proxies, which {@link TransactionRunner} appends to the change feed just
+ * before the commit.
  */
 public final class Mutation extends Tx {
-  /** Audit rows count in no quota, so a session in a loop must not write them without end. */
+  /**
+   * Audit rows count in no quota, so this limit stops a looping session from writing them without
+   * end.
+   */
   private static final int ACTS_OF_PEOPLE_PER_DAY_MAX = 2_000;
 
-  /** Access can always be taken away. Each of these follows a grant, which was counted. */
+  /** Actions that remove access are never refused. Each follows a grant, which was counted. */
   private static final Set<String> WITHDRAWALS =
       Set.of("api_key_revoked", "member_revoked", "invitation_withdrawn", "user_deleted");
 
@@ -30,8 +34,8 @@ public final class Mutation extends Tx {
   private String actorWithoutSession = "control_plane";
 
   /**
-   * @param operator who calls the control plane with a session, or null
-   * @param consoleUser who acts at a cluster's console, or null
+   * @param operator the operator who calls the control plane with a session, or null
+   * @param consoleUser the user who acts at a cluster's console, or null
    */
   Mutation(Tx tx, UUID operator, UUID consoleUser) {
     super(tx);
@@ -40,8 +44,8 @@ public final class Mutation extends Tx {
   }
 
   /**
-   * Notes what the caller did; {@code meta} never holds a secret. A change at the console is noted
-   * once more, under its person.
+   * Audits the caller's action; {@code meta} never holds a secret. A change at the console gets a
+   * second row that names its user.
    *
    * @throws HttpProblem 429 for a change at the console, see {@link #requireAuditCapacity}
    */
@@ -67,12 +71,12 @@ public final class Mutation extends Tx {
     return consoleUser != null;
   }
 
-  /** Has the further audit rows name the cell, where no holder of the admin token has asked. */
+  /** Attributes the following audit rows to the cell itself instead of the admin token. */
   public void actAsCell() {
     actorWithoutSession = "system";
   }
 
-  /** Notes in one statement that the control plane's caller did the same to each cluster. */
+  /** Audits in one statement the same action of the control plane's caller on each cluster. */
   void auditEach(List<? extends ClusterRow> clusters, String action, ObjectNode meta)
       throws SQLException {
     change(
@@ -86,20 +90,20 @@ public final class Mutation extends Tx {
         clusters.stream().map(ClusterRow::slug).toList());
   }
 
-  /** Notes what happened without anybody's call. */
+  /** Audits an action that the service took on its own. */
   public void auditSystem(Target target, String action, ObjectNode meta) throws SQLException {
     note("system", null, target, action, meta);
   }
 
-  /** Notes what a person did. */
+  /** Audits a user's action. */
   public void auditUser(UUID userId, Target target, String action, ObjectNode meta)
       throws SQLException {
     note("user", userId, target, action, meta);
   }
 
   /**
-   * Notes what a person may always do, unless the tenant's people have used up half of their day's
-   * rows. So no viewer can use up the admins' rows.
+   * Audits an action that is never refused, unless the tenant's users have used half of their daily
+   * audit rows. So no viewer can use up the admins' rows.
    */
   public void auditUserIfCapacity(UUID userId, Target target, String action) throws SQLException {
     if (actsOfPeople(target) < ACTS_OF_PEOPLE_PER_DAY_MAX / 2) {
@@ -108,7 +112,8 @@ public final class Mutation extends Tx {
   }
 
   /**
-   * Refuses a person's change once the people of the target's tenant have used up their day's rows.
+   * Refuses a user's change once the users of the target's tenant have used up their daily audit
+   * rows.
    *
    * @throws HttpProblem 429
    */
@@ -122,13 +127,13 @@ public final class Mutation extends Tx {
     }
   }
 
-  /** Notes what a program did with a key. */
+  /** Audits an action that was made with an API key. */
   public void auditKey(UUID keyId, Target target, String action, ObjectNode meta)
       throws SQLException {
     note("api_key", keyId, target, action, meta);
   }
 
-  /** The edge must ask again for this cluster, also if it remembers that there is none. */
+  /** Invalidates this cluster in the proxies' caches, also where it is cached as unknown. */
   public void clusterChanged(UUID id, String slug) {
     forget("cluster", id, slug, null, null);
   }
@@ -137,37 +142,40 @@ public final class Mutation extends Tx {
     clusterChanged(cluster.id(), cluster.slug());
   }
 
-  /** The edge must ask again for this key, also if it remembers that there is none. */
+  /** Invalidates this key in the proxies' caches, also where it is cached as unknown. */
   public void keyChanged(UUID clusterId, String keyHash) {
     forget("key", clusterId, null, keyHash, null);
   }
 
-  /** There is a new cluster. A proxy asks for one that it lacks, so that nobody waits for this. */
+  /**
+   * Announces a new cluster. A proxy looks up a cluster that it has not cached, so the caller does
+   * not wait for this.
+   */
   void clusterCreated(ClusterRow cluster) {
     changes.add(new Object[] {"cluster", cluster.id(), cluster.slug(), null, null});
   }
 
-  /** There is a new key; see {@link #clusterCreated}. */
+  /** Announces a new key; see {@link #clusterCreated}. */
   void keyCreated(UUID clusterId, String keyHash) {
     changes.add(new Object[] {"key", clusterId, null, keyHash, null});
   }
 
-  /** The edge must drop this session. */
+  /** Invalidates this session in the proxies' caches. */
   public void sessionEnded(String jti) {
     forget("session", null, null, null, jti);
   }
 
-  /** The edge must ask again for its live settings. */
+  /** Makes the proxies reload their live settings. */
   void settingsChanged() {
     forget("settings", null, null, null, null);
   }
 
-  /** The edge must ask again for everything. */
+  /** Invalidates everything in the proxies' caches. */
   public void everythingChanged() {
     forget("all", null, null, null, null);
   }
 
-  /** Writes what the edge must forget; answers the last change's number, or 0 for none. */
+  /** Appends the invalidations to the change feed; returns the last one's number, or 0 for none. */
   long conclude() throws SQLException {
     if (changes.isEmpty()) {
       return 0;
@@ -176,7 +184,7 @@ public final class Mutation extends Tx {
     return number("ledger/insert_changes", Json.mapper().writeValueAsString(changes));
   }
 
-  /** Whether something changed that a proxy may have in memory. */
+  /** Whether something changed that a proxy may have cached. */
   boolean changesKnown() {
     return changesKnown;
   }

@@ -9,9 +9,9 @@ import java.util.UUID;
 /** Replaces passwords. A new password ends every session that an earlier password opened. */
 public final class Passwords {
   /**
-   * How a password reached a person who did not need to know the former password.
+   * How a password was set without the former password: by a link, or by an operator.
    *
-   * @param verifiedBy null if this way does not verify the address
+   * @param verifiedBy null if this method does not verify the email address
    * @param seenBy the admin or operator whose session saw the link or set the password, or null
    */
   record Origin(String verifiedBy, UUID seenBy) {
@@ -36,11 +36,12 @@ public final class Passwords {
   private Passwords() {}
 
   /**
-   * Gives an account the operator's choice of password, unless it has that password already.
+   * Sets the password that an operator chose, unless the account already has it.
    *
    * @param tenantSlug see {@link Accounts#named}
-   * @param bySession whether an operator's session asks, which may not set an operator's password
-   * @return whether the password was another before
+   * @param bySession whether the caller is an operator's session, which may not set an operator's
+   *     password
+   * @return whether the password has changed
    * @throws dev.queencell.platform.HttpProblem 404 without such an account, 403
    */
   public static boolean set(
@@ -76,7 +77,9 @@ public final class Passwords {
     return replace(tx, checked, hash);
   }
 
-  /** Stores a password with which the account may change hands, and returns the changed account. */
+  /**
+   * Stores a password that may give the account to another person, and returns the changed account.
+   */
   static Account reset(Mutation tx, Account account, String hash, Origin origin)
       throws SQLException {
     if (origin.dropsSecondFactorOf(account)) {
@@ -96,8 +99,8 @@ public final class Passwords {
   }
 
   /**
-   * Ends an account's password, sessions and issued links, and the second factor of an unverified
-   * account.
+   * Revokes an account's password, sessions and issued links, and the second factor of an
+   * unverified account.
    */
   static void revoke(Mutation tx, Account account) throws SQLException {
     if (!account.verified()) {

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Makes and changes plans. A change applies to all clusters of the plan at once. */
+/**
+ * Creates, changes and deletes plans (named sets of limits and features). A change applies to all
+ * clusters of the plan at once.
+ */
 public final class Plans {
   /** Every plan is a column of the console's table, and a choice in its dialogs. */
   private static final int PLANS_MAX = 100;
@@ -18,17 +21,17 @@ public final class Plans {
       "cell_class, features, " + String.join(", ", PlanLimit.columns());
 
   /**
-   * A plan to make or change.
+   * A request to create or change a plan.
    *
-   * @param like the plan that a new plan starts from; null for no limit and no feature but {@code
-   *     sqs}
+   * @param like the plan that a new plan is copied from; null for no limit and no feature but
+   *     {@code sqs}
    * @param cellClass null keeps the class
-   * @param terms limits and features, checked like overrides; the others stay
+   * @param terms the limits and features to set, validated like overrides; the others are kept
    */
   public record Definition(String code, String like, String cellClass, ObjectNode terms) {}
 
   /**
-   * A plan after a definition.
+   * The result of creating or changing a plan.
    *
    * @param changes the former and the new value of each column that has changed
    */
@@ -37,7 +40,7 @@ public final class Plans {
   private Plans() {}
 
   /**
-   * Makes a plan or changes it; a repeated definition changes nothing.
+   * Creates or changes a plan; a repeated definition changes nothing.
    *
    * @throws HttpProblem 400 for an unknown {@code like}, 409 when there are too many plans
    */
@@ -104,7 +107,7 @@ public final class Plans {
     var changes = Json.object();
     for (var column : after.properties()) {
       var former = before.get(column.getKey());
-      // As texts, since an int and a long of one value are not equal nodes.
+      // Compared as strings, since an int node and a long node of the same value are not equal.
       if (!former.toString().equals(column.getValue().toString())) {
         changes.putArray(column.getKey()).add(former).add(column.getValue());
       }

@@ -6,16 +6,17 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A tenant with everything it needs, in one atomic call. Two calls for the same slugs at once take
- * turns on the tenant's row: both answer the same ids, and one of them the key.
+ * Sets up a tenant with its cluster, admin user and API key in one transaction. Concurrent calls
+ * for the same slugs are serialised by the lock on the tenant's row: both return the same ids, and
+ * only one returns the key.
  */
 public final class Provisioning {
 
-  /** The cluster, user and key of a set-up. */
+  /** The result of setting up a tenant: its cluster, admin user and API key. */
   public record Provisioned(
       Clusters.Cluster cluster, Created created, Users.Ensured user, Keys.Issued key) {}
 
-  /** Which parts a call made. */
+  /** Which parts of a tenant's set-up were newly created by the call. */
   public record Created(boolean tenant, boolean cluster, boolean user, boolean key) {
     boolean any() {
       return tenant || cluster || user || key;
@@ -25,11 +26,11 @@ public final class Provisioning {
   private Provisioning() {}
 
   /**
-   * A first set-up by a person: the service mints the key. A known cluster keeps its plan and its
-   * cell.
+   * A first set-up by a person: the service generates the key. An existing cluster keeps its plan
+   * and its cell.
    *
-   * @param adminEmail null for nobody
-   * @param hash of the password; null for none yet
+   * @param adminEmail null for no admin
+   * @param hash the password's hash; null for no password yet
    */
   public static Provisioned bootstrap(
       Mutation tx, Clusters.Creation wanted, String adminEmail, String hash, String keyName)
@@ -42,9 +43,9 @@ public final class Provisioning {
   }
 
   /**
-   * A set-up by another system, which also brings plan and overrides to what the caller states.
+   * A set-up by an external system, which also sets the plan and the overrides to the given values.
    *
-   * @param minted by that system; null for no key
+   * @param minted the key that the system generated; null for no key
    * @param overrides null leaves them as they are
    */
   public static Provisioned provision(
@@ -67,7 +68,9 @@ public final class Provisioning {
     return conclude(tx, "tenant_provisioned", made, user, key);
   }
 
-  /** Mints a key for a cluster that never had one; else finds the live one of that name. */
+  /**
+   * Generates a key for a cluster that never had one; otherwise finds the live key of that name.
+   */
   private static Keys.Issued firstKey(Mutation tx, Clusters.Cluster cluster, String name)
       throws SQLException {
     if (!tx.holds("keys/any_of_cluster", cluster.id())) {

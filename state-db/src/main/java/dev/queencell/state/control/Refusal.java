@@ -2,11 +2,14 @@ package dev.queencell.state.control;
 
 import dev.queencell.platform.HttpProblem;
 
-/** The control plane's refusals, each with its status and code. */
+/**
+ * Factory methods for the control plane's error responses, each with its HTTP status and error
+ * code.
+ */
 public final class Refusal {
   private Refusal() {}
 
-  /** 400: the text names the field and what it takes. */
+  /** 400: the text names the field and the values that it accepts. */
   public static HttpProblem invalid(String text) {
     return new HttpProblem(400, text, "invalid");
   }

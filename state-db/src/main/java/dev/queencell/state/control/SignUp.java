@@ -12,14 +12,18 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Strangers make tenants. A request stores only a one-time link; the tenant is made by whoever
- * opens that link. The service chooses the slug, so that nobody takes a host name of the operator.
+ * Self-service sign-up. A request stores only a one-time link; the tenant is created when that link
+ * is used. The service chooses the tenant's slug, so that nobody can take a host name of the
+ * operator.
  */
 public final class SignUp {
-  /** The operator's choices; in a change, null keeps a value. */
+  /** The operator's sign-up settings. In an update, null keeps the current value. */
   public record Rules(
       String mode, String plan, Long perDay, String contact, String terms, String serviceName) {
-    /** The operator, with the contact if there is one, for a text that says whom to ask. */
+    /**
+     * Names the operator, with the contact if there is one, for a message that refers the user to
+     * the operator.
+     */
     public String describeOperator() {
       return contact == null || contact.isEmpty()
           ? "the operator"
@@ -40,7 +44,7 @@ public final class SignUp {
     return tx.one("sign_up/settings", Rules.class).orElseThrow();
   }
 
-  /** Changes the rules; answers a new invitation code where one is wanted or lacking, else null. */
+  /** Changes the rules. Returns a new invitation code if one is requested or missing, else null. */
   public static String set(Mutation tx, Rules wanted, boolean newCode) throws SQLException {
     if (wanted.plan() != null) {
       Clusters.planId(tx, wanted.plan());
@@ -67,7 +71,7 @@ public final class SignUp {
     return code;
   }
 
-  /** Notes a request, and answers alike for every address. */
+  /** Records a sign-up request, with the same response for every address. */
   public static void request(Mutation tx, Links links, String client, String email, String code)
       throws SQLException {
     var rules = requireCapacity(tx);
@@ -77,11 +81,11 @@ public final class SignUp {
     links.ofStranger(tx, Links.SIGN_UP, client, email);
   }
 
-  /** Uses a link up, and makes the tenant with its cluster, admin and key. */
+  /** Consumes a link, and creates the tenant with its cluster, admin and key. */
   public static Confirmed confirm(Mutation tx, LinkUse use, String token, String name, String hash)
       throws SQLException {
     var link = use.link();
-    // Claims take turns, so that two sign-ups never count the same room.
+    // Claims are serialised, so that two sign-ups never count the same free capacity.
     use.claim(tx, token);
     var plan = requireCapacity(tx).plan();
     var slug = slug(name);

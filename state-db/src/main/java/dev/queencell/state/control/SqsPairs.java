@@ -9,9 +9,10 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The SQS key pair of every API key. Whoever checks a signature needs its secret, so the secret is
- * an HMAC of the key's id and hash under the service's own secret. The database holds nothing of
- * it, and a dump alone yields no pair. A service without a secret of its own has no pairs.
+ * Derives the SQS credentials (access key id and secret) of each API key. Verifying a signature
+ * requires the secret, so the secret is an HMAC of the key's id and hash under the service's own
+ * secret. Nothing is stored, and a database dump alone yields no credentials. A service without a
+ * secret of its own has no SQS credentials.
  *
  * <p>Immutable.
  */
@@ -26,14 +27,16 @@ public final class SqsPairs {
         serviceSecret == null ? null : serviceSecret.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Adds {@code sqs_secret} to the edge's view of a key, which has {@code id} and {@code hash}. */
+  /**
+   * Adds {@code sqs_secret} to the proxy's view of a key, which has {@code id} and {@code hash}.
+   */
   public ObjectNode withSecret(ObjectNode key) {
     return serviceSecret == null
         ? key
         : key.put("sqs_secret", secret(key.get("id").stringValue(), key.get("hash").stringValue()));
   }
 
-  /** Adds the pair as {@code sqs} to an answer that shows the text of a new key. */
+  /** Adds the pair as {@code sqs} to a response that shows the text of a new key. */
   public ObjectNode withPair(ObjectNode response, Keys.Issued key) {
     if (serviceSecret != null && key.text() != null) {
       response
@@ -46,7 +49,7 @@ public final class SqsPairs {
 
   /**
    * The epoch of the change feed as proxies see it. It changes with the service's secret, so that
-   * every proxy loads all keys anew and forgets the former pairs.
+   * every proxy reloads all keys and drops the former pairs.
    */
   public UUID feedEpoch(UUID stored) {
     if (serviceSecret == null) {

@@ -5,12 +5,15 @@ import java.sql.SQLException;
 import java.util.Objects;
 
 /**
- * The operator's call that has set the status of a tenant or of a cluster.
+ * An operator's change to the status of a tenant or a cluster, which is audited and mailed to the
+ * admins.
  *
- * @param reason in words for the tenant; or null
+ * @param reason the explanation that the tenant is shown, or null
  */
 record StatusChange(Target target, String from, String to, String reason, boolean reasonChanged) {
-  /** Audits a new reason, and tells the admins of a new status or reason, except of a deletion. */
+  /**
+   * Audits a new reason, and notifies the admins of a new status or reason, except for a deletion.
+   */
   void announce(Mutation tx) throws SQLException {
     boolean newReason = reasonChanged && reason != null;
     if (newReason) {

@@ -19,7 +19,7 @@ public record Target(UUID tenantId, UUID clusterId, Object name) {
     return new Target(tenantId, null, name);
   }
 
-  /** A matter of a whole cell, which no tenant's trail shows. */
+  /** A target that concerns a whole cell, which no tenant's trail shows. */
   public static Target inCell(String name) {
     return new Target(null, null, name);
   }

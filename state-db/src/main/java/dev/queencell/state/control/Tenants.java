@@ -6,26 +6,28 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 
-/** Organisations: they own clusters and users. */
+/**
+ * Creates tenants and sets their status. A tenant is an organisation that owns clusters and users.
+ */
 public final class Tenants {
-  /** A tenant's row. */
+  /** A tenant as it is stored in the database. */
   public record Tenant(UUID tenantId, String slug, String name, String status) {
     public Target target() {
       return Target.inTenant(tenantId, slug);
     }
   }
 
-  /** The names under which a caller reaches a cluster. */
+  /** A cluster's identifiers: its id, its slug, and its namespace at the broker. */
   public record ClusterRef(UUID id, String slug, UUID brokerTenantUuid) {}
 
-  /** A tenant and the clusters that its status reaches. */
+  /** The result of setting a tenant's status: the tenant, and the clusters that are affected. */
   public record StatusSet(UUID tenantId, List<ClusterRef> clusters) {}
 
   public static final List<String> STATUSES = List.of("active", "grace", "suspended", "deleting");
 
   private Tenants() {}
 
-  /** Makes a tenant or finds it; the name of a known one stays. */
+  /** Finds or creates a tenant; an existing tenant keeps its name. */
   public static Made<Tenant> create(Mutation tx, String slug, String name) throws SQLException {
     var made = ensure(tx, slug, name);
     if (made.created()) {
@@ -39,7 +41,7 @@ public final class Tenants {
         .orElseThrow(() -> Refusal.tenantUnknown(slug));
   }
 
-  /** Sets the status; takes effect at the edge as soon as it follows the change feed. */
+  /** Sets the status, which takes effect at a proxy as soon as that reads the change feed. */
   public static StatusSet setStatus(Mutation tx, String slug, String status) throws SQLException {
     var tenant = lock(tx, slug);
     var id = tenant.tenantId();
@@ -73,7 +75,7 @@ public final class Tenants {
     return set;
   }
 
-  /** Makes or finds the tenant and holds its row until the transaction ends. */
+  /** Finds or creates the tenant, and locks its row until the transaction ends. */
   static Made<Tenant> ensure(Mutation tx, String slug, String name) throws SQLException {
     var made = tx.one("tenants/insert", Tenant.class, slug, name == null ? slug : name);
     if (made.isPresent()) {

@@ -8,19 +8,20 @@ import java.util.function.LongConsumer;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The only door through which tenant state changes: one transaction per call, with the audit rows
- * and the change-feed rows inside it, and a signal to waiting followers after the commit.
+ * Runs the transactions on the tenant state; every change goes through this class. Each call is one
+ * transaction that includes its audit rows and change-feed rows. After the commit, the proxies that
+ * wait on the change feed are woken.
  *
  * <p>Thread-safe.
  */
 public final class TransactionRunner {
-  /** The work of one transaction. */
+  /** The body of a write transaction that returns a result. */
   @FunctionalInterface
   public interface Work<T> {
     T run(Mutation mutation) throws SQLException;
   }
 
-  /** The work of one transaction that has no result. */
+  /** The body of a write transaction that returns no result. */
   @FunctionalInterface
   public interface Change {
     void run(Mutation mutation) throws SQLException;
@@ -52,7 +53,7 @@ public final class TransactionRunner {
     this.consoleUser = consoleUser;
   }
 
-  /** The ledger for a person at the console, whom the audit rows then name. */
+  /** A runner for a user at the console, whom the audit rows then name. */
   public TransactionRunner atConsole(UUID userId) {
     return new TransactionRunner(database, afterChange, userId);
   }
@@ -80,7 +81,7 @@ public final class TransactionRunner {
     return outcome.value();
   }
 
-  /** Runs one change that answers nothing. */
+  /** Runs one change that has no result. */
   public void change(Change change) {
     write(
         mutation -> {
@@ -99,7 +100,7 @@ public final class TransactionRunner {
     return read(tx -> tx.list(statement, type, parameters));
   }
 
-  /** Reads rows that are answered as they are. */
+  /** Reads rows as JSON objects, to be sent in a response unchanged. */
   public List<ObjectNode> rows(String statement, Object... parameters) {
     return list(statement, ObjectNode.class, parameters);
   }

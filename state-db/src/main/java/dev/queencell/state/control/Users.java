@@ -10,21 +10,21 @@ import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
-/** People of a tenant, their passwords, and the roles that they begin with. */
+/** Creates a tenant's users with their initial roles, and hashes and checks passwords. */
 public final class Users {
   /**
-   * A request for a user with a role.
+   * A request to create a user with a role.
    *
-   * @param id null has one chosen
-   * @param email null for nobody
+   * @param id null generates one
+   * @param email null for no user
    */
   public record Wanted(UUID id, String email, String role) {}
 
   /**
-   * A user that was made or found.
+   * A user that was found or created.
    *
-   * @param passwordSet by this call
-   * @param canLogin with a password or a verified identity
+   * @param passwordSet whether this call set the password
+   * @param canLogin whether the user has a password or a verified identity
    */
   public record Ensured(
       UUID id, boolean created, boolean passwordSet, boolean canLogin, boolean isOperator) {}
@@ -34,7 +34,7 @@ public final class Users {
   /** The bytes that bcrypt reads; the rest of a longer password would count for nothing. */
   private static final int PASSWORD_BYTES_MAX = 72;
 
-  /** 2^10 rounds: about 50 ms, which is the point. */
+  /** 2^10 rounds: about 50 ms, slow on purpose. */
   private static final int BCRYPT_COST = 10;
 
   private static final Semaphore HASHING_TURNS = new Semaphore(1, true);
@@ -43,11 +43,11 @@ public final class Users {
   private Users() {}
 
   /**
-   * Makes or finds the user and gives it the role on the cluster. A password of a known user is
-   * only set where there was none: a repeated call must not undo a change made since. The exception
-   * is an unverified account that could not join the cluster with its present password.
+   * Finds or creates the user, and grants the role on the cluster. An existing user's password is
+   * only set if there was none: a repeated call must not undo a change made since. The exception is
+   * an unverified account that could not join the cluster with its current password.
    *
-   * @param hash of the wanted password, or null; made outside the transaction
+   * @param hash the hash of the requested password, or null; computed outside the transaction
    */
   static Ensured ensure(Mutation tx, Clusters.Ensured place, Wanted wanted, String hash)
       throws SQLException {
@@ -77,7 +77,7 @@ public final class Users {
     return new Ensured(user.id(), made.created(), sets, canLogin, user.isOperator());
   }
 
-  /** Makes an account of a tenant, without a role anywhere, or finds it. */
+  /** Finds or creates an account of a tenant, without any role. */
   public static UUID create(Mutation tx, String tenantSlug, String email, String hash)
       throws SQLException {
     var tenantId = Tenants.lock(tx, tenantSlug).tenantId();
@@ -88,7 +88,7 @@ public final class Users {
     return made.value().id();
   }
 
-  /** Makes or finds an account, and holds its row; the id and the hash may be null. */
+  /** Finds or creates an account, and locks its row; the id and the hash may be null. */
   static Made<Account> insert(Mutation tx, UUID tenantId, UUID id, String email, String hash)
       throws SQLException {
     var known = Accounts.inTenant(tx, tenantId, email);
@@ -119,12 +119,12 @@ public final class Users {
   }
 
   /**
-   * Hashes slowly, on purpose; call it while no transaction is open. Waits for its turn, so that
-   * many calls at once leave the processors to those who need no hash.
+   * Hashes slowly, on purpose; call it while no transaction is open. Waits for a permit, so that
+   * many concurrent calls leave CPU for other requests.
    *
    * @param password null has no hash
-   * @throws HttpProblem 400 for an unusable password, 503 {@code unavailable} when the turn does
-   *     not come
+   * @throws HttpProblem 400 for an unusable password, 503 {@code unavailable} when the wait times
+   *     out
    */
   public static String hash(String password) {
     if (password == null) {

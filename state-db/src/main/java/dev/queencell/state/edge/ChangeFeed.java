@@ -18,24 +18,25 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The changes that the edge must hear of, in commit order, handed to followers that wait for it. A
- * commit of this process wakes them at once ({@link #committed}); a change made by another process
- * or by hand is found by the next {@link #wake}.
+ * The feed of changes to clusters, keys and sessions, in commit order. Proxies (the followers)
+ * long-poll it to invalidate their caches. A commit in this process wakes them at once ({@link
+ * #committed}); a change made by another process or by hand is found by the next {@link #wake}.
  *
  * <p>Thread-safe.
  */
 public final class ChangeFeed implements AutoCloseable {
   /**
-   * An answer to a follower.
+   * The response to a proxy's poll of the change feed.
    *
-   * @param epoch which life of the database the numbers belong to
-   * @param next the position to ask from next time
-   * @param reset the follower's position is not of this feed, or too old: it must forget everything
-   * @param changes what to forget, each with its number {@code seq}
-   * @param complete false while the database can't commit: the end of a key is not announced then
-   * @param ages of the database, for the metrics of the proxy
+   * @param epoch identifies the incarnation of the database that the sequence numbers belong to
+   * @param next the position for the next poll
+   * @param reset the proxy's position is from another epoch, or too old: it must drop its whole
+   *     cache
+   * @param changes the entries to invalidate, each with its number {@code seq}
+   * @param complete false while the database can't commit: expired keys are not announced then
+   * @param ages the database's ages, for the proxy's metrics
    * @param mail the counts of sent and failed mails, for the same metrics
-   * @param purgeAgeSeconds of the oldest unfinished purge, likewise; 0 without one
+   * @param purgeAgeSeconds the age of the oldest unfinished purge, likewise; 0 without one
    */
   public record Page(
       UUID epoch,
@@ -54,7 +55,10 @@ public final class ChangeFeed implements AutoCloseable {
 
   private static final Duration KEPT = Duration.ofDays(1);
 
-  /** New clusters and keys gather for so long, so that a burst of them costs a proxy few calls. */
+  /**
+   * New clusters and keys are batched for this long, so that a burst of them costs a proxy few
+   * calls.
+   */
   private static final long GATHER_MS = 200;
 
   private final Database database;
@@ -73,7 +77,7 @@ public final class ChangeFeed implements AutoCloseable {
   }
 
   /**
-   * Tells waiting followers of a commit.
+   * Wakes the waiting followers after a commit.
    *
    * @param awaitedSeq the change that the proxies are to apply before this returns; 0 for none
    */
@@ -92,7 +96,7 @@ public final class ChangeFeed implements AutoCloseable {
     return after(epoch, seq, waitMs - gatherMs);
   }
 
-  /** A proxy stops, and no change waits for it any more. */
+  /** Unregisters a proxy that is stopping, so that no change waits for it any more. */
   public void leave(UUID follower) {
     followers.left(follower);
   }
@@ -112,7 +116,7 @@ public final class ChangeFeed implements AutoCloseable {
   /**
    * The changes after a position; waits for one if there is none yet.
    *
-   * @param epoch null for a follower that remembers nothing, which learns where the feed stands
+   * @param epoch null for a follower with an empty cache, which gets the feed's current position
    * @param waitMs at most this long, and at most {@link #WAIT_MAX_MS}
    */
   public Page after(UUID epoch, long seq, long waitMs) throws InterruptedException {
@@ -132,14 +136,14 @@ public final class ChangeFeed implements AutoCloseable {
     }
   }
 
-  /** Answers all that wait, so that a stop need not wait for them. */
+  /** Responds to all waiting polls, so that they do not delay a shutdown. */
   @Override
   public void close() {
     closed = true;
     wake();
   }
 
-  /** Drops rows that every living follower has long seen; answers how many. */
+  /** Deletes old rows that every live follower has read; returns their number. */
   public int prune() {
     return database.transaction(tx -> tx.change("edge/prune_changes", (double) KEPT.toSeconds()));
   }

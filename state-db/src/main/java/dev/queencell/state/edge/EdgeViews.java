@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Clusters and keys as the edge sees them: merged, ready to apply. */
+/**
+ * Reads clusters and API keys in the form that the proxy enforces, with plan limits, overrides and
+ * statuses already merged.
+ */
 public final class EdgeViews {
   public static final int PAGE_ROWS_MAX = 200;
 
@@ -69,7 +72,7 @@ public final class EdgeViews {
     var limits = EffectiveLimits.of(row);
     var status =
         EffectiveStatus.of(row.get("tenant_status").stringValue(), row.get("status").stringValue());
-    // By the cap of now: a higher one need not wait for the next measurement.
+    // Uses the current quota, so that a raised one need not wait for the next measurement.
     boolean storage =
         row.get("storage_over").booleanValue()
             && StorageQuota.over(

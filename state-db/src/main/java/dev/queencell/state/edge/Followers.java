@@ -7,11 +7,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * How far each proxy has applied the change feed, as its last poll said. A call that changes a
- * cluster or revokes a key waits here for the proxies, so that the caller's next request meets the
- * change. A proxy that keeps a call waiting too long is not waited for until it polls again.
+ * Tracks how far each proxy has applied the change feed, as of its last poll. A call that changes a
+ * cluster or revokes a key waits here for the proxies, so that the caller's next request sees the
+ * change. A proxy that delays a call for too long is not waited for until it polls again.
  *
- * <p>Thread-safe. Knows only the proxies that poll this process.
+ * <p>Thread-safe. Tracks only the proxies that poll this process.
  */
 final class Followers {
   private record Poll(long appliedSeq, long atNs) {}
@@ -24,7 +24,7 @@ final class Followers {
   private final Map<UUID, Poll> polls = new HashMap<>();
   private long awaitedSeq;
 
-  /** A proxy has applied the feed up to a position. */
+  /** Records that a proxy has applied the feed up to a position. */
   synchronized void polled(UUID follower, long appliedSeq) {
     dropSilent();
     if (polls.size() < FOLLOWERS_MAX || polls.containsKey(follower)) {
@@ -33,7 +33,7 @@ final class Followers {
     }
   }
 
-  /** A proxy stops. */
+  /** Unregisters a proxy that is stopping. */
   synchronized void left(UUID follower) {
     polls.remove(follower);
     notifyAll();
@@ -48,7 +48,9 @@ final class Followers {
     return !polls.values().removeIf(poll -> poll.appliedSeq() < seq);
   }
 
-  /** Lets changes gather for a time, unless a call waits for one after this position. */
+  /**
+   * Waits so that changes are batched, unless a call is waiting for a change after this position.
+   */
   synchronized void gather(long afterSeq, long ms) throws InterruptedException {
     await(ms, () -> awaitedSeq > afterSeq);
   }

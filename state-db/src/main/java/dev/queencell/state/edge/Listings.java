@@ -11,12 +11,13 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Many clusters and keys in one answer. Most clusters differ only in their names, so a listing
- * holds the rest of a view, the <i>terms</i>, once for all clusters that share it. A listing is
- * read in one snapshot, and must be the first thing that its transaction does.
+ * Reads many clusters and API keys for one response to the proxy. Most clusters differ only in
+ * their names, so a listing holds the rest of a cluster's view, the <i>terms</i>, once for all
+ * clusters that share it. A listing is read in one snapshot, and must be the first statement of its
+ * transaction.
  */
 public final class Listings {
-  /** Clusters of a page or a look-up, and as many keys. */
+  /** The most clusters in a page or a look-up, and the most keys. */
   public static final int ROWS_MAX = 1000;
 
   private record Cluster(String id, String slug, String brokerTenantUuid, String terms) {
@@ -27,7 +28,10 @@ public final class Listings {
 
   private Listings() {}
 
-  /** The clusters after a slug and the live keys after a hash; {@code more} when either is cut. */
+  /**
+   * The clusters after a slug and the live keys after a hash; {@code more} when either is
+   * truncated.
+   */
   public static ObjectNode page(Tx tx, String afterSlug, String afterHash) throws SQLException {
     tx.change("directory/one_snapshot");
     var ids = tx.list("directory/cluster_page", UUID.class, afterSlug, ROWS_MAX);

@@ -19,9 +19,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/cp/usage}: a month of all clusters, deleted ones too, as pages of one CSV file. The
- * numbers are those of each cluster's invoice. {@code /api/cp/records} tells whom to bill, and
- * which terms they accepted.
+ * The billing routes. {@code /api/cp/usage} exports one month's usage of all clusters, deleted ones
+ * too, as pages of one CSV file, with the numbers of each cluster's invoice. {@code
+ * /api/cp/records} returns the tenants' billing contacts, and the terms of service that they
+ * accepted.
  */
 record BillingRoutes(TransactionRunner transactions) {
   private static final int PAGE_ROWS = 200;
@@ -118,7 +119,7 @@ record BillingRoutes(TransactionRunner transactions) {
     return cells.map(BillingRoutes::cell).collect(Collectors.joining(",", "", "\r\n"));
   }
 
-  /** An apostrophe makes a formula text. */
+  /** A leading apostrophe makes a spreadsheet treat a formula as text. */
   private static String cell(String value) {
     var text = FORMULA.matcher(value).replaceAll("$1'$2");
     return text.matches("[\\w:-]*") ? text : '"' + text.replace("\"", "\"\"") + '"';

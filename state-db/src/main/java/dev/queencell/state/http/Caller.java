@@ -8,11 +8,12 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A person's request as the proxy describes it: credential, addressed cluster, client address.
+ * The credential, addressed cluster and client address of a user's request, as the proxy forwards
+ * them.
  *
- * <p>A cookie only counts where a page of ours can have sent it: not on a navigation to an API
- * path, and not on a call that another site's page made. An {@code Authorization} header is never
- * sent by a browser on its own, and counts always.
+ * <p>To prevent cross-site request forgery, a cookie is only accepted where one of our own pages
+ * can have sent it: not on a navigation to an API path, and not on a call from another site's page.
+ * An {@code Authorization} header is always accepted, since a browser never sends it on its own.
  */
 record Caller(
     Optional<String> bearer,
@@ -26,7 +27,7 @@ record Caller(
   /** The one path of the API that is a page, which people open by a link. */
   static final String REPORT_PAGE = "/api/cp/points/report";
 
-  /** The prefix that the proxy puts before the path that a client asked for. */
+  /** The prefix that the proxy puts before the path of the client's request. */
   static final String FRONT = "/api/edge/front";
 
   private static final String CLUSTER = "x-queen-edge-cluster";
@@ -64,7 +65,7 @@ record Caller(
     return bearer.filter(Caller::isKey);
   }
 
-  /** Whether the browser says that another site asked for this. */
+  /** Whether the browser marks the request as coming from another site. */
   static boolean isForeign(Context ctx) {
     var site = ctx.req().getHeader("Sec-Fetch-Site");
     return "cross-site".equals(site) || "same-site".equals(site);

@@ -12,7 +12,10 @@ import io.javalin.http.Context;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code /api/cp}: the cells with their brokers, and the moves of clusters between them. */
+/**
+ * The routes under {@code /api/cp} for cells and their brokers, and for moving clusters between
+ * cells.
+ */
 record CellRoutes(TransactionRunner transactions) {
 
   private static final List<String> CLASSES = List.of("shared", "dedicated");

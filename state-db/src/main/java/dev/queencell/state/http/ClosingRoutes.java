@@ -10,8 +10,8 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 
 /**
- * Shows a tenant's closing to its members, and lets an admin of any of its clusters, or an
- * operator, undo it.
+ * The routes that show a closed tenant's pending deletion to its members, and let an admin of any
+ * of its clusters, or an operator, reopen the tenant.
  */
 record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   void addTo(RoutesConfig routes) {

@@ -29,17 +29,17 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/cp}: clusters with their keys, people, limits, usage and queues, and the settings of
- * the edge.
+ * The routes under {@code /api/cp} for clusters, with their keys, members, limits, usage and
+ * queues, and for the proxies' live settings.
  */
 record ClusterRoutes(
     TransactionRunner transactions, MonthlyQuotas quotas, CellBroker broker, SqsPairs sqsPairs) {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
 
-  /** The most keys or clusters in one question. */
+  /** The most keys or clusters in one request. */
   private static final int ASKED_MAX = 256;
 
-  /** A month: long enough for the slowest change-over, short enough to be one. */
+  /** A month: long enough for the slowest switch to a new key, yet still temporary. */
   private static final long OVERLAP_SECONDS_MAX = 31L * 86_400;
 
   private static final long OVERLAP_SECONDS_DEFAULT = 86_400;
@@ -71,7 +71,7 @@ record ClusterRoutes(
   private Object changeSettings(Context ctx) {
     var body = Field.body(ctx);
     if (!body.value().has("enforce")) {
-      // Null is a decision of its own: a misspelt name must not make it.
+      // Null is a valid value of its own, so a misspelt field name must not select it.
       throw Refusal.invalid("enforce is missing; it takes true, false or null");
     }
     var enforce = body.optional("enforce").flag();
@@ -115,7 +115,7 @@ record ClusterRoutes(
         cell);
   }
 
-  /** The signs of life of clusters, under their slugs as they were spelt. */
+  /** The last activity of clusters, under their slugs as the request spells them. */
   private Object activity(Context ctx) {
     var asked = Field.body(ctx).required("clusters");
     var _ = asked.list(ASKED_MAX, "slugs", Field::slug);
@@ -152,11 +152,11 @@ record ClusterRoutes(
     return tree(cluster).put("ok", true);
   }
 
-  /** Of the last hours, minute by minute; with {@code month}, a calendar month. */
+  /** The usage of the last hours, minute by minute; with {@code month}, of a calendar month. */
   private Object usage(Context ctx) {
     var month = Field.query(ctx, "month").month();
     if (month != null) {
-      // Also of a cluster that is gone: usage is kept under its id.
+      // Also for a deleted cluster, whose usage is kept under its id.
       var ref = ctx.pathParam("ref");
       var id = Ids.isUuid(ref) ? UUID.fromString(ref) : id(ctx);
       return transactions

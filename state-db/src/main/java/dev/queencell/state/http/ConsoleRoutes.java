@@ -34,13 +34,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/console}, carried here by the proxy: what a cluster's people see and change
- * themselves. Always checked in one order: which cluster, whether there are sessions, who asks,
- * whether the cluster is suspended, whether it is a person. Under the guard of {@link StateApi}.
+ * The routes under {@code /api/console}, which the proxy forwards here: what a cluster's members
+ * view and change in the web console. Every request is checked in the same order: the cluster,
+ * whether sessions are enabled, the caller's identity, whether the cluster is suspended, and
+ * whether the caller is a user rather than an API key. {@link StateApi} checks the proxy's token
+ * first.
  */
 record ConsoleRoutes(
     TransactionRunner transactions, Sessions sessions, SqsPairs sqsPairs, int warnPercent) {
-  /** Audit rows count in no quota, so a program in a loop must not write them without end. */
+  /**
+   * Audit rows count in no quota, so this limit stops a looping program from writing them without
+   * end.
+   */
   private static final int KEY_CALLS_PER_DAY_MAX = 1_000;
 
   /** Every proxy holds every live key in memory. */
@@ -50,7 +55,8 @@ record ConsoleRoutes(
   private static final int HOURS_DEFAULT = 24;
 
   /**
-   * The cluster, person and role of an admitted call; the ledger names the person in audit rows.
+   * The cluster, user and role of an authorised console request, with a transaction runner that
+   * names the user in audit rows.
    */
   record Visit(
       UUID clusterId,
@@ -174,7 +180,9 @@ record ConsoleRoutes(
         ctx, visit.transactions().write(tx -> issueIfCapacity(tx, visit.clusterId(), wanted)));
   }
 
-  /** Counts after the issue, which holds the cluster's row; the refusal rolls the key back. */
+  /**
+   * Counts the keys after issuing, which locks the cluster's row; a refusal rolls the new key back.
+   */
   private static Keys.Issued issueIfCapacity(Mutation tx, UUID clusterId, Keys.Issue wanted)
       throws SQLException {
     var issued = Keys.issue(tx, clusterId, wanted);
@@ -204,7 +212,7 @@ record ConsoleRoutes(
     return shown(ctx, rotated.issued()).put("old_expires_at", rotated.oldExpiresAt());
   }
 
-  /** The key of another cluster is as unknown as none. */
+  /** Another cluster's key is treated as unknown. */
   private static Keys.Key ownKey(Tx tx, Visit visit, UUID id) throws SQLException {
     return Keys.lock(tx, id)
         .filter(key -> key.clusterId().equals(visit.clusterId()))
@@ -217,7 +225,9 @@ record ConsoleRoutes(
     return sqsPairs.withPair(response, key);
   }
 
-  /** {@code /api/edge/sessions/verify}: who a session is on a broker's route. */
+  /**
+   * {@code /api/edge/sessions/verify}: the user and role of a session that calls a broker's route.
+   */
   private Object verify(Context ctx) {
     var body = Field.body(ctx);
     var person = person(body);
@@ -239,7 +249,8 @@ record ConsoleRoutes(
   }
 
   /**
-   * {@code /api/edge/sessions/calls}: a change that a session or a key is about to ask of a broker.
+   * {@code /api/edge/sessions/calls}: audits a change that a session or a key is about to request
+   * from a broker.
    */
   private Object noteCall(Context ctx) {
     var body = Field.body(ctx);
@@ -273,7 +284,10 @@ record ConsoleRoutes(
     return JsonResponses.ok();
   }
 
-  /** One of a person's clusters, for a page that is the same in all, at a host that names none. */
+  /**
+   * Any cluster of the user, for a page that is the same for all clusters, when the host names
+   * none.
+   */
   private Optional<String> anyCluster(Field body, Sessions.Person person) {
     if (body.optional("cluster").uuid() != null || body.optional("shared").or(false).flag()) {
       return Optional.empty();
@@ -322,7 +336,7 @@ record ConsoleRoutes(
         acting.clusterId(), cluster, person, acting.role(), transactions.atConsole(person.id()));
   }
 
-  /** A key learns whether it is good before it learns that keys are no use here. */
+  /** Reports an invalid key as such, before reporting that API keys are not accepted here. */
   private HttpProblem refuseKey(Caller caller, String key) {
     JsonNode view;
     try {

@@ -7,9 +7,9 @@ import io.javalin.http.Context;
 import io.javalin.http.Handler;
 
 /**
- * Opens {@code /api/cp} to the admin token, and to an operator's session that a proxy carries here.
- * A session can't make operators or change a cell's address and secret: a stolen session would
- * outlive its own end with either. Thread-safe.
+ * Authenticates requests to {@code /api/cp}: accepts the admin token, or an operator's session that
+ * a proxy forwards. A session can't create operators or change a cell's address and secret, because
+ * either would give a stolen session access beyond its expiry. Thread-safe.
  */
 record ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) implements Handler {
 

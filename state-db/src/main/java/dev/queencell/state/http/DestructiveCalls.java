@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
  * route would ignore. A {@code DELETE} that is not listed here takes its path alone. Stateless.
  */
 final class DestructiveCalls implements Handler {
-  /** The calls whose method and path match a pattern. */
+  /** A destructive route, as a pattern of method and path, with the inputs that it accepts. */
   private record Call(Pattern pattern, KnownInputs inputs) {
     Call(String pattern, String... names) {
       this(Pattern.compile(pattern), KnownInputs.of(names));

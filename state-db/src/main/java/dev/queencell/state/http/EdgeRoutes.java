@@ -33,8 +33,9 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/edge}: what the proxy asks about clusters and keys, what it must forget, and what it
- * tells and shares: metering, what brokers keep, tokens. Under the guard of {@link StateApi}.
+ * The routes under {@code /api/edge}, which only proxies call: look-ups of clusters and keys, the
+ * change feed, reports of usage and stored bytes, and reservations of shared rate-limit tokens.
+ * {@link StateApi} checks the proxy's token first.
  */
 record EdgeRoutes(
     TransactionRunner transactions,
@@ -104,7 +105,7 @@ record EdgeRoutes(
     return JsonResponses.ok();
   }
 
-  /** Without {@code epoch} it answers at once where the feed stands. */
+  /** Without {@code epoch}, responds at once with the feed's current position. */
   private Object changes(Context ctx) throws InterruptedException {
     var epoch = Field.query(ctx, "epoch").uuid();
     var follower = Field.query(ctx, "follower").uuid();
@@ -184,7 +185,7 @@ record EdgeRoutes(
     return JsonResponses.ok();
   }
 
-  /** In two transactions, so that none holds the turns of both storage and usage. */
+  /** Uses two transactions, so that neither holds the locks of both storage and usage. */
   private void take(Map<UUID, Storage.Inventory> seen) {
     transactions.change(tx -> Storage.report(tx, seen, quotas.warnPercent()));
     var runs =
@@ -229,7 +230,10 @@ record EdgeRoutes(
     return JsonResponses.of("grants", database.transaction(tx -> Reservations.reserve(tx, asks)));
   }
 
-  /** Refuses the first row whose key an earlier row has; the complaint takes the row's index. */
+  /**
+   * Refuses the first row that repeats an earlier row's key; the message is formatted with the
+   * row's index.
+   */
   private static <T> void refuseRepeats(List<T> rows, Function<T, ?> key, String complaint) {
     var keys = new HashSet<Object>();
     for (var row : rows) {

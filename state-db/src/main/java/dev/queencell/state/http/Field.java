@@ -26,11 +26,12 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
 
 /**
- * One named value of a request: the body, a field of it, a part of the path or of the query. Every
- * read has a bound and answers either a clean value or a refusal that names the field and what it
- * takes. An absent field reads as null unless it is required; JSON null counts as absent.
+ * One named input of a request: the body, a field of the body, a path segment or a query parameter.
+ * Every read is bounded, and either returns a validated value or throws an error that names the
+ * field and the values that it accepts. A missing field reads as null unless it is required; JSON
+ * null counts as missing.
  *
- * @param onRead is told the name of each member that is read
+ * @param onRead called with the name of each member that is read
  */
 record Field(String name, JsonNode value, boolean isRequired, Consumer<String> onRead) {
   private static final int NAME_CHARS_MAX = 200;
@@ -56,7 +57,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
 
   /**
    * Reads the body: 413 over the cap, 400 when it is not one JSON object or has {@code grants}. A
-   * key that is issued without its grants would open more than its owner meant.
+   * key that is issued without its grants would allow more than its owner intended.
    */
   static Field body(Context ctx) {
     var body = UnreadInputs.of(ctx).track(object(bytes(ctx)));
@@ -76,12 +77,12 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return !isAbsent() && value.booleanValue(true) && !"".equals(value.stringValue(null));
   }
 
-  /** The bytes of the body, which is read once however often it is asked for. */
+  /** The bytes of the body, which is read only once. */
   static byte[] bytes(Context ctx) {
     return ctx.attributeOrCompute(BODY, _ -> HttpServer.body(ctx, BODY_BYTES_MAX));
   }
 
-  /** Reads a body, in the control plane's words. */
+  /** Parses a body, with the control plane's error messages. */
   static ObjectNode object(byte[] bytes) {
     try {
       return Json.readObject(bytes);
@@ -90,7 +91,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     }
   }
 
-  /** A part of the path, with the name that a refusal calls it by. */
+  /** A path segment, with the name that error messages use for it. */
   static Field path(Context ctx, String part, String name) {
     return new Field(name, StringNode.valueOf(ctx.pathParam(part)), true);
   }
@@ -105,7 +106,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return ctx.queryParam(name);
   }
 
-  /** A text from anywhere, which may be null. */
+  /** A field for any string, which may be null. */
   static Field of(String name, String text) {
     return new Field(name, Json.mapper().valueToTree(text), false);
   }
@@ -123,7 +124,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return new Field(name.isEmpty() ? member : name + "." + member, value.path(member), required);
   }
 
-  /** This field; where it is absent, a refusal that says in these words what it takes. */
+  /** This field; if it is missing, throws an error with this description of the accepted values. */
   Field require(String takes) {
     if (isAbsent()) {
       throw missing(takes);
@@ -154,7 +155,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return slug;
   }
 
-  /** A text for people, trimmed, without control characters. */
+  /** Human-readable text, trimmed, without control characters. */
   String label() {
     var text = text("a string of 1 to %d characters".formatted(NAME_CHARS_MAX)).map(String::strip);
     return checked(
@@ -175,7 +176,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
         "is not an email address of at most %d bytes".formatted(EMAIL_BYTES_MAX));
   }
 
-  /** Any text, such as a password, whose rule lives elsewhere. */
+  /** Any string, such as a password, that is validated elsewhere. */
   String anyText() {
     return anyText(SECRET_CHARS_MAX);
   }
@@ -185,7 +186,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return checked(text("a text"), text -> text.length() <= charsMax, complaint);
   }
 
-  /** A required text as it is, at most so many characters. */
+  /** A required string, unchanged, of at most {@code charsMax} characters. */
   String shortText(int charsMax) {
     var takes = "a string of 1 to " + charsMax + " characters";
     return text(takes)
@@ -193,7 +194,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
         .orElseThrow(() -> missing(takes));
   }
 
-  /** A secret that travels in a header. */
+  /** A secret that is sent in an HTTP header. */
   String headerSecret() {
     var complaint = "takes visible ASCII characters without spaces";
     return checked(Optional.ofNullable(anyText()), VISIBLE.asMatchPredicate(), complaint);
@@ -251,7 +252,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return node(range(min, max), fits).map(JsonNode::longValue).orElse(null);
   }
 
-  /** A count from 1 in a text of the query. */
+  /** A count of at least 1, from a query parameter. */
   int count(int fallback, int max) {
     var number = Numbers.parse(or(fallback).value.asString(), 1, max);
     return (int) number.orElseThrow(() -> refusal("takes " + range(1, max)));
@@ -307,7 +308,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return list;
   }
 
-  /** The value, if it is of the kind that the field takes. */
+  /** The value, if it has the type that the field accepts. */
   Optional<JsonNode> node(String takes, Predicate<JsonNode> fits) {
     return Optional.ofNullable(checked(given(takes), fits, "takes " + takes));
   }
@@ -332,7 +333,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return Optional.ofNullable(node).map(JsonNode::stringValue);
   }
 
-  /** The parser answers null for a text that it refuses. */
+  /** The parser returns null for invalid text. */
   private <T> T parsed(String takes, Function<String, T> parser) {
     var text = text(takes);
     return text.isEmpty() ? null : text.map(parser).orElseThrow(() -> wrong(takes));
@@ -358,7 +359,9 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return text.strip().toLowerCase(Locale.ROOT);
   }
 
-  /** Echoed input stays one short line, and a key that went astray stays its owner's secret. */
+  /**
+   * Shortens echoed input to one short line, and hides an API key that was sent in the wrong field.
+   */
   static String cut(String text) {
     var line = KEY_TEXT.matcher(CONTROL.matcher(text).replaceAll("?")).replaceAll("qk_…");
     return line.length() <= ECHOED_CHARS_MAX ? line : line.substring(0, ECHOED_CHARS_MAX) + "…";

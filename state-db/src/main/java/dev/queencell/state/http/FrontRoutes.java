@@ -22,10 +22,10 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * {@code /api/edge/front/auth}: logging in and out, carried here by the proxy. Under the guard of
- * {@link StateApi}.
+ * The sign-in and sign-out routes under {@code /api/edge/front/auth}, which the proxy forwards
+ * here. {@link StateApi} checks the proxy's token first.
  *
- * @param cookieDomain where the session's cookie is sent too, or nothing for the host alone
+ * @param cookieDomain the domain of the session cookie; empty for a host-only cookie
  */
 record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
 
@@ -37,7 +37,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
   private static final String PAGE = Resources.text("/dev/queencell/state/login.html");
   private static final String STYLE = Resources.text("/dev/queencell/state/login.css");
 
-  /** The console's policy, for a page that has a form and no script. */
+  /** The console's Content-Security-Policy, for a page that has a form and no script. */
   private static final String POLICY =
       "default-src 'none'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'self';"
           + " frame-ancestors 'none'";
@@ -88,7 +88,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     }
   }
 
-  /** Takes JSON, and the form of the page, which is sent on afterwards. */
+  /** Accepts JSON, or the login page's form, after which the browser is redirected. */
   private void login(Context ctx) throws Exception {
     if (Caller.isForeign(ctx)) {
       throw Refusal.forbidden("cross-site sign-in requests are refused");
@@ -135,7 +135,7 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     return JsonResponses.ok();
   }
 
-  /** By the cookie only: it tells a page who its session is. */
+  /** Returns the session's user to a page. Accepts only the cookie. */
   private Object me(Context ctx) {
     var caller = Caller.of(ctx);
     var person = person(caller.cookie());
@@ -184,7 +184,9 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     return new Field("", form, true);
   }
 
-  /** A place on this host: nothing that a browser could take for another one. */
+  /**
+   * Whether a redirect target is a path on this host, which no browser could read as another host.
+   */
   private static boolean isOwnPath(String next) {
     return next != null
         && next.startsWith("/")

@@ -10,7 +10,8 @@ import io.javalin.http.Context;
 import java.util.UUID;
 
 /**
- * A cluster's open incidents and the settings of their mails, for its members and for operators.
+ * The routes that show a cluster's open incidents and change the settings of their mails, for its
+ * members and for operators.
  */
 record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private static final String OF_MEMBERS = Caller.FRONT + "/api/console/incidents";

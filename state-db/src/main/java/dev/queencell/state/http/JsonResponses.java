@@ -15,9 +15,12 @@ import java.util.UUID;
 import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Answers in JSON: records and rows as they are, under the names of their columns. */
+/**
+ * Builds JSON responses. Records and rows are serialised as they are, with their column names as
+ * field names.
+ */
 final class JsonResponses {
-  /** Makes an answer of a request. */
+  /** A route's handler that returns the response body for a request. */
   @FunctionalInterface
   interface JsonHandler {
     Object respond(Context ctx) throws InterruptedException;
@@ -29,8 +32,8 @@ final class JsonResponses {
   private JsonResponses() {}
 
   /**
-   * A route that answers 200, with the status that was set meanwhile, or with a broker's status and
-   * body.
+   * A handler that responds with 200, with the status that the route has set, or with a broker's
+   * status and body.
    */
   static Handler json(JsonHandler responding) {
     return worded(
@@ -64,7 +67,7 @@ final class JsonResponses {
     return Json.object().putPOJO(name, value);
   }
 
-  /** The answer of most changes. */
+  /** The response to most changes. */
   static ObjectNode ok() {
     return Json.object().put("ok", true);
   }
@@ -76,12 +79,12 @@ final class JsonResponses {
         : response;
   }
 
-  /** A record as an object that takes more fields. */
+  /** Converts a record to a JSON object, to which fields can be added. */
   static ObjectNode tree(Object record) {
     return Json.snakeCase().valueToTree(record);
   }
 
-  /** A row that a call made or found. */
+  /** The response for a row that a call created or found. */
   static ObjectNode made(Made<?> made) {
     return tree(made.value()).put("created", made.created());
   }

@@ -10,7 +10,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The overrides of one cluster: known limits as whole numbers or null, features as true or false.
+ * Parses and validates a cluster's overrides of its plan: known limits as whole numbers or null,
+ * and features as true or false.
  */
 final class LimitOverrides {
   private LimitOverrides() {}
@@ -29,7 +30,7 @@ final class LimitOverrides {
     return check(new Field("", Field.object(bytes), true));
   }
 
-  /** Refuses what is no limit; null where the field is absent. */
+  /** Refuses anything but valid overrides; returns null if the field is missing. */
   static ObjectNode check(Field overrides) {
     var object = overrides.node("an object of limits", JsonNode::isObject);
     for (var name : overrides.value().propertyNames()) {

@@ -20,7 +20,8 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Invitations and reset links: asking for them, as an admin, operator or stranger, and using them.
+ * The routes that issue and redeem one-time links (invitations and password resets), for admins,
+ * operators and anonymous users.
  */
 record LinkRoutes(
     TransactionRunner transactions,
@@ -108,7 +109,9 @@ record LinkRoutes(
     return JsonResponses.ok();
   }
 
-  /** Refuses a sign-up whose cell has a full disk. A broker that does not answer refuses none. */
+  /**
+   * Refuses a sign-up whose cell has a full disk. An unreachable broker does not block sign-ups.
+   */
   void requireDiskSpace() {
     var owner = transactions.read(SignUp::nextCell).flatMap(new CellBroker(transactions)::owner);
     if (owner.isPresent() && owner.get().metrics().path("diskMarks").asInt(0) > 0) {
@@ -131,7 +134,7 @@ record LinkRoutes(
     admit(ctx);
     var body = Field.body(ctx);
     var token = body.required("token").anyText();
-    // A token that is none costs no hash.
+    // Checked first, so that an invalid token costs no password hash.
     var found = find(token);
     var caller = Caller.of(ctx);
     var password = body.required("password").anyText();
@@ -158,7 +161,10 @@ record LinkRoutes(
     return response;
   }
 
-  /** Checks what the link asks for; returns the hash of a new password, or null after a sign-in. */
+  /**
+   * Checks the credentials that the link requires; returns the hash of a new password, or null
+   * after a sign-in.
+   */
   private String authenticate(String client, LinkUse use, String password, String code)
       throws InterruptedException {
     var credentials = sessions.credentials();
@@ -177,7 +183,7 @@ record LinkRoutes(
     return transactions.write(tx -> LinkUse.of(tx, Links.find(tx, token)));
   }
 
-  /** Counts a stranger's call; answers the network under which it counts. */
+  /** Counts an anonymous call against its rate limit; returns the network that it counts for. */
   String admit(Context ctx) {
     if (Caller.isForeign(ctx)) {
       throw Refusal.forbidden("cross-site requests are refused");

@@ -18,8 +18,8 @@ import io.javalin.http.Context;
 import java.io.IOException;
 
 /**
- * {@code /api/cp}: the cell as a whole: its broker's switches, its processes, its last hour, its
- * measured points, its first operator.
+ * The routes under {@code /api/cp} for the cell as a whole: the broker's switches, the status of
+ * processes, the last hour's metrics, benchmark results, and the initial operator account.
  */
 record OperatorRoutes(
     TransactionRunner transactions,

@@ -15,14 +15,14 @@ import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The reads that the control plane and the console share: usage and the audit trail. */
+/** Builds the usage and audit-trail responses that the control plane and the console share. */
 final class Reports {
   private static final int HOURS_MAX = 168;
   private static final int MINUTES_MAX = HOURS_MAX * 60 * Metering.OP_CLASSES.size();
   private static final int AUDIT_ROWS_DEFAULT = 50;
   private static final int AUDIT_ROWS_MAX = 200;
 
-  /** The classes whose answers hand out stored data. */
+  /** The usage classes whose responses return stored data. */
   private static final Set<String> READING = Set.of("delivery", "read");
 
   private Reports() {}
@@ -64,7 +64,7 @@ final class Reports {
   }
 
   /**
-   * The page of the audit trail that {@code tenant_id}, {@code rows} and {@code before} ask for:
+   * The page of the audit trail that {@code tenant_id}, {@code rows} and {@code before} select:
    * newest first, with names beside ids. Without a cluster the page covers all clusters and cells.
    */
   static ObjectNode audit(TransactionRunner transactions, Context ctx, UUID clusterId) {

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Objects;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A person's recent sign-ins and second factor, and the operator's reset of a second factor. */
+/**
+ * The routes for a user's recent sign-ins and second factor, and for the operator's reset of a
+ * second factor.
+ */
 record SecurityRoutes(TransactionRunner transactions, Sessions sessions, FrontRoutes front) {
   private static final String SECOND_FACTOR = Caller.FRONT + "/auth/second-factor";
 

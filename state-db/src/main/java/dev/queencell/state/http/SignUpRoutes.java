@@ -17,10 +17,7 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import tools.jackson.databind.node.ObjectNode;
 
-/**
- * How people come and go by themselves: the sign-up and its rules, and the end of an account or a
- * tenant.
- */
+/** The self-service routes: sign-up and its settings, deleting an account, and closing a tenant. */
 record SignUpRoutes(
     TransactionRunner transactions, Sessions sessions, Links links, LinkRoutes linkRoutes) {
   private static final int PER_DAY_MAX = 10_000;

@@ -24,12 +24,12 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** All routes of the service on one listener. */
+/** Starts the tenant-state service's HTTP server, with all routes on one listener. */
 public final class StateApi {
   /**
-   * Where to listen, which tokens open it, and where the session's cookie is sent.
+   * The listen address, the tokens that authenticate callers, and the domain of the session cookie.
    *
-   * @param cookieDomain nothing for the host alone
+   * @param cookieDomain empty for a host-only cookie
    */
   public record Access(
       String host, int port, String adminToken, String edgeToken, Optional<String> cookieDomain) {
@@ -39,7 +39,7 @@ public final class StateApi {
     }
   }
 
-  /** The services that the routes share with the periodic work. */
+  /** The components that the routes share with the background tasks. */
   public record Parts(
       ChangeFeed feed,
       MonthlyQuotas quotas,
@@ -107,7 +107,7 @@ public final class StateApi {
         });
   }
 
-  /** Ready is a service that can read: the proxy needs its keys also while nothing commits. */
+  /** The service is ready when it can read: the proxy needs its keys also while nothing commits. */
   private static Object ready(Database database) {
     database.ping();
     return Json.object().put("status", "ready");
@@ -133,7 +133,7 @@ public final class StateApi {
   }
 
   private static HttpProblem noRoute(Context ctx) {
-    // Who came through the proxy is not told the path that it was carried under.
+    // Hides the internal path prefix from a client that came through the proxy.
     if (Caller.isAtFront(ctx)) {
       return Refusal.notFound("no such page");
     }

@@ -27,7 +27,10 @@ import java.time.ZoneOffset;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code /api/cp}: a tenant's life: its making, people, usage, audit trail and end. */
+/**
+ * The routes under {@code /api/cp} for a tenant's life cycle: creation, users, usage, audit trail
+ * and deletion.
+ */
 record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
   private static final int AUDIT_ROWS_DEFAULT = 100;
   private static final int OUTBOX_ROWS_MAX = 100;
@@ -123,7 +126,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     return body.optional("key_name").or("default").label();
   }
 
-  /** The fields that bootstrap and provision both answer. */
+  /** The response fields that bootstrap and provision have in common. */
   private static ObjectNode response(Provisioning.Provisioned made) {
     var cluster = made.cluster();
     return Json.object()
@@ -244,7 +247,7 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     return enabled ? ok() : ok().setAll(JsonResponses.tree(removal));
   }
 
-  /** The oldest events that somebody outside should act on and has not ticked off. */
+  /** The oldest events that an external system should act on and has not acknowledged. */
   private Object outbox() {
     return JsonResponses.of("messages", transactions.rows("ledger/open_messages", OUTBOX_ROWS_MAX));
   }

@@ -8,8 +8,8 @@ import io.javalin.http.Handler;
 import java.security.MessageDigest;
 
 /**
- * Lets a call pass that carries the one right token in one header. Both sides are hashed first and
- * then compared in constant time, so that neither content nor length shows in the time taken.
+ * Rejects a request unless a given header has the expected token. Both values are hashed first and
+ * then compared in constant time, so that timing reveals neither content nor length.
  *
  * <p>Thread-safe.
  */

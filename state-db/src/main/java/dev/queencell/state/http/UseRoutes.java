@@ -27,17 +27,18 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/v1/account}, carried here by the proxy: a key's plan, limits, usage and refusals. The
- * route also answers a cluster that is suspended or out of tokens, which is when it is asked.
+ * {@code /api/v1/account}, which the proxy forwards here: the plan, limits, usage and refusals of
+ * an API key's cluster. The route also works for a cluster that is suspended or rate-limited, which
+ * is when users need it.
  */
 record UseRoutes(TransactionRunner transactions, int warnPercent) {
   /**
-   * What a cluster uses of its plan, as last reported.
+   * A cluster's use of its plan's quotas, as last reported.
    *
    * @param retainedBytes null before the first measurement
-   * @param holdings what holds these bytes; null likewise
-   * @param partitions of the queue with the most, without its empty ones
-   * @param statusReason the operator's words for a status other than active; or null
+   * @param holdings the breakdown of these bytes; null likewise
+   * @param partitions the number of non-empty partitions in the queue that has the most
+   * @param statusReason the operator's explanation of a status other than active, or null
    */
   record Use(
       UUID tenantId,
@@ -52,7 +53,7 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
           .orElseThrow(() -> Refusal.clusterUnknown(clusterId));
     }
 
-    /** The quotas of which the warning's share is used. */
+    /** The quotas whose use has reached the warning threshold. */
     ArrayNode warnings(JsonNode limits, int warnPercent) {
       var used =
           Json.object()

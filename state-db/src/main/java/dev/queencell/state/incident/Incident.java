@@ -3,8 +3,8 @@ package dev.queencell.state.incident;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * An incident from one check to the next, as it is stored: the broker's description and three more
- * fields.
+ * The stored state of an incident (such as a stalled consumer group) between two checks: the
+ * broker's description, and three more fields.
  *
  * <ul>
  *   <li>{@code unconfirmed}: a group with live consumers may be catching up. Its incident opens

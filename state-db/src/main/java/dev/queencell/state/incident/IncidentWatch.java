@@ -16,12 +16,13 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Finds the tenants' incidents in two steps. One call for each cell gives the sums of all tenants,
- * unloaded ones too. Only a tenant whose sums have changed is then checked, which loads it, and at
- * most once within the threshold. So an abandoned tenant is loaded once, and then only for the
- * daily reminder of an open incident.
+ * Polls the brokers for tenants' incidents, such as stalled consumer groups and dead letters, in
+ * two steps. One call per cell returns the totals of all tenants, unloaded ones too. Only a tenant
+ * whose totals have changed is then checked in detail, at most once within the threshold, because a
+ * check loads the tenant into the broker's memory. So an abandoned tenant is loaded once, and then
+ * only for the daily reminder of an open incident.
  *
- * <p>Only a check opens or ends an incident: a restart or a move repeats no notice. Thread-safe;
+ * <p>Only a check opens or ends an incident, so a restart or a move repeats no notice. Thread-safe;
  * several processes share the checks.
  *
  * @param thresholdSeconds how long a group must have stalled, or a schedule have skipped

@@ -38,10 +38,10 @@ public final class Incidents {
   }
 
   /**
-   * A cluster whose check is due.
+   * A cluster that is due to be checked for incidents.
    *
    * @param served false while the cluster is suspended, and its consumers can't work
-   * @param signals as they were at the claim
+   * @param signals the cluster's backlog totals when the check was claimed
    */
   public record Check(
       UUID id, String slug, UUID tenantId, UUID brokerTenantUuid, boolean served, String signals) {}
@@ -51,7 +51,7 @@ public final class Incidents {
 
   private static final int MUTED_QUEUES_MAX = 100;
 
-  /** A notice describes so many incidents, and counts the others. */
+  /** A notice describes at most this many incidents, and counts the others. */
   private static final int DESCRIBED_MAX = 10;
 
   private Incidents() {}

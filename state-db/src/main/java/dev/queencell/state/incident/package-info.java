@@ -1,5 +1,5 @@
 /**
- * Asks the brokers for the tenants' incidents, keeps the open ones, and puts their notices into the
- * outbox. Sends no mail itself.
+ * Polls the brokers for tenants' incidents (such as stalled consumer groups), stores the open ones,
+ * and puts their notices into the mail outbox. Sends no mail itself.
  */
 package dev.queencell.state.incident;

@@ -16,7 +16,7 @@ import org.eclipse.angus.mail.smtp.SMTPSendFailedException;
  * @param ofRecipient whether only this email address is at fault, which any stranger can cause
  */
 record Failure(Cause cause, String detail, boolean ofRecipient) {
-  /** The kinds of failure. Only {@link #REJECTED} is permanent. */
+  /** The causes of a failed mail delivery. Only {@link #REJECTED} is permanent. */
   enum Cause {
     UNAVAILABLE("the SMTP server is unavailable"),
     /** The mail is retried, because it is the cell's settings that the server rejects. */

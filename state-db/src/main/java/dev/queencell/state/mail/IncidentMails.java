@@ -5,8 +5,8 @@ import java.time.temporal.ChronoUnit;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The mail about a cluster's incidents. The names of queues, groups and schedules stay out of its
- * subject.
+ * Composes the mail about a cluster's incidents. The names of queues, groups and schedules are kept
+ * out of its subject.
  */
 final class IncidentMails {
   static final String KIND = "incidents";

@@ -4,8 +4,8 @@ import dev.queencell.state.control.SignUp;
 import java.util.stream.Stream;
 
 /**
- * The subject and the plain text of a mail. A subject holds no text of a user, except for a slug,
- * or a tenant's quoted name in a mail to its own members.
+ * The subject and the plain text of a mail. A subject contains no user-supplied text, except for a
+ * slug, or a tenant's quoted name in a mail to its own members.
  */
 record Mail(String subject, String text) {
   Mail withConsole(String address, String screen) {

@@ -17,10 +17,11 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Mails the outbox. A notice is first copied for each of its recipients, so that one bad address
- * neither holds up nor repeats the others' mails. A copy is removed after the server has taken it:
- * a crash in between sends the mail twice. The notice itself stays for the operator. The outcome of
- * each attempt is counted for status and metrics, and a link keeps the outcome of its mail.
+ * Sends the mails in the outbox table. A notice is first copied for each of its recipients, so that
+ * one bad address neither delays nor repeats the others' mails. A copy is deleted after the SMTP
+ * server has accepted it, so a crash in between sends the mail twice. The notice itself is kept for
+ * the operator. The outcome of each attempt is counted for status and metrics, and a one-time link
+ * records the outcome of its mail.
  *
  * <p>Thread-safe; several processes share the work.
  */
@@ -49,7 +50,7 @@ public final class Mailer {
   private final Optional<Smtp> smtp;
 
   /**
-   * @param smtp nothing where the cell sends no mail
+   * @param smtp empty if the cell sends no mail
    */
   public Mailer(TransactionRunner transactions, Optional<Smtp> smtp, Links links) {
     this.links = links;

@@ -9,8 +9,8 @@ import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The subject and text of each kind of notice. A notice goes to the admins of its payload's {@code
- * cluster_id}, or else to the admins of all clusters of its {@code tenant_id}.
+ * Composes the subject and text of each kind of notification mail. A notice goes to the admins of
+ * its payload's {@code cluster_id}, or else to the admins of all clusters of its {@code tenant_id}.
  */
 final class Notices {
   static final String DORMANT = "tenant_dormant";

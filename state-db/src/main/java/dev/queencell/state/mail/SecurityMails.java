@@ -1,6 +1,6 @@
 package dev.queencell.state.mail;
 
-/** The mails that tell a person of a change to the account's password or second factor. */
+/** Composes the mails that notify a user of a change to the account's password or second factor. */
 final class SecurityMails {
   private SecurityMails() {}
 

@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.regex.Pattern;
 
-/** The operator's SMTP server. Each mail has a connection of its own. Thread-safe. */
+/** Sends mail through the operator's SMTP server, with one connection per mail. Thread-safe. */
 public final class Smtp {
   private static final String CONNECT_TIMEOUT_MS = "10000";
 

@@ -1,2 +1,5 @@
-/** Mails the outbox's links and notices. Never decides that a notice is due. */
+/**
+ * Sends the one-time links and notices in the outbox table by mail. Other packages decide when a
+ * notice is due.
+ */
 package dev.queencell.state.mail;

@@ -19,14 +19,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The calls of one move to one cell. Every failure is an {@link IOException} that names the cell.
+ * The HTTP calls to one cell's broker that a cluster's move between cells needs. Every failure is
+ * an {@link IOException} that names the cell.
  */
 final class MoveCalls implements AutoCloseable {
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration STEP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration HISTORY_TIMEOUT = Duration.ofHours(1);
 
-  /** Work that a broker paces beside its tenants may take so many times the move's time. */
+  /**
+   * Steps that a broker throttles in favour of its tenants may take this multiple of the move's
+   * time limit.
+   */
   private static final int PACED_FACTOR = 10;
 
   private static final Duration SPOOL_WAIT = Duration.ofSeconds(5);
@@ -42,8 +46,8 @@ final class MoveCalls implements AutoCloseable {
 
   /**
    * @param tenant the cluster's namespace in that cell's broker
-   * @param id of the move
-   * @param maxSeconds for the copy during which the cluster is shut out
+   * @param id the move's id
+   * @param maxSeconds the time limit of the copy during which the cluster is blocked
    */
   MoveCalls(Cells.Cell cell, UUID tenant, long id, int maxSeconds) {
     this.cell = cell;
@@ -61,9 +65,10 @@ final class MoveCalls implements AutoCloseable {
   }
 
   /**
-   * What a target must fit. The broker may read all of the cluster's data for that.
+   * Describes the cluster, so that a target can check that it fits. The broker may read all of the
+   * cluster's data for that.
    *
-   * @param sinceMicros the clock of an earlier description, or 0
+   * @param sinceMicros the timestamp of an earlier description, or 0
    */
   JsonNode describe(long sinceMicros) throws IOException {
     var request = step("describe", "&since=" + sinceMicros);
@@ -73,14 +78,14 @@ final class MoveCalls implements AutoCloseable {
   /**
    * Streams the segments of a cluster that is being served to another cell.
    *
-   * @param after the mark that the copy before has answered, or null
+   * @param after the mark that the previous copy returned, or null
    * @return the numbers of rows by table, and the next mark as {@code after}
    */
   ObjectNode copyAhead(MoveCalls target, String after) throws IOException {
     return copy(target, "ahead", after, paced());
   }
 
-  /** The same for the other rows of a cluster that is shut out, but for its history. */
+  /** The same for the other rows of a blocked cluster, except its history. */
   ObjectNode copyRest(MoveCalls target, String after) throws IOException {
     return copy(target, "rest", after, Duration.ofSeconds(maxSeconds));
   }

@@ -16,28 +16,31 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Carries moves through their states.
+ * Moves clusters between cells, by driving each move through these states.
  *
  * <pre>
  * waiting     nothing was done
- * copying     the target stores the segments; the source shuts the cluster out; the rest follows
- * switched    the tenant state names the target, which lets the cluster in
+ * copying     the target stores the segments; the source blocks the cluster; the rest follows
+ * switched    the tenant state names the target, which serves the cluster
  * releasing   the history follows, and the source deletes the cluster; then done
- * undoing     the source lets the cluster in again
+ * undoing     the source serves the cluster again
  * discarding  the target deletes the copy; then undone
  * </pre>
  *
- * One transaction switches. Every failure before it undoes the move, also the death of this
- * process; every other step is repeated until it succeeds. Only a target that has lost its copy
- * makes the move switch back. Thread-safe; several processes share the work.
+ * One transaction switches the cluster to the target. Every failure before it undoes the move, also
+ * a crash of this process; every other step is retried until it succeeds. Only a target that has
+ * lost its copy makes the move switch back. Thread-safe; several processes share the work.
  */
 public final class Mover {
   private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
 
-  /** A move whose process gives no sign for so long is taken over. */
+  /** Another process takes over a move whose claim has not been renewed for this long. */
   private static final double CLAIM_SECONDS = 8;
 
-  /** The cluster is shut out after a copy ahead that was so short, or after so many. */
+  /**
+   * The cluster is blocked for the final copy after a round of copying ahead that was this short,
+   * or after this many rounds.
+   */
   private static final long SHORT_COPY_NANOS = 500_000_000;
 
   private static final int COPIES_AHEAD_MAX = 6;
@@ -53,7 +56,7 @@ public final class Mover {
   }
 
   /**
-   * Keeps the claims of this process, and starts the moves that are due. Does not wait for them.
+   * Renews the claims of this process, and starts the moves that are due. Does not wait for them.
    */
   public void run() {
     var due =
@@ -84,7 +87,7 @@ public final class Mover {
     }
   }
 
-  /** The move in its next state; nothing at its end, or where it has to wait. */
+  /** The move in its next state; empty when it has ended or has to wait. */
   private Optional<Move> step(Move move) {
     try (var source = calls(move.source(), move);
         var target = calls(move.target(), move)) {
@@ -137,8 +140,9 @@ public final class Mover {
   }
 
   /**
-   * Copies segments while the source serves the cluster, each time those that came during the copy
-   * before. Returns the mark from which the rest goes on; null if the brokers copy all at once.
+   * Copies segments in rounds while the source serves the cluster; each round copies those that
+   * arrived during the previous one. Returns the mark from which the final copy continues; null if
+   * the brokers copy all at once.
    */
   private static String copyAhead(Move move, MoveCalls source, MoveCalls target, ObjectNode copied)
       throws IOException {

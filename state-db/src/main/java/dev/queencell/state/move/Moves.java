@@ -14,15 +14,15 @@ import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 
-/** Begins moves and tells how far they are; {@link Mover} does the work. */
+/** Starts moves of clusters between cells, and reads their progress; {@link Mover} runs them. */
 public final class Moves {
   /**
-   * A cluster's move.
+   * The state of a cluster's move to another cell.
    *
-   * @param maxSeconds after which a copy is given up
+   * @param maxSeconds the time limit of a copy
    * @param dropEphemeral whether the messages of ephemeral queues may be lost
-   * @param copied rows by table, from the switch on
-   * @param lastError of a step that is tried again
+   * @param copied the numbers of copied rows by table, from the switch on
+   * @param lastError the error of a step that is being retried
    */
   public record Move(
       long id,
@@ -38,7 +38,7 @@ public final class Moves {
       JsonNode copied,
       String undoneBecause,
       String lastError) {
-    /** Whether one of the two cells has yet to take the cluster. */
+    /** Whether the cluster has yet to settle on one of the two cells. */
     boolean holdsCluster() {
       return Set.of("waiting", "copying", "switched", "undoing").contains(state);
     }
@@ -51,7 +51,7 @@ public final class Moves {
     return tx.one("moves/last", Move.class, clusterId);
   }
 
-  /** Begins a move, or finds the one to that cell; nothing where the cluster needs none. */
+  /** Starts a move, or finds the running one to that cell; empty if the cluster needs no move. */
   public static Optional<Move> begin(
       Mutation tx, UUID clusterId, String cell, long maxSeconds, boolean dropEphemeral)
       throws SQLException {

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Copies a cluster from a broker that runs on a backup into a new cluster, by the steps of a move.
- * The source is disposable, so nothing is undone there. The target's broker keeps how far a copy
- * got, and refuses a cluster that holds data. Every failure is an {@link IOException} that names
- * the cell.
+ * Copies a cluster from a broker that runs on a backup into a new cluster, with the same steps as a
+ * move between cells. The source is disposable, so nothing is undone there. The target's broker
+ * records the copy's progress, and refuses a cluster that holds data. Every failure is an {@link
+ * IOException} that names the cell.
  */
 public final class RestoreCopy {
   /** Nobody waits for the new cluster, so the copy may take as long as any move. */
@@ -20,7 +20,7 @@ public final class RestoreCopy {
   private final Cells.Cell backup;
   private final UUID tenant;
 
-  /** Later moves have higher numbers, because those are times too. */
+  /** Later moves have higher ids, because those are timestamps too. */
   private final long id = ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now());
 
   /**
@@ -43,7 +43,7 @@ public final class RestoreCopy {
   /**
    * Fills a cluster that has never moved.
    *
-   * @param prepare runs while the cluster is empty and shut
+   * @param prepare runs while the cluster is empty and blocked
    * @return false if an earlier copy has filled the cluster; that one is finished instead
    */
   public boolean fill(Cells.Cell cell, UUID newTenant, Runnable prepare) throws IOException {

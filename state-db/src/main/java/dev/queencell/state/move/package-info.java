@@ -1,5 +1,5 @@
 /**
- * Moves clusters between cells, as jobs that survive restarts. Never looks into the rows that it
- * carries from one broker to the other.
+ * Moves clusters between cells, as jobs that survive restarts. The rows that it streams from one
+ * broker to the other are opaque to it.
  */
 package dev.queencell.state.move;

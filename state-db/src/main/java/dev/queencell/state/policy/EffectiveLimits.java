@@ -7,9 +7,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The merge of a plan with a cluster's overrides, limit by limit: no override keeps the plan's
- * value, JSON null lifts the limit, a whole number from 0 replaces it, and anything else is
- * ignored, so that a slip never locks a tenant out.
+ * Merges a plan's limits with a cluster's overrides, limit by limit. Without an override the plan's
+ * value applies, JSON null means unlimited, and a non-negative whole number replaces the value.
+ * Anything else is ignored, so that a mistake never locks a tenant out.
  */
 public final class EffectiveLimits {
 
@@ -39,8 +39,8 @@ public final class EffectiveLimits {
   }
 
   /**
-   * Merges what a row says: the plan's row as {@code plan}, and {@code overrides} of the cluster.
-   * The default retention is at most the longest one that a queue may be given.
+   * Merges the limits in a row that has the plan's row as {@code plan}, and the cluster's {@code
+   * overrides}. The default retention is at most the longest one that a queue may be given.
    */
   public static Map<PlanLimit, Long> of(ObjectNode row) {
     var plan = new EnumMap<PlanLimit, Long>(PlanLimit.class);

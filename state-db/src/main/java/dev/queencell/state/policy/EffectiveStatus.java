@@ -2,20 +2,23 @@ package dev.queencell.state.policy;
 
 import java.util.Locale;
 
-/** What the statuses of a tenant and of its cluster allow together: the worse one wins. */
+/**
+ * The access that results from a tenant's status and its cluster's status: the more restrictive one
+ * applies.
+ */
 public enum EffectiveStatus {
-  /** Everything. */
+  /** All requests are allowed. */
   ACTIVE,
-  /** Consuming and reading, no pushes. */
+  /** Consuming and reading are allowed, pushes are not. */
   PUSH_BLOCKED,
-  /** Nothing. */
+  /** No request is allowed. */
   SUSPENDED;
 
   public String wireName() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Merges the two; a status that this build doesn't know is taken as suspended. */
+  /** Merges the two; an unknown status counts as suspended. */
   public static EffectiveStatus of(String tenantStatus, String clusterStatus) {
     var tenant = allowed(tenantStatus, "grace");
     var cluster = allowed(clusterStatus, "push_blocked");

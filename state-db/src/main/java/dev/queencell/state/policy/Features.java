@@ -5,7 +5,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The families of routes that a plan grants, and that an override switches for one cluster. */
+/** Merges a plan's features (the groups of routes that it enables) with one cluster's overrides. */
 public final class Features {
   public static final List<String> NAMES =
       List.of("streams", "traces", "kv", "timers", "ephemeral", "sqs");

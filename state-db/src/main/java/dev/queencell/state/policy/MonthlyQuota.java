@@ -2,11 +2,14 @@ package dev.queencell.state.policy;
 
 import java.util.Locale;
 
-/** What a month's count means under a quota. Pure; no quota is never reached. */
+/**
+ * The level of a cluster's monthly message count against its quota: below the warning threshold,
+ * warned, or blocked. Without a quota the level is always {@code NONE}.
+ */
 public enum MonthlyQuota {
-  /** Below the warning. */
+  /** Below the warning threshold. */
   NONE,
-  /** The warning's share is reached. */
+  /** The warning threshold is reached. */
   WARNED,
   /** The quota is reached: no more pushes this month. */
   BLOCKED;

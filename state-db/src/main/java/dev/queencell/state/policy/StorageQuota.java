@@ -1,8 +1,9 @@
 package dev.queencell.state.policy;
 
 /**
- * Whether a cluster is shown and announced as blocked. Like the broker's refusals, that lasts from
- * above the cap until the bytes are down to 90% of it. Pure.
+ * Decides whether a cluster is reported as over its storage quota, in the console and in mails.
+ * Like the broker's refusals, that state begins above the quota and ends when the stored bytes are
+ * down to 90% of it. Pure functions.
  */
 public final class StorageQuota {
   private static final long RELEASE_PARTS = 9;
@@ -11,10 +12,10 @@ public final class StorageQuota {
   private StorageQuota() {}
 
   /**
-   * The block after a measurement.
+   * Whether the cluster is over its quota after a measurement.
    *
-   * @param over the block before it
-   * @param capBytes null for no cap
+   * @param over whether it was before
+   * @param capBytes null for no quota
    */
   public static boolean over(boolean over, Long capBytes, long measuredBytes) {
     if (capBytes == null) {

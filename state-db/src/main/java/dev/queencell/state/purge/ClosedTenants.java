@@ -9,8 +9,9 @@ import dev.queencell.state.control.TransactionRunner;
 import java.sql.SQLException;
 
 /**
- * Deletes the closed tenants whose date has come, and reopens dormant ones that are used again. In
- * a cell with mail, a tenant whose notice was never sent gets a new date and a new notice.
+ * Deletes the closed tenants whose deletion date has come, and reopens tenants that were closed for
+ * inactivity and are used again. In a cell with mail, a tenant whose notice was never sent gets a
+ * new date and a new notice.
  *
  * <p>Thread-safe; each step is decided under the lock of its tenant.
  *

@@ -16,11 +16,12 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Deletes tenants in three calls that can each be repeated: the status {@code deleting} shuts the
- * edge, a purge empties the brokers ({@link Purger} does the work), a deletion removes the rows.
+ * Deletes a tenant in three idempotent steps: the status {@code deleting} makes the proxies refuse
+ * its requests, a purge deletes its data at the brokers (run by {@link Purger}), and a deletion
+ * removes its rows here.
  */
 public final class Deletion {
-  /** How far the purge of one cluster is. */
+  /** The progress of deleting one cluster's data at its broker. */
   public record Progress(
       @JsonProperty(access = JsonProperty.Access.WRITE_ONLY) UUID id,
       String slug,
@@ -31,7 +32,7 @@ public final class Deletion {
       long partitionsDeleted,
       String lastError) {}
 
-  /** How far a tenant's purge is; of an unknown tenant there is nothing left. */
+  /** The progress of deleting a tenant's data at the brokers. An unknown tenant counts as done. */
   public record Purge(boolean existed, boolean done, List<Progress> clusters) {
     private static Purge of(boolean existed, List<Progress> clusters) {
       return new Purge(existed, clusters.stream().allMatch(Progress::done), clusters);
@@ -43,7 +44,7 @@ public final class Deletion {
   private Deletion() {}
 
   /**
-   * Begins the purge of a tenant, unless it was begun, and says how far it is.
+   * Begins the purge of a tenant, unless it was begun, and returns its progress.
    *
    * @throws HttpProblem 409 {@code not_deleting} or {@code system_tenant}
    */
@@ -61,7 +62,7 @@ public final class Deletion {
     return Purge.of(true, deletable(tx, tenant));
   }
 
-  /** Says how far the purge is, with the refusals of {@link #purge}, and begins none. */
+  /** Returns the progress of a purge without starting one; throws as {@link #purge} does. */
   public static Purge progress(Tx tx, String slug) throws SQLException {
     var tenant = tx.one("tenants/by_slug", Tenant.class, slug);
     return Purge.of(
@@ -71,8 +72,8 @@ public final class Deletion {
   /**
    * Removes a tenant's rows; usage and audit rows stay.
    *
-   * @param force also where the purge has not ended, or was never begun
-   * @return the slugs of the clusters that are gone; nothing when there was no such tenant
+   * @param force also if the purge has not ended, or was never begun
+   * @return the slugs of the deleted clusters; empty when there was no such tenant
    * @throws HttpProblem 409 {@code not_deleting}, {@code not_purged} or {@code system_tenant}
    */
   public static Optional<List<String>> delete(Mutation tx, String slug, boolean force)

@@ -22,9 +22,9 @@ import tools.jackson.databind.JsonNode;
  * those that stay idle for {@code max_dormant_days} after the warning.
  *
  * <p>A closing needs a warning that named its date, and whose date has come. In a cell with mail,
- * the SMTP server must also have taken the warning; otherwise the tenant is warned anew. Activity
- * cancels a warning. Operators' tenants, and tenants that are suspended or in grace, are never
- * dormant.
+ * the SMTP server must also have accepted the warning; otherwise the tenant is warned again.
+ * Activity cancels a warning. Operators' tenants, and tenants that are suspended or in grace, are
+ * never dormant.
  *
  * <p>Thread-safe; each step is decided under the lock of its tenant.
  *
@@ -32,9 +32,10 @@ import tools.jackson.databind.JsonNode;
  */
 public record Dormancy(TransactionRunner transactions, boolean mails) {
   /**
-   * A warning that is in force.
+   * An inactivity warning that is in force for a tenant.
    *
-   * @param removalAt null where the tenant's plans only warn
+   * @param removalAt the date that the warning names for the removal; null if the tenant's plans
+   *     only warn
    */
   public record Warning(String since, String removalAt) {}
 
@@ -61,7 +62,7 @@ public record Dormancy(TransactionRunner transactions, boolean mails) {
   }
 
   /**
-   * A tenant's activity, terms and warning.
+   * A tenant's activity and current inactivity warning, from which the next step is decided.
    *
    * @param exempt the tenant is an operator's, or its status is not active
    * @param returned the tenant was active after the warning
@@ -109,12 +110,17 @@ public record Dormancy(TransactionRunner transactions, boolean mails) {
 
   private static final int PAGE_ROWS = 200;
 
-  /** Warnings and removals of a round. A link's mail waits behind those that are due before it. */
+  /**
+   * The most warnings and removals in a round, because a link's mail waits behind the mails that
+   * are due before it.
+   */
   private static final int ROUND_STEPS_MAX = 200;
 
   private static final UUID BEFORE_ALL = new UUID(0, 0);
 
-  /** The tenant's warning; nothing once the tenant is active, also before a round has seen that. */
+  /**
+   * The tenant's warning; empty once the tenant is active, even before a round has noticed that.
+   */
   public static Optional<Warning> warning(Tx tx, UUID tenantId) throws SQLException {
     return standings(tx, List.of(tenantId)).stream()
         .filter(Standing::staysDormant)

@@ -15,7 +15,7 @@ import dev.queencell.state.control.Tenants;
 import java.sql.SQLException;
 import java.util.UUID;
 
-/** Deletes accounts, and closes tenants at the wish of their own admins. */
+/** Deletes accounts, and closes tenants at the request of their own admins. */
 public final class Leaving {
 
   /** Each closing mails all admins and operators. */
@@ -45,7 +45,7 @@ public final class Leaving {
     return removal;
   }
 
-  /** Closes a tenant at the wish of a person who is admin of all its clusters. */
+  /** Closes a tenant at the request of a user who is admin of all its clusters. */
   public static Closings.Closing close(Mutation tx, String slug, UUID userId, String email)
       throws SQLException {
     var tenant =
@@ -80,7 +80,9 @@ public final class Leaving {
     }
   }
 
-  /** Shuts a tenant out and begins its purge, at whose end the tenant's rows are deleted. */
+  /**
+   * Blocks a tenant's requests and begins its purge, at whose end the tenant's rows are deleted.
+   */
   static void remove(Mutation tx, Tenants.Tenant tenant) throws SQLException {
     tx.actAsCell();
     Tenants.setStatus(tx, tenant.slug(), "deleting");

@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Empties namespaces at their brokers, with one call in each round. The broker knows what is left,
- * so a round that broke off, here or there, is simply followed by another. The end is audited.
+ * Deletes the data of deleted tenants at their brokers, with one call per namespace in each round.
+ * The broker tracks what is left, so an interrupted round is simply followed by another. Completion
+ * is audited.
  *
- * <p>The end is only believed some time after the beginning, when whatever the edge had let pass
- * before it heard of the deletion has arrived. Thread-safe; several processes share the work.
+ * <p>A purge only counts as complete some time after its start, when all requests that the proxy
+ * admitted before it saw the deletion have arrived. Thread-safe; several processes share the work.
  */
 public final class Purger {
   private record Job(
@@ -36,14 +37,17 @@ public final class Purger {
 
   private static final Logger LOG = LoggerFactory.getLogger(Purger.class);
 
-  /** A round that takes longer is taken for dead. */
+  /** A round that takes longer is presumed dead. */
   private static final Duration CLAIM = Duration.ofSeconds(60);
 
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
   private static final Duration PAUSE_TO_SETTLE = Duration.ofSeconds(1);
   private static final int ERROR_CHARS_MAX = 300;
 
-  /** The edge hears of a deletion within two seconds; what it let pass before has come by then. */
+  /**
+   * A proxy sees a deletion within two seconds; the requests that it admitted before have arrived
+   * after this time.
+   */
   private static final Duration SETTLE = Duration.ofSeconds(5);
 
   private final TransactionRunner transactions;

@@ -9,11 +9,14 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Deletes the rows that have outlived their use, each kind at its age, in short transactions. Usage
- * has its own ages, in the roll-up. Thread-safe.
+ * Deletes obsolete rows of the tenant state, each kind after its own retention period, in short
+ * transactions. Usage rows are expired by the usage roll-up instead. Thread-safe.
  */
 public record Sweeps(TransactionRunner transactions) {
-  /** A statement, and for how many days it spares a row that has expired, ended or been written. */
+  /**
+   * A delete statement, and for how many days it keeps a row that has expired, ended or been
+   * written.
+   */
   private record Sweep(String statement, int days) {}
 
   private record Account(UUID id, UUID tenantId) {}
@@ -36,7 +39,7 @@ public record Sweeps(TransactionRunner transactions) {
           new Sweep("sweeps/months", INVOICE_DAYS),
           new Sweep("sweeps/storage_days", INVOICE_DAYS));
 
-  /** For so long a removed member can get a role again without a new invitation. */
+  /** For this long, a removed member can get a role again without a new invitation. */
   private static final int ACCOUNT_WITHOUT_ROLE_DAYS = 30;
 
   private static final int STEP_ROWS = 1_000;

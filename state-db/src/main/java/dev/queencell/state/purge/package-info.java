@@ -1,6 +1,5 @@
 /**
- * Deletes tenants, accounts, and rows that have outlived their use. For a tenant, a job that
- * survives restarts empties its namespace at the broker, then deletes its rows here. Usage and
- * audit rows stay.
+ * Deletes tenants, accounts and obsolete rows. For a tenant, a job that survives restarts deletes
+ * its data at the broker, then its rows here. Usage and audit rows are kept.
  */
 package dev.queencell.state.purge;

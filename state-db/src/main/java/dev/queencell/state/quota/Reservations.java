@@ -14,17 +14,17 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Hands out tokens of one bucket per cluster and kind to any number of proxies. Every token that a
- * proxy spends was taken here first, so that all of them together never admit more than capacity +
- * rate × time since the bucket's start; in a later window they can exceed that only by what they
- * held unspent when it began.
+ * Token buckets in the database, one per cluster and kind, from which any number of proxies reserve
+ * rate-limit tokens. Every token that a proxy spends was reserved here first, so all proxies
+ * together never admit more than capacity + rate × time since the bucket's start. In a later window
+ * they can exceed that only by the tokens that they held unspent when it began.
  *
- * <p>A bucket starts full, a refused ask takes nothing, a debit is unconditional and may leave the
- * bucket below zero, and a change of plan hands out no tokens. The bucket is a row and its time is
- * the database's, so it is no {@code Throttle}.
+ * <p>A bucket starts full, a refused request takes nothing, a debit is unconditional and may leave
+ * the bucket below zero, and a change of plan adds no tokens. A bucket is a row and uses the
+ * database's clock, so this is not a {@code Throttle}.
  */
 public final class Reservations {
-  /** The kinds of buckets, each with its two limits. */
+  /** The kinds of token bucket, each with the plan limits that give its rate and its capacity. */
   public enum Bucket {
     REQUESTS(PlanLimit.MAX_REQ_PER_SEC, PlanLimit.REQ_BURST),
     MESSAGES(PlanLimit.MAX_MSGS_PER_SEC, PlanLimit.MSGS_BURST);
@@ -45,39 +45,39 @@ public final class Reservations {
   /**
    * A proxy's request for tokens of one bucket.
    *
-   * @param need granted at least, or nothing is
-   * @param want granted at most
-   * @param giveBack tokens of earlier grants that were not spent
-   * @param debit tokens to take whatever is there
+   * @param need the minimum to grant; with fewer available, none are granted
+   * @param want the maximum to grant
+   * @param giveBack unspent tokens of earlier grants, which are returned
+   * @param debit tokens to deduct whatever the balance is
    */
   public record Ask(
       UUID clusterId, Bucket bucket, long need, long want, long giveBack, long debit) {}
 
   /**
-   * The answer to an {@link Ask}.
+   * The response to a proxy's request for tokens ({@link Ask}).
    *
-   * @param granted null where nothing is limited
-   * @param retryAfterMs until {@code need} will be there; 0 when granted
-   * @param rate a second; null where nothing is limited, like {@code capacity}
+   * @param granted null if there is no limit
+   * @param retryAfterMs the time until {@code need} tokens are available; 0 when granted
+   * @param rate tokens per second; null if there is no limit, like {@code capacity}
    */
   public record Grant(
       UUID clusterId, String bucket, Long granted, long retryAfterMs, Long rate, Long capacity) {}
 
   public static final int ASKS_MAX = 500;
 
-  /** One ask's numbers: in millionths they still fit a 64-bit number. */
+  /** The maximum of a request's numbers: in millionths they still fit a 64-bit number. */
   public static final long TOKENS_MAX = 1_000_000_000_000L;
 
   private Reservations() {}
 
   /**
-   * Decides asks, each for another bucket, answering in their order. A cluster that is gone has no
-   * limits here; whether it may do anything is another question.
+   * Decides requests, each for a different bucket, and returns the grants in request order. A
+   * deleted cluster has no limits here; its access is checked elsewhere.
    */
   public static List<Grant> reserve(Tx tx, List<Ask> asks) throws SQLException {
     var limits = limits(tx, asks);
     var grants = new HashMap<Ask, Grant>();
-    // Rows are locked in one order, whoever asks.
+    // All callers lock the rows in the same order.
     var order = Comparator.comparing(Ask::clusterId).thenComparing(Ask::bucket);
     for (var ask : asks.stream().sorted(order).toList()) {
       grants.put(ask, reserve(tx, ask, limits.getOrDefault(ask.clusterId(), Map.of())));

@@ -15,12 +15,12 @@ import java.util.UUID;
  * can't drain. All other networks share one bucket. Half of a bucket is reserved for networks
  * without a failure, so that guesses from a few networks do not keep out an owner who travels.
  *
- * <p>Forgets the least recently used entries beyond a bound. Thread-safe.
+ * <p>Evicts the least recently used entries beyond a bound. Thread-safe.
  */
 final class AccountThrottle {
   /**
-   * An attempt on an account; {@code familiar} tells that the account has signed in from the
-   * network.
+   * A sign-in attempt on an account from a network; {@code familiar} means that the account has
+   * signed in from there before.
    */
   record Attempt(UUID account, String network, boolean familiar) {
     private Object bucket() {
@@ -59,7 +59,7 @@ final class AccountThrottle {
     return true;
   }
 
-  /** Takes back an admitted attempt that was no wrong guess. */
+  /** Refunds an admitted attempt that was not a wrong guess. */
   synchronized void refund(Attempt attempt, long nanoTime) {
     failed.remove(attempt);
     var bucket = buckets.get(attempt.bucket());

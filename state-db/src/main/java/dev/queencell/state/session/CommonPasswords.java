@@ -17,7 +17,7 @@ import java.util.List;
  * zxcvbn expects to be found within a million guesses. Thread-safe.
  */
 public final class CommonPasswords {
-  /** Loaded at the first use. */
+  /** Holds the zxcvbn strength estimator, which is loaded at first use. */
   private static final class Estimator {
     static final Zxcvbn INSTANCE = load();
   }
@@ -29,7 +29,8 @@ public final class CommonPasswords {
   private static final int ESTIMATED_CHARS_MAX = 30;
 
   /**
-   * To spare the heap, only so many entries of a list are kept, and all passwords of valid length.
+   * To spare the heap, only this many entries of a list are kept, and all passwords of valid
+   * length.
    */
   private static final int TOP_ENTRIES = 2_000;
 

@@ -35,7 +35,10 @@ public final class Credentials {
 
   private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
 
-  /** Passwords checked at once: each takes a CPU for some 50 ms, which a small cell lacks then. */
+  /**
+   * Passwords checked at once: each takes a CPU for some 50 ms, which a small cell then lacks for
+   * other requests.
+   */
   private static final int CHECKS_MAX = Runtime.getRuntime().availableProcessors() > 2 ? 2 : 1;
 
   private static final int CHECK_WAIT_SECONDS = 5;
@@ -64,8 +67,8 @@ public final class Credentials {
   }
 
   /**
-   * The account that a password opens. An unknown address is answered and throttled like a known
-   * one.
+   * The account whose address and password match. An unknown address gets the same response and
+   * throttling as a known one.
    *
    * @param cluster slug or id of a cluster whose tenant's account is tried first, or null
    * @throws HttpProblem 401 {@code unauthorized}, 429 {@code rate_limited}

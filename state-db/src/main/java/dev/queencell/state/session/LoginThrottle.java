@@ -8,10 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * Counts attempts to log in per client address: so many in a window that begins with the first of
- * them. A {@code Throttle} would let twice as many guesses into that window. Whoever has an IPv6
- * address has a network of 2^64, which counts as one. Remembers a bounded number of addresses; the
- * one that began longest ago is forgotten first.
+ * Limits sign-in attempts per client address, in a fixed window that begins with the first attempt.
+ * A {@code Throttle} (a token bucket) would allow twice as many guesses in that window. An IPv6 /64
+ * network counts as one address. Tracks a bounded number of addresses, and evicts the one with the
+ * oldest window first.
  *
  * <p>Thread-safe.
  */
@@ -25,7 +25,7 @@ final class LoginThrottle {
 
   private final SequencedMap<String, Window> windows = new LinkedHashMap<>();
 
-  /** Counts an attempt; answers whether it may go on. */
+  /** Counts an attempt; returns whether it is allowed. */
   synchronized boolean admit(String address, Instant now) {
     var client = counted(address);
     var window = windows.get(client);

@@ -15,17 +15,19 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Session tokens: JWTs (RFC 7519) under one key and one algorithm, which the token's own header
- * can't choose. A token says who somebody is; what they may do is looked up. Thread-safe.
+ * Signs and verifies session tokens: JWTs (RFC 7519) with one fixed key and algorithm, which a
+ * token's header can't override. A token only identifies a user; permissions are looked up
+ * separately. Thread-safe.
  */
 public final class SessionTokens {
   /**
-   * The claims of a valid token.
+   * The claims of a valid session token.
    *
-   * @param sessionId the {@code jti} of the session that a bearer was derived from, else its own
-   * @param cluster the only cluster it is good for, or nothing
-   * @param passwordAtMs when the password that opened the session was set; of a token that does not
-   *     say so, when the token was issued
+   * @param sessionId the {@code jti} of the session that a bearer token was derived from, else the
+   *     token's own
+   * @param cluster the only cluster that the token is valid for; empty for all
+   * @param passwordAtMs when the password that opened the session was set; for a token without this
+   *     claim, when the token was issued
    */
   public record Claims(
       UUID userId,
@@ -62,7 +64,7 @@ public final class SessionTokens {
         key.algorithm(), key.signer(), newClaims(userId, now, life, passwordAtMs));
   }
 
-  /** Makes a further token of a session, which opens no more clusters than its parent. */
+  /** Derives another token from a session, valid for no more clusters than its parent. */
   String derive(Claims parent, Instant now, Duration life, Optional<String> cluster) {
     var claims =
         newClaims(parent.userId(), now, life, parent.passwordAtMs())
@@ -82,7 +84,7 @@ public final class SessionTokens {
         .put("role", "viewer");
   }
 
-  /** The claims of a token; nothing for a foreign, altered or expired token. */
+  /** The claims of a token; empty for a foreign, altered or expired token. */
   public Optional<Claims> verify(String token, Instant now) {
     if (token.length() > TOKEN_CHARS_MAX) {
       return Optional.empty();

@@ -22,32 +22,33 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Who somebody is and what they may do on a cluster now. A token only names a user; whether the
- * session was ended, the account still is there, and which role it has is looked up each time.
+ * Signs users in and out, and authorises their sessions on clusters. A token only names a user;
+ * whether the session has ended, whether the account still exists, and its role are looked up on
+ * every request.
  *
  * <p>Thread-safe.
  */
 public final class Sessions {
   /**
-   * How sessions work here.
+   * The settings of sign-in sessions.
    *
-   * @param tokens nothing when no key is set: then there are no sessions
-   * @param life of a session
-   * @param operators whether the operator bit counts
+   * @param tokens empty when no signing key is set, which disables sessions
+   * @param life the lifetime of a session
+   * @param operators whether an account's operator flag takes effect
    */
   public record Rules(Optional<SessionTokens> tokens, Duration life, boolean operators) {}
 
-  /** A person with a live session; the claims are those of the session's token. */
+  /** A user with a live session; the claims are those of the session's token. */
   public record Person(Claims claims, Profile account, boolean operator) {
     public UUID id() {
       return claims.userId();
     }
   }
 
-  /** A person's row. */
+  /** A signed-in user's tenant, email address and operator flag. */
   public record Profile(UUID tenantId, String tenantSlug, String email, boolean isOperator) {}
 
-  /** A cluster that a person acts on, and the role there. */
+  /** The cluster that a user's request acts on, and the user's role there. */
   public record Acting(UUID clusterId, String role) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
@@ -78,7 +79,7 @@ public final class Sessions {
     return clock.instant();
   }
 
-  /** Whether there are sessions at all. */
+  /** Empty when sessions are disabled. */
   public Optional<SessionTokens> tokens() {
     return rules.tokens();
   }
@@ -88,9 +89,9 @@ public final class Sessions {
   }
 
   /**
-   * Checks a password and any second factor; answers a token.
+   * Checks a password and any second factor; returns a token.
    *
-   * @param client the address that tries
+   * @param client the client's address
    * @param cluster see {@link Credentials#identify}
    * @throws HttpProblem 429 {@code rate_limited}, 401 {@code unauthorized} or {@code
    *     second_factor_required}, 503 {@code not_configured}
@@ -104,10 +105,10 @@ public final class Sessions {
   }
 
   /**
-   * Replaces a person's password, which ends all sessions of the person; answers a new token.
+   * Replaces a person's password, which ends all sessions of the person; returns a new token.
    * Counts as an attempt to log in.
    *
-   * @throws HttpProblem 403 {@code forbidden} for a wrong present password, 400 for an unusable new
+   * @throws HttpProblem 403 {@code forbidden} for a wrong current password, 400 for an unusable new
    *     one, 429 {@code rate_limited}
    */
   public String changePassword(String client, Person person, String present, String wanted)
@@ -146,7 +147,10 @@ public final class Sessions {
     return minting().mint(account.id(), clock.instant(), rules.life(), account.passwordAtMs());
   }
 
-  /** Counts a call that asks for a link or uses one; answers the network under which it counts. */
+  /**
+   * Counts a call that requests or uses a link against its rate limit; returns the network that it
+   * counts for.
+   */
   public String admitForLink(String client) {
     minting();
     if (!linkThrottle.admit(client, clock.instant())) {
@@ -156,7 +160,10 @@ public final class Sessions {
     return LoginThrottle.counted(client);
   }
 
-  /** A bearer for a page's scripts, good for one cluster or for all. It ends with its session. */
+  /**
+   * A bearer token for a page's scripts, valid for one cluster or for all. It ends with its
+   * session.
+   */
   public String bearer(Person person, Optional<UUID> cluster) {
     return minting()
         .derive(person.claims(), clock.instant(), bearerLife(person), cluster.map(UUID::toString));
@@ -206,7 +213,7 @@ public final class Sessions {
         .map(account -> new Person(claims, account, rules.operators() && account.isOperator()));
   }
 
-  /** Ends a session with its bearers, or one bearer; the edge hears of it. */
+  /** Ends a session with its bearer tokens, or one bearer token, and notifies the proxies. */
   public void end(Person person) {
     var claims = person.claims();
     var jti = claims.jti();
@@ -236,7 +243,7 @@ public final class Sessions {
         : transactions.rows("sessions/clusters_of_user", person.id(), TransactionRunner.ROWS_MAX);
   }
 
-  /** Whether a tenant has made the person's account, or has given the person a role. */
+  /** Whether a tenant has created the person's account, or has given the person a role. */
   public boolean belongsTo(Person person, String tenantSlug) {
     return tenantSlug.equals(person.account().tenantSlug())
         || transactions

@@ -13,11 +13,11 @@ import java.security.spec.NamedParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The key of session tokens: a shared secret, which signs and verifies, or an Ed25519 pair, of
- * which the private half may be elsewhere.
+ * The key for session tokens: a shared secret, which signs and verifies, or an Ed25519 key pair,
+ * whose private key this process may lack.
  *
  * @param algorithm the name in a token's header
- * @param signer null where this process only verifies
+ * @param signer null if this process only verifies
  */
 public record SigningKey(String algorithm, Key signer, Key verifier) {
   private static final int SECRET_BYTES_MIN = 32;
@@ -25,7 +25,7 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
   /**
    * HS256 under a shared secret.
    *
-   * @throws IllegalArgumentException when it is too short to be one
+   * @throws IllegalArgumentException if the secret is too short
    */
   public static SigningKey ofSecret(String secret) {
     var bytes = secret.getBytes(StandardCharsets.UTF_8);
@@ -40,7 +40,7 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
   /**
    * Ed25519 with the private key in PEM (PKCS #8).
    *
-   * @throws IllegalArgumentException when it is none
+   * @throws IllegalArgumentException if the text is not such a key
    */
   public static SigningKey ofPrivatePem(String pem) {
     var key = Pem.privateKey(pem, "Ed25519").orElseThrow(() -> notPem("private"));
@@ -50,7 +50,7 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
   /**
    * Ed25519 with the public key in PEM: verifies only.
    *
-   * @throws IllegalArgumentException when it is none
+   * @throws IllegalArgumentException if the text is not such a key
    */
   public static SigningKey ofPublicPem(String pem) {
     var key = Pem.publicKey(pem, "Ed25519").orElseThrow(() -> notPem("public"));
@@ -62,7 +62,9 @@ public record SigningKey(String algorithm, Key signer, Key verifier) {
         "it is not an Ed25519 %s key in PEM format".formatted(half));
   }
 
-  /** A pair whose random seed is the private key's own: the pair's public key belongs to it. */
+  /**
+   * Derives the public key, by generating a pair with the private key's bytes as its random seed.
+   */
   private static PublicKey publicOf(PrivateKey key) {
     var seed = ((EdECPrivateKey) key).getBytes().orElseThrow();
     try {

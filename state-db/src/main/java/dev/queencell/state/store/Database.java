@@ -25,16 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pool and the schema. A transaction either commits as a whole or leaves nothing; it is run
- * again, a few times, when PostgreSQL chose it as the victim of a deadlock.
+ * The tenant-state database: its connection pool, schema migration and transactions. A transaction
+ * that PostgreSQL aborts as the victim of a deadlock is retried a few times.
  *
- * <p>While no synchronous standby confirms commits, transactions may only read: keys are still
- * looked up, and a change fails at once instead of taking a session for its wait.
+ * <p>While no synchronous standby confirms commits, transactions are read-only: keys are still
+ * looked up, and a change fails at once instead of holding a connection while it waits.
  *
- * <p>Thread-safe. A database that is away surfaces as {@link HttpProblem} 503 {@code unavailable}.
+ * <p>Thread-safe. An unreachable database surfaces as {@link HttpProblem} 503 {@code unavailable}.
  */
 public final class Database implements AutoCloseable {
-  /** What is done inside a transaction. */
+  /** The body of a transaction. */
   @FunctionalInterface
   public interface Work<T> {
     T run(Tx tx) throws SQLException;
@@ -107,8 +107,8 @@ public final class Database implements AutoCloseable {
   /**
    * Runs one transaction.
    *
-   * @throws HttpProblem whatever the work refuses with (rolled back), 409 on a unique key that a
-   *     concurrent call took, 503 when the database is away
+   * @throws HttpProblem whatever the body throws (rolled back), 409 on a unique key that a
+   *     concurrent call took, 503 when the database is unreachable
    */
   public <T> T transaction(Work<T> work) {
     for (int attempt = 1; ; attempt++) {
@@ -126,7 +126,7 @@ public final class Database implements AutoCloseable {
   /**
    * Runs {@link Ageing} on a session of its own, whose statements may take minutes.
    *
-   * @throws HttpProblem 503 when the database is away
+   * @throws HttpProblem 503 when the database is unreachable
    */
   public void age(List<Tier> tiers, Instant now, LongPredicate pause) {
     try (var session = primary.open("ageing", Ageing.SILENCE_SECONDS)) {
@@ -142,17 +142,17 @@ public final class Database implements AutoCloseable {
   }
 
   /**
-   * Asks the database for a sign of life.
+   * Checks that the database responds.
    *
-   * @throws HttpProblem 503 when there is none
+   * @throws HttpProblem 503 if it does not
    */
   public void ping() {
     transaction(tx -> tx.one("edge/alive", Integer.class));
   }
 
   /**
-   * Refuses while commits are not confirmed. A repeated change would find its first try done, write
-   * nothing, and be answered as stored.
+   * Throws while commits are not confirmed. A retried change would find its first attempt done,
+   * write nothing, and be reported as durable.
    *
    * @throws HttpProblem 503
    */

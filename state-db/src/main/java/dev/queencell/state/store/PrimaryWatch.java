@@ -13,9 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks every second whether the primary answers, takes writes and has them confirmed by its
- * synchronous standby. A server that falls silent or is demoted loses all sessions at once, which a
- * pool would keep until they are old. One thread with a session of its own.
+ * Checks every second whether the PostgreSQL primary responds, accepts writes and has them
+ * confirmed by its synchronous standby. When the server stops responding or is demoted, all pooled
+ * connections are closed at once; the pool would otherwise keep them until they expire. Runs on one
+ * thread with its own connection.
  */
 final class PrimaryWatch implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(PrimaryWatch.class);

@@ -1,6 +1,7 @@
 /**
- * The one way to the tenant-state database: pool, schema, statements by name, transactions.
+ * The only access to the tenant-state database: connection pool, schema, named SQL statements and
+ * transactions.
  *
- * <p>Knows SQL and nothing of tenants; rules live in {@code control} and {@code policy}.
+ * <p>Has no tenant logic; the rules are in {@code control} and {@code policy}.
  */
 package dev.queencell.state.store;

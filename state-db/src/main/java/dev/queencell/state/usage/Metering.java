@@ -18,20 +18,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Takes in the edge's batches. A batch is one transaction that notes its id and adds its rows to
- * minutes, days and months, so that sending it again, for as long as its id is remembered, changes
- * nothing; and a batch old enough for its id to be forgotten is refused for the age of its minutes.
+ * Stores the batches of usage counts that proxies send, each exactly once. One transaction records
+ * a batch's id and adds its rows to the sums by minute, day and month. So a resent batch changes
+ * nothing while its id is kept, and a batch old enough for its id to have expired is refused for
+ * the age of its minutes.
  *
- * <p>A minute that the database has yet to see comes from a clock that is ahead. It is counted at
- * the database's present minute: what happened is billed, and billed in the month in which it is
- * told.
+ * <p>A minute in the database's future comes from a clock that is ahead. It is counted at the
+ * database's current minute, so the usage is billed, in the month in which it is reported.
  *
- * <p>The same transaction decides what the counts mean for the month's quota.
+ * <p>The same transaction checks the counts against the monthly quota.
  */
 public final class Metering {
   /**
-   * The counts of one minute, one cluster and one class. Its text is part of the digests that the
-   * database keeps.
+   * The usage counts of one minute, one cluster and one class of request. Its string form is part
+   * of the batch digests that the database stores.
    */
   public record Sample(
       UUID clusterId,
@@ -56,22 +56,22 @@ public final class Metering {
   public static final List<String> OP_CLASSES =
       List.of("push", "txn", "delivery", "configure", "read");
 
-  /** What a row of a batch may count. */
+  /** The usage classes that a row of a batch may have. */
   public static final List<String> ROW_CLASSES =
       Stream.concat(OP_CLASSES.stream(), Tallies.CLASSES.stream()).toList();
 
   public static final int ROWS_MAX = 4000;
 
-  /** A number of a row: what JSON carries exactly, and what can be added up without overflow. */
+  /** The maximum of a row's numbers: JSON carries it exactly, and sums do not overflow. */
   public static final long NUMBER_MAX = 1L << 53;
 
   /** Older minutes are refused. */
   public static final int MINUTE_AGE_DAYS_MAX = 45;
 
-  /** How long ids are remembered: longer than any batch that is not refused can be old. */
+  /** How long batch ids are kept: longer than the age of any batch that is accepted. */
   static final int BATCH_KEPT_DAYS = 60;
 
-  /** Clocks may differ by so much, and each minute is counted as it was told. */
+  /** A minute that is at most this far ahead of the database's clock is counted as reported. */
   private static final long AHEAD_SECONDS_MAX = 600;
 
   private static final long MINUTE_SECONDS = 60;
@@ -117,10 +117,10 @@ public final class Metering {
   }
 
   /**
-   * Bills the runs of schedules that no earlier report has brought, as pushed messages of the
-   * present minute. They are no activity: a forgotten schedule keeps no tenant from being dormant.
+   * Bills the runs of schedules that no earlier report included, as pushed messages of the current
+   * minute. They do not count as activity: a forgotten schedule keeps no tenant from being dormant.
    *
-   * @param told by cluster; a cluster that is gone is passed over
+   * @param told the reported runs by cluster; a deleted cluster is skipped
    */
   public static void countRuns(Mutation tx, Map<UUID, ScheduledRuns> told, MonthlyQuotas quotas)
       throws SQLException {
@@ -184,7 +184,7 @@ public final class Metering {
         .toList();
   }
 
-  /** Over the sorted rows, so that their order in a repetition doesn't matter. */
+  /** Hashes the sorted rows, so that their order in a resent batch doesn't matter. */
   private static String digest(List<Sample> samples) {
     return Sha256.hex(samples.stream().map(sample -> sample + "\n").collect(Collectors.joining()));
   }

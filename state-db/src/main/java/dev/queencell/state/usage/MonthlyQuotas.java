@@ -14,10 +14,11 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Decides what counts mean for the quotas of the running month (UTC). Whether a cluster is blocked
- * follows from its count and its quota wherever that is asked; kept is only what was announced:
- * each level once per cluster and month, rising only, in the outbox, and the block on the change
- * feed, both in the transaction that changed the count. Thread-safe.
+ * Checks clusters' message counts against their quotas for the current month (UTC), and announces
+ * warnings and blocks. Whether a cluster is blocked is always computed from its count and its
+ * quota; only the announcements are stored. Each level is announced once per cluster and month,
+ * rising only, in the mail outbox, and a block also on the change feed, both in the transaction
+ * that changed the count. Thread-safe.
  */
 public final class MonthlyQuotas {
   private record Standing(
@@ -49,7 +50,7 @@ public final class MonthlyQuotas {
     return warnPercent;
   }
 
-  /** Looks at every cluster that used something this month, and ends the blocks of past months. */
+  /** Checks every cluster that has usage this month, and ends the blocks of past months. */
   public void judgeAll() {
     var after = BEFORE_ALL;
     while (after != null) {
@@ -61,12 +62,12 @@ public final class MonthlyQuotas {
     }
   }
 
-  /** Judges a cluster whose quota may have changed. */
+  /** Checks a cluster whose quota may have changed. */
   public void judge(UUID clusterId) {
     transactions.change(tx -> judge(tx, List.of(clusterId)));
   }
 
-  /** Judges clusters whose counts or quotas may have changed in this transaction. */
+  /** Checks clusters whose counts or quotas may have changed in this transaction. */
   void judge(Mutation tx, List<UUID> clusterIds) throws SQLException {
     for (var now : tx.list("usage/quotas_of_clusters", Standing.class, clusterIds)) {
       judge(tx, now);

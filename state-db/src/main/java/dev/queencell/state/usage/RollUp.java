@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * Ages the tables of usage: adds old minutes up to hours, and drops what has expired. No invoice
- * depends on when this runs, because each batch adds to days and months itself. The statements that
- * write minutes and hours repeat the periods, to choose a row's slot.
+ * Downsamples the usage tables: rolls old per-minute rows up into hours, and drops expired rows. No
+ * invoice depends on when this runs, because each usage batch updates the daily and monthly sums
+ * itself. The statements that write minutes and hours repeat the retention periods, to choose a
+ * row's table slot.
  */
 public final class RollUp {
   /** The shortest time for which minutes can be kept, and the default. */
@@ -20,7 +21,7 @@ public final class RollUp {
   private static final Tier.Column AT = new Tier.Column("at", Tier.Type.TIMESTAMP);
   private static final Tier.Column DAY = new Tier.Column("day", Tier.Type.UTC_DATE);
 
-  /** Recent usage can be asked for a week back. */
+  /** Recent usage can be queried for the past week. */
   private static final Duration HOURS_KEPT = Duration.ofDays(8);
 
   private static final Duration REFUSALS_KEPT = Duration.ofDays(2);
@@ -45,7 +46,8 @@ public final class RollUp {
             .foldedBy(Database.statement("usage/fold_minutes"), Duration.ofHours(1)),
         Tier.ring("queen_proxy.usage_hours", MINUTE, HOURS_KEPT, Duration.ofDays(2)),
         Tier.ring("queen_proxy.refusal_minutes", MINUTE, REFUSALS_KEPT, Duration.ofHours(12)),
-        // No ring: only a key that is unique in the whole table makes a batch count once.
+        // Not a ring of slots: only a key that is unique in the whole table makes a batch count
+        // once.
         Tier.ledger("queen_proxy.usage_batches", AT, Duration.ofDays(Metering.BATCH_KEPT_DAYS)),
         Tier.ledger("queen_proxy.usage_days", DAY, INVOICES_KEPT),
         Tier.ledger("queen_proxy.tally_days", DAY, INVOICES_KEPT));

@@ -20,21 +20,21 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What a cluster keeps at its broker, as the edge last saw it: queues, and whether the bytes exceed
- * its quota. That is for bills, emails and the console; the broker decides on refusals. Reports
- * take turns, so that several proxies may send them.
+ * Records each cluster's storage at its broker, as a proxy last reported it: its queues, and
+ * whether its bytes exceed its quota. This is only for bills, emails and the console; the broker
+ * enforces the quota. Reports are serialised, so several proxies may send them.
  */
 public final class Storage {
   /** A queue and how many partitions it has. */
   public record Queue(String name, long partitions) {}
 
   /**
-   * The queues and bytes that a poll of the broker showed.
+   * A cluster's queues and stored bytes, as a proxy polled them from the broker.
    *
-   * @param retainedBytes null when the broker did not say
-   * @param holdings what holds these bytes; null when the broker did not say
-   * @param complete false: there are more queues than these
-   * @param scheduledRuns for {@link Metering#countRuns}; null when the broker did not say
+   * @param retainedBytes null if the broker did not report them
+   * @param holdings the breakdown of these bytes; null if not reported
+   * @param complete false if the list of queues is truncated
+   * @param scheduledRuns for {@link Metering#countRuns}; null if not reported
    */
   public record Inventory(
       Long retainedBytes,
@@ -57,12 +57,12 @@ public final class Storage {
 
   public static final int QUEUES_MAX = 10_000;
 
-  /** Clusters of one report. */
+  /** The most clusters in one report. */
   public static final int CLUSTERS_MAX = 1_000;
 
   private Storage() {}
 
-  /** Takes in the inventories of some clusters, by id; a cluster that is gone is passed over. */
+  /** Stores the inventories of some clusters, by id; a deleted cluster is skipped. */
   public static void report(Mutation tx, Map<UUID, Inventory> seen, int warnPercent)
       throws SQLException {
     tx.change("storage/take_turn");
@@ -157,7 +157,7 @@ public final class Storage {
     return newCapBytes;
   }
 
-  /** Tells the outbox of each level once a month, however often the bytes cross it. */
+  /** Puts a notice of each level into the outbox once a month, however often the bytes cross it. */
   private static void announce(Mutation tx, Known cluster, boolean over, ObjectNode bytes)
       throws SQLException {
     if (tx.change("storage/announce", cluster.id(), over ? "blocked" : "warned") > 0) {

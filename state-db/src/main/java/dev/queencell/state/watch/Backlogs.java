@@ -13,10 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import tools.jackson.core.JacksonException;
 
 /**
- * The backlogs of all tenants, as their brokers last told them: one call for each cell. A cell is
- * asked only while an operator looks, and at most once in {@link #FRESH}, however many look. A
- * frozen broker delays a reader by at most {@link #WAIT}; its backlogs are unknown then.
- * Thread-safe.
+ * Caches the backlogs of all tenants, which are fetched from the brokers with one call per cell. A
+ * cell is queried only on an operator's request, and at most once in {@link #FRESH}, however many
+ * requests there are. A frozen broker delays a reader by at most {@link #WAIT}; its backlogs are
+ * unknown then. Thread-safe.
  */
 public final class Backlogs {
   private static final Duration FRESH = Duration.ofSeconds(10);
@@ -25,10 +25,13 @@ public final class Backlogs {
   /** An older sample counts as unknown. */
   private static final Duration USABLE = Duration.ofSeconds(30);
 
-  /** The sums of one cluster's namespace at the broker. */
+  /** The backlog totals of one cluster's namespace at the broker. */
   public record Sum(UUID tenant, long backlog, long deadLetters, long troubledGroups) {}
 
-  /** A cell's sums; a namespace that is not listed has no backlog and no dead letter. */
+  /**
+   * A cell's backlog totals at one time. A namespace that is not listed has no backlog and no dead
+   * letter.
+   */
   public record Sample(String cell, Instant at, List<Sum> sums) {}
 
   private record Response(List<Sum> tenants) {}
@@ -45,7 +48,7 @@ public final class Backlogs {
     this.clock = clock;
   }
 
-  /** The samples of those cells whose brokers answer. */
+  /** The samples of those cells whose brokers respond. */
   public List<Sample> of(List<String> cells) throws InterruptedException {
     var current = cells.stream().map(cell -> calls.compute(cell, this::renewed)).toList();
     for (var call : current) {

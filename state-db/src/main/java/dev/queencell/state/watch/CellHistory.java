@@ -17,19 +17,19 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The newest samples of the cell, in memory. A sample reads a few kernel files and the counters of
- * broker and proxy, so that the cost does not depend on how many people look. A number that can't
- * be known is null.
+ * Keeps recent samples of the cell's metrics in memory, for the console's charts. A periodic sample
+ * reads a few kernel files and the counters of broker and proxy, so the cost does not depend on the
+ * number of viewers. An unavailable value is null.
  *
  * <p>One thread samples; any thread reads.
  */
 public final class CellHistory {
   /**
-   * The sources of a sample.
+   * Where the cell's metrics are sampled from, and how often.
    *
-   * @param cell the slug of the cell on this machine; null samples nothing
+   * @param cell the slug of the cell on this machine; null disables sampling
    * @param cgroup the cell's control group, or null
-   * @param proxyAdminPort where the proxy has its metrics on loopback, or 0
+   * @param proxyAdminPort the loopback port of the proxy's metrics, or 0
    */
   public record Sources(String cell, String cgroup, int proxyAdminPort, long intervalMs) {}
 
@@ -76,7 +76,7 @@ public final class CellHistory {
     var ownerBefore = owner;
     owner = readBroker(now);
     if (owner != null && !owner.equals(ownerBefore)) {
-      // The counters of two brokers have no difference.
+      // The counters of two different brokers can't be subtracted.
       before.put("brokerUptime", Double.NaN);
       rounds = 0;
     }
@@ -140,13 +140,13 @@ public final class CellHistory {
     samples.addLast(sample);
   }
 
-  /** Adds the owner's counters; answers its address, or null when no owner answers. */
+  /** Adds the owner's counters; returns its address, or null when no owner responds. */
   private String readBroker(Reading now) {
     Optional<CellBroker.Owner> found;
     try {
       found = broker.owner(sources.cell());
     } catch (HttpProblem e) {
-      // The cell is not registered yet, or the tenant state's database is away.
+      // The cell is not registered yet, or the tenant state's database is unreachable.
       return null;
     }
     var page = found.map(CellBroker.Owner::metrics).orElseGet(Json::object);
@@ -194,7 +194,7 @@ public final class CellHistory {
             .forEach(line -> now.put("push." + line.group(1), Reading.number(line.group(2))));
       }
     } catch (IOException e) {
-      // The latency of a proxy that is away stays unknown.
+      // The latency of an unreachable proxy stays unknown.
     }
   }
 }

@@ -23,22 +23,22 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The table of {@code vm-cell.sh status} for the console: each process of the cell on this machine,
- * its health, and the free disk. The processes are asked only while an operator looks, and at most
- * once in {@link #FRESH}. A number that can't be known is null. Thread-safe.
+ * Builds the table of {@code vm-cell.sh status} for the console: each process of the cell on this
+ * machine, its health, and the free disk space. The processes are queried only on an operator's
+ * request, and at most once in {@link #FRESH}. An unavailable value is null. Thread-safe.
  */
 public final class CellProcesses {
   private static final Duration FRESH = Duration.ofSeconds(3);
 
-  /** A frozen process accepts connections and never answers. */
+  /** A frozen process accepts connections and never responds. */
   private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(2);
 
   private static final int HEALTH_BYTES_MAX = 64 * 1024;
 
   /**
-   * What a process says of itself.
+   * The result of a process's health check.
    *
-   * @param well null when nobody could be asked
+   * @param well null when the check could not be made
    */
   private record Health(Boolean well, String detail) {
     static final Health WELL = new Health(true, null);
@@ -97,7 +97,7 @@ public final class CellProcesses {
         .put("disk_bytes", disk.map(File::getTotalSpace).orElse(null));
   }
 
-  /** In the order in which the processes start. The broker speaks for its database. */
+  /** In the order in which the processes start. The broker reports the health of its database. */
   private Map<String, Health> health() {
     var health = new LinkedHashMap<String, Health>();
     health.put("pg", Health.UNKNOWN);

@@ -5,11 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The kernel's account of the cell, in version 1 or 2 of control groups. Every user may read the
- * files.
+ * Reads the cell's CPU and memory use and limits from its Linux control group (cgroup v1 or v2).
+ * The files need no privileges.
  *
  * @param mount where the hierarchies are mounted
- * @param name of the group below the top of a hierarchy
+ * @param name the group's name below the top of a hierarchy
  */
 record ControlGroup(Path mount, String name) {
 

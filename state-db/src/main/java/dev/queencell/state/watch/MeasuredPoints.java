@@ -17,17 +17,18 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The measured points and ladders in one folder and in the folders directly below it. A request
- * names a folder, which is looked up among those that are listed: no text of a request becomes a
- * path, and no link inside the folder is followed. Thread-safe.
+ * Lists and reads benchmark results for the console, from one folder and its direct subfolders. A
+ * point is one measured run at one rate, and a ladder is a series of points at rising rates. The
+ * folder that a request names is looked up in the listing, so no text of a request becomes a path,
+ * and no symbolic link inside the folder is followed. Thread-safe.
  */
 public final class MeasuredPoints {
   /**
-   * A folder with points.
+   * A folder with the results of benchmark runs (points).
    *
    * @param name {@code .} for the top folder
    * @param at when the newest point was written
-   * @param ceiling of a ladder, or null
+   * @param ceiling the throughput ceiling that a series of runs at rising rates has found, or null
    * @param problem why the folder can't be read, or null
    */
   public record Folder(
@@ -40,15 +41,15 @@ public final class MeasuredPoints {
       String problem) {}
 
   /**
-   * The newest folders.
+   * The newest folders of benchmark results.
    *
-   * @param path of the top folder; null when none is set
+   * @param path the top folder; null when none is set
    * @param complete false when older folders are left out
    */
   public record Listing(String path, List<Folder> folders, boolean complete) {}
 
   /**
-   * One point.
+   * The result of one benchmark run.
    *
    * @param summary null when the file can't be read
    */
@@ -62,7 +63,7 @@ public final class MeasuredPoints {
   private static final int SUMMARY_BYTES_MAX = 16 * 1024;
   private static final int LADDER_BYTES_MAX = 256 * 1024;
 
-  /** The largest answer that the proxy carries. */
+  /** The largest response that the proxy forwards. */
   private static final int REPORT_BYTES_MAX = 4 * 1024 * 1024;
 
   private final Path top;
@@ -187,7 +188,7 @@ public final class MeasuredPoints {
     return Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS);
   }
 
-  /** The object in a file; null when the file is missing, closed, too large or no JSON. */
+  /** The object in a file; null when the file is missing, unreadable, too large or not JSON. */
   private static JsonNode document(Path file, int bytesMax) {
     try {
       var document = Json.readObjectOrEmpty(read(file, bytesMax));

@@ -4,8 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Named numbers at one moment. A number that is not known is NaN, as is all that is computed from
- * it.
+ * A snapshot of named metric values. An unknown value is NaN, as is everything computed from it.
  */
 final class Reading {
   private final Map<String, Double> values = new HashMap<>();
@@ -18,7 +17,7 @@ final class Reading {
     return values.getOrDefault(name, Double.NaN);
   }
 
-  /** The growth of a counter; unknown when the counter fell, because its process began anew. */
+  /** The growth of a counter; unknown when the counter fell, because its process restarted. */
   double since(Reading before, String name) {
     double growth = get(name) - before.get(name);
     return growth < 0 ? Double.NaN : growth;

@@ -11,11 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Asks whoever keeps the cell's processes running for a process's id and restarts: systemd if the
- * cell's control group is a slice, else the records of the kit's supervisors in the home.
+ * Looks up the process id and the restart count of the cell's processes: from systemd if the cell's
+ * control group is a slice, else from the files that the cell's own supervisor scripts keep in its
+ * home directory.
  *
- * @param home null outside of a home, where no process is known
- * @param cgroup of the cell, or null
+ * @param home the cell's home directory; null if there is none, and then no process is known
+ * @param cgroup the cell's control group, or null
  */
 record Units(Path home, String cgroup) {
   private static final Pattern SLICE = Pattern.compile("(?:.*/)?([\\w-]+)\\.slice");
@@ -23,13 +24,13 @@ record Units(Path home, String cgroup) {
   private static final int SYSTEMCTL_SECONDS_MAX = 2;
 
   /**
-   * A process that the cell runs itself.
+   * The process id and restart count of a process that the cell supervises.
    *
    * @param pid 0 while it does not run
    */
   record Run(long pid, long restarts) {}
 
-  /** Nothing for a process that somebody else runs. */
+  /** Empty for a process that the cell does not supervise. */
   Optional<Run> read(String name) throws InterruptedException {
     var slice = SLICE.matcher(cgroup == null ? "" : cgroup);
     try {

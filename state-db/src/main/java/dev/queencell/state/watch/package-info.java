@@ -1,5 +1,6 @@
 /**
- * The cell on this machine as its operator sees it: the last hour of CPU, memory, rates and
- * latency, and the measured points in its home. Only reads, and stores nothing.
+ * Monitoring of the cell on this machine, for the operator's console: the last hour of CPU, memory,
+ * rates and latency, and the benchmark results in its home directory. Only reads, and persists
+ * nothing.
  */
 package dev.queencell.state.watch;
