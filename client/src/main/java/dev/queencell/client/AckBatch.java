@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The body of one batch of acks, written straight into bytes. Reusable after {@link #clear()}; not
- * thread-safe.
+ * Builds the body of a request that acknowledges a batch of messages, directly as JSON bytes.
+ * Reusable after {@link #clear()}; not thread-safe.
  */
 public final class AckBatch extends Batch {
   private static final byte[] TRANSACTION = JsonBytes.ascii("{\"transactionId\":");
@@ -40,7 +40,7 @@ public final class AckBatch extends Batch {
   }
 
   /**
-   * Adds a verdict.
+   * Adds an ack with a status.
    *
    * @param error the reason, kept with a dead letter; null sends none
    */
@@ -73,7 +73,7 @@ public final class AckBatch extends Batch {
     return this;
   }
 
-  /** The broker takes an ack for the first message that has its transaction id. */
+  /** The broker applies an ack to the first message that has its transaction id. */
   private static boolean endsWithUniqueId(List<PoppedMessage> run) {
     var last = run.getLast();
     for (int i = run.size() - 2; i >= 0; i--) {
@@ -85,7 +85,7 @@ public final class AckBatch extends Batch {
   }
 
   /**
-   * Adds a verdict that is this message's alone: the failures of the messages that the same batch
+   * Adds an ack that concerns only this message: the failures of the messages that the same batch
    * completes before it do not count against it.
    *
    * @param retryDelay replaces the queue's backoff; null keeps it
@@ -101,9 +101,9 @@ public final class AckBatch extends Batch {
   }
 
   /**
-   * Gives back a message that was not begun, which costs it no retry and no backoff. In a {@code
-   * span} queue the later messages of its partition go back too. A server that lacks this takes it
-   * for {@link AckStatus#RETRY}.
+   * Gives back a message whose processing has not started, which costs it no retry and no backoff.
+   * In a {@code span} queue the later messages of its partition go back too. A server that lacks
+   * this treats it as {@link AckStatus#RETRY}.
    */
   public AckBatch giveBack(PoppedMessage message) {
     var json = next();

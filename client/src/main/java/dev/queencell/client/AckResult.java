@@ -4,14 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The answer to a batch of acks.
+ * The result of a batch of acks.
  *
- * @param succeeded how many were carried out
- * @param deadLettered how many of these filed a dead letter
+ * @param succeeded how many were applied
+ * @param deadLettered how many of these created a dead letter
  * @param refused the others, with the broker's reason
  */
 public record AckResult(int succeeded, int deadLettered, List<Refused> refused) {
-  /** The error of an ack that came after its lease had ended, whatever the server's words. */
+  /** The error of an ack that came after its lease had ended, whatever the server's error text. */
   public static final String LEASE_EXPIRED = "invalid or expired lease";
 
   private static final byte[][] COLUMNS = Rows.columns("success", "dlq", "error", "code");
@@ -22,7 +22,7 @@ public record AckResult(int succeeded, int deadLettered, List<Refused> refused) 
   private static final byte[] TRUE = JsonBytes.ascii("true");
 
   /**
-   * An ack that was not carried out.
+   * An ack that the broker refused, with the reason.
    *
    * @param index position in the batch
    */

@@ -8,9 +8,9 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Sends a consume loop's acks until they are answered, or their lease is over for certain. After a
- * stop they get 10 s more at most. Sending an ack again is harmless: its lease is either still
- * there or has been settled. Thread-safe.
+ * Sends a consume loop's acks, and retries until the server responds or their lease has certainly
+ * expired. After a stop, retries continue for at most 10 s. Resending an ack is harmless: its lease
+ * is either still held or has been settled. Thread-safe.
  */
 record AckRetries(
     Function<AckBatch, AckResult> request,
@@ -22,13 +22,13 @@ record AckRetries(
   /**
    * Sends acks, and reports a failure; never throws.
    *
-   * @param mayBeDone an earlier request may have carried them out, so a refusal means nothing
+   * @param mayBeDone an earlier request may have applied them, so a refusal means nothing
    */
   void send(AckBatch acks, boolean mayBeDone) {
     send(acks, mayBeDone, index -> {});
   }
 
-  /** The same; {@code onRefused} gets the index of each ack that was refused or never answered. */
+  /** The same; {@code onRefused} gets the index of each ack that was refused or got no response. */
   void send(AckBatch acks, boolean mayBeDone, IntConsumer onRefused) {
     try {
       var result = sendUntilResponse(acks);

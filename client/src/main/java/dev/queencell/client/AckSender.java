@@ -11,20 +11,20 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Sends the acks of a consume loop, one request at a time and in the order of their verdicts. A
- * lone ack leaves at once, and those that arrive during a request share the next one. Near the rate
- * limit, acks are gathered first, and a pop may take them along. The sender's thread starts with
- * the first ack. Thread-safe.
+ * Batches and sends the acks of a consume loop, one request at a time and in the order in which
+ * they were added. A single ack is sent at once, and acks that arrive during a request share the
+ * next one. Near the rate limit, acks are collected first, and may be piggybacked on a pop. The
+ * sender's thread starts with the first ack. Thread-safe.
  */
 final class AckSender {
   /** Handlers wait at this bound, and so stop taking messages that they can't ack. */
   private static final int WAITING_MAX = 500;
 
   /**
-   * Verdicts that leave in one request.
+   * Acks of one lease that are sent in the same request.
    *
    * @param settles how many messages of the lease need no renewal after that request
-   * @param isIndependent whether they may overtake, and be overtaken by, all other acks
+   * @param isIndependent whether they may be reordered with all other acks
    */
   record Acks(List<Verdict> verdicts, Renewal lease, int settles, boolean isIndependent) {}
 
@@ -46,7 +46,7 @@ final class AckSender {
     this.threads = threads;
   }
 
-  /** Like {@link #add}, after a wait for room. */
+  /** Like {@link #add}, but first waits while the queue of acks is full. */
   void put(Acks acks) {
     lock.lock();
     try {
@@ -59,7 +59,7 @@ final class AckSender {
     }
   }
 
-  /** Queues acks; their lease is told once their request has ended, well or not. */
+  /** Queues acks; their lease is notified once their request has ended, successfully or not. */
   void add(Acks acks) {
     lock.lock();
     try {
@@ -75,7 +75,7 @@ final class AckSender {
   }
 
   /**
-   * Hands the independent acks that wait to a pop, if all of them fit.
+   * Adds the waiting independent acks to those of a pop, if all of them fit.
    *
    * @param own the acks that the pop has; null for none
    * @return the acks that the pop has now
@@ -104,7 +104,7 @@ final class AckSender {
     }
   }
 
-  /** Whether no ack waits or is under way, so that one sent by another way overtakes none. */
+  /** Whether no ack is waiting or in flight, so that an ack sent on another path overtakes none. */
   boolean isIdle() {
     lock.lock();
     try {
@@ -114,7 +114,7 @@ final class AckSender {
     }
   }
 
-  /** Waits until no ack waits or is under way, or for so long. */
+  /** Waits at most {@code nanos} until no ack is waiting or in flight. */
   void awaitIdle(long nanos) {
     lock.lock();
     try {

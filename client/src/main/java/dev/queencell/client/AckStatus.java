@@ -1,14 +1,14 @@
 package dev.queencell.client;
 
-/** A consumer's verdict on a message. */
+/** The outcome that a consumer reports when it acknowledges a message. */
 public enum AckStatus {
   /** Done; everything before it in the batch counts as done too. */
   COMPLETED("completed"),
-  /** Charges the retry budget; dead-letters when that is used up. */
+  /** Uses up one retry; the message becomes a dead letter when none is left. */
   FAILED("failed"),
-  /** Again, without a charge. */
+  /** Redelivers the message without using up a retry. */
   RETRY("retry"),
-  /** To the dead letters at once. */
+  /** Makes the message a dead letter at once. */
   DEAD_LETTER("dlq");
 
   private final String word;

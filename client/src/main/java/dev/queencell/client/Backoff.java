@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The waits between a consume loop's attempts, which double up to a bound. Used by one thread. */
+/** Exponential backoff between a consume loop's attempts, up to a maximum. Used by one thread. */
 final class Backoff {
   private static final Logger LOG = LoggerFactory.getLogger(Backoff.class);
   private static final long FIRST_MS = 100;

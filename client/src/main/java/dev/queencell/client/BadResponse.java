@@ -1,6 +1,6 @@
 package dev.queencell.client;
 
-/** Makes the exception for an answer that does not have the documented form. */
+/** Creates the exception for a server response that does not have the documented format. */
 final class BadResponse {
   private BadResponse() {}
 

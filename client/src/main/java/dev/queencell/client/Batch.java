@@ -3,8 +3,8 @@ package dev.queencell.client;
 import java.util.function.Function;
 
 /**
- * The body of a request that is one list of items, written straight into bytes. Reusable; not
- * thread-safe.
+ * The base class of request bodies that are one list of items, written directly as JSON bytes.
+ * Reusable; not thread-safe.
  */
 abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
   static final byte[] PARTITION = JsonBytes.ascii(",\"partition\":");
@@ -70,7 +70,7 @@ abstract sealed class Batch permits AckBatch, PushBatch, TransactionBatch {
     size = 0;
   }
 
-  /** Has the closed document sent; more items can follow afterwards. */
+  /** Closes the document and passes it to {@code request}; more items can be added afterwards. */
   final byte[] send(Function<JsonBytes, byte[]> request) {
     json.raw(']').raw('}');
     try {

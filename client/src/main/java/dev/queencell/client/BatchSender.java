@@ -11,12 +11,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Pushes a producer's batches, and decides what each answer means. Thread-safe.
+ * Pushes a producer's batches, and decides from each response how to retry. Thread-safe.
  *
  * <ul>
- *   <li>An error of the whole server or tenant: the push waits and is repeated.
- *   <li>A temporary error of one queue: its partitions back off, and their messages stay unsettled.
- *   <li>A refusal that one message may have caused: the halves go one after the other.
+ *   <li>An error of the whole server or tenant: the push is retried after a wait.
+ *   <li>A temporary error of one queue: its partitions back off, and their messages stay pending.
+ *   <li>A refusal that a single message may have caused: the batch is split, and the halves are
+ *       sent one after the other.
  * </ul>
  */
 final class BatchSender {
@@ -30,19 +31,22 @@ final class BatchSender {
   /** A request for which callers wait is hedged after half of their time, or after this long. */
   private static final long SILENCE_MS_MAX = 10_000;
 
-  /** One request, which ends after so long a silence at the latest. */
+  /** Sends one push request, which times out after the given time without a response. */
   interface Push {
     PushResult send(PushBatch batch, long timeoutMs, boolean needsNewConnection);
   }
 
-  /** The result is null if no message was left to push. */
+  /**
+   * The messages of one push attempt, and the server's result. The result is null if no message was
+   * left to push.
+   */
   private record Pushed(List<Message> messages, PushResult result) {}
 
   private final Push push;
 
   private final AtomicLong requests = new AtomicLong();
 
-  /** Most messages in a request, as far as refusals have told the plan's bound. */
+  /** The most messages in a request, as far as refusals have revealed the plan's limit. */
   private final AtomicInteger burst = new AtomicInteger(Integer.MAX_VALUE);
 
   private volatile long storedNanos = System.nanoTime();
@@ -86,7 +90,7 @@ final class BatchSender {
     }
   }
 
-  /** The messages that need an attempt now; fails those that may have none. */
+  /** The messages that need an attempt now; fails those that may not be attempted again. */
   private List<Message> due(List<Message> batch, Set<Lane> backingOff) {
     var due = new ArrayList<Message>();
     long now = System.nanoTime();
@@ -106,13 +110,13 @@ final class BatchSender {
     return due;
   }
 
-  /** The time of the message that has most left. */
+  /** The longest remaining timeout of any message. */
   private static long leftMs(List<Message> batch) {
     long now = System.nanoTime();
     return batch.stream().mapToLong(message -> message.leftMs(now)).max().orElseThrow();
   }
 
-  /** One request, and the wait that its answer asks for; false when the batch must be halved. */
+  /** Sends one request, and waits as its response demands; false when the batch must be halved. */
   private boolean attempt(List<Message> due, Set<Lane> backingOff, int attempt)
       throws InterruptedException {
     var batch = new ArrayList<Message>(due.size());
@@ -185,7 +189,7 @@ final class BatchSender {
 
   private boolean settle(List<Message> batch, PushResult result, Set<Lane> backingOff) {
     List<PushResult.Failure> errors = null;
-    // A message that a later one of its partition has passed must not be sent again.
+    // A message that a later one of its partition has overtaken must not be sent again.
     Lane passed = null;
     var again = new boolean[batch.size()];
     for (int i = batch.size() - 1; i >= 0; i--) {

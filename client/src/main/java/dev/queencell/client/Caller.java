@@ -3,7 +3,8 @@ package dev.queencell.client;
 import java.util.Objects;
 
 /**
- * On whose behalf requests are sent. Many callers share one {@link QueenTransport}.
+ * The identity with which requests are sent: an API key, a tenant and a host name. Many callers
+ * share one {@link QueenTransport}.
  *
  * @param apiKey sent as {@code Authorization: Bearer}; empty sends none
  * @param tenant broker tenant UUID, sent as {@code x-queen-tenant}; empty sends none. Only a broker

@@ -35,10 +35,10 @@ public interface Codec<T> {
   T decode(byte[] json) throws IOException;
 
   /**
-   * One direction of a codec.
+   * The encoding or the decoding function of a codec.
    *
-   * @param <F> what it takes
-   * @param <R> what it returns
+   * @param <F> the input type
+   * @param <R> the result type
    */
   @FunctionalInterface
   interface Conversion<F, R> {

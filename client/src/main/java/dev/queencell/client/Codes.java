@@ -3,8 +3,8 @@ package dev.queencell.client;
 import java.util.Map;
 
 /**
- * The codes by which the library tells refusals apart. Only this class reads the text of an error,
- * for the servers that send no code: Queen MQ and earlier releases.
+ * The error codes by which the library distinguishes refusals. Only this class parses the text of
+ * an error, for servers that send no code: Queen MQ and earlier releases.
  */
 final class Codes {
   static final String IN_DOUBT = "in_doubt";

@@ -32,17 +32,19 @@ import org.apache.hc.core5.io.Closer;
  * One HTTP/1.1 connection, used by one request at a time.
  *
  * <p>The socket has no timeout, because a timed read on a virtual thread wakes the JDK's timer
- * thread twice. The connection notes a deadline instead, and the pool's watchdog calls {@link
+ * thread twice. The connection records a deadline instead, and the pool's watchdog calls {@link
  * #expire}.
  */
 final class Connection {
-  /** An idle connection ends before the server's own idle timeout can cut it under a request. */
+  /**
+   * An idle connection is closed before the server's own idle timeout can cut it during a request.
+   */
   static final long IDLE_MAX_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /** A connection that is this close to its end is not used again. */
   private static final long IDLE_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** How long a server that may ignore a half-close gets for its answer. */
+  /** How long to wait for a response after a half-close, which the server may ignore. */
   private static final long HALF_CLOSED_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final int RESPONSE_MAX_BYTES = 64 * 1024 * 1024;
@@ -76,7 +78,8 @@ final class Connection {
   private volatile boolean halfClosed;
 
   /**
-   * A server's answer. The body is handed over, not shared: copying it would cost every message.
+   * An HTTP response. The receiver owns the body array, which is not copied, because a copy would
+   * add to the cost of every message.
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Response(
@@ -132,7 +135,7 @@ final class Connection {
   }
 
   /**
-   * Writes the start of a request and then its rest, and reads the whole answer.
+   * Writes the start of a request and then its rest, and reads the whole response.
    *
    * @param whenSent runs between the two
    */
@@ -142,7 +145,7 @@ final class Connection {
     allowSilence(TimeUnit.MILLISECONDS.toNanos(timeoutMs));
     try {
       out.write(start.buffer(), 0, start.length());
-      // The copy of a body need not live through a long wait for the answer.
+      // The copy of a body need not live through a long wait for the response.
       start.discard();
       boolean whole = write(rest, restLength);
       whenSent.run();
@@ -194,7 +197,7 @@ final class Connection {
     }
     if (length > 0) {
       var body = new byte[(int) length];
-      // The stream throws when the answer ends early.
+      // The stream throws when the response ends early.
       new ContentLengthInputStream(buffer, in, length).readNBytes(body, 0, body.length);
       return body;
     }
@@ -239,7 +242,7 @@ final class Connection {
     silenceMaxNanos = nanos;
   }
 
-  /** Whether a request got no response in its time; one that was half-closed need get none. */
+  /** Whether a request timed out; a half-closed one may get no response, and does not count. */
   boolean timedOut() {
     return expired && !halfClosed;
   }
@@ -250,8 +253,8 @@ final class Connection {
   }
 
   /**
-   * Ends the sending side under a request that has been written, and shortens the wait for its
-   * answer; callable from any thread.
+   * Shuts down the output after a request has been written, and shortens the wait for its response;
+   * callable from any thread.
    */
   void halfClose() {
     halfClosed = true;
@@ -265,7 +268,7 @@ final class Connection {
 
   /**
    * Whether an idle connection is still open at both ends, and not about to expire. A server may
-   * close it at any time, so every reuse asks, by one read that does not wait. Any byte there, such
+   * close it at any time, so every reuse checks, with one non-blocking read. Any byte there, such
    * as the closing record of TLS, also spoils the connection.
    */
   boolean alive() {
@@ -297,7 +300,7 @@ final class Connection {
     }
   }
 
-  /** How much longer the connection may stay silent; callable from any thread. */
+  /** The time left until the connection times out; callable from any thread. */
   long patienceNanos(long nowNanos) {
     return silenceMaxNanos - Math.max(0, nowNanos - heardNanos);
   }

@@ -18,8 +18,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 
 /**
- * The connections to one server. The most recently used one is taken first, so that few stay warm.
- * While any is open, a watchdog ends those that were silent for too long. Thread-safe.
+ * The pool of connections to one server. The most recently used connection is taken first, so that
+ * only a few stay in use. While any is open, a watchdog thread closes those that have timed out.
+ * Thread-safe.
  */
 final class ConnectionPool {
   /** Shorter waits are not counted: a busy machine takes that long for a free connection. */
@@ -110,7 +111,7 @@ final class ConnectionPool {
     places.release();
   }
 
-  /** A gateway that has forgotten one connection has most likely forgotten the older ones too. */
+  /** A gateway that has dropped one connection has most likely dropped the older ones too. */
   void discardIdle() {
     for (var kept = takeIdle(); kept != null; kept = takeIdle()) {
       discard(kept);
@@ -173,7 +174,7 @@ final class ConnectionPool {
     }
   }
 
-  /** Asks the JVM's proxy settings, as a plain socket does when it connects. */
+  /** Checks the JVM's proxy settings, as a plain socket does when it connects. */
   private boolean hasSocksProxy() {
     var selector = ProxySelector.getDefault();
     return selector != null

@@ -20,33 +20,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running consume loop: each of its threads pops with a long poll, gives the messages to the
- * handler as a {@link Delivery} decides, and acks them. Meanwhile their lease is renewed every
- * third of its length, so that slow work keeps its messages and a dead process loses them.
+ * A running consume loop: each of its threads pops with a long poll, passes the messages to the
+ * handler (see {@link Delivery}), and acks them. Meanwhile their lease is renewed every third of
+ * its length, so that a slow handler keeps its messages and a dead process loses them.
  *
- * <p>A handler of single messages gets the messages of a pop side by side: the {@link JobScheduler}
+ * <p>A handler of single messages gets the messages of a pop in parallel: the {@link JobScheduler}
  * spreads them over the threads. On a work queue, one whose {@link DeliveryMode} is {@code shared}
  * or {@code ordered}, each is acked as soon as it is done. On a {@code span} queue a thread's acks
- * leave together, or at a stop.
+ * are sent together, or at a stop.
  *
  * <p>A thread whose next step is a pop sends its acks in that pop's request, where they share the
- * pop's commit. They are sent again alone if the request fails. Only near the rate limit do acks
- * and pops wait, by the {@link RatePace}.
+ * pop's commit. They are resent alone if the request fails. Acks and pops are only delayed near the
+ * rate limit, see {@link RatePace}.
  *
- * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so handlers
- * that compute would starve the renewals, and each other.
+ * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so CPU-bound
+ * handlers would starve the renewals, and each other.
  *
- * <p>Failed requests are reported to the listener and tried again after a {@link Backoff}; acks for
- * as long as the lease may last, so that a broker that restarts delivers nothing again that was
- * done. No exception or error ends the loop; only {@link #close()} does.
+ * <p>Failed requests are reported to the listener and retried after a {@link Backoff}. Acks are
+ * retried for as long as the lease may last, so that a restarting broker does not redeliver
+ * finished messages. No exception or error ends the loop; only {@link #close()} does.
  *
  * <p>A handler or codec that throws, even an {@code Error}, fails its message; the error text has
- * five stack frames, and the root cause. A message that may have killed its last worker runs alone,
- * after a wait of up to one lease time for running handlers. When an ack or a renewal is refused,
- * or the lease expires, the pop's unstarted messages are given back. Without a time limit, a job is
- * logged after five lease times.
+ * five stack frames, and the root cause. A message that may have crashed its last worker runs
+ * alone, after a wait of up to one lease time for running handlers. When an ack or a renewal is
+ * refused, or the lease expires, the pop's unstarted messages are given back. Without a time limit,
+ * a job is logged after five lease times.
  *
- * <p>A handler that ignores its time limit keeps its thread, and this loop begins no other message
+ * <p>A handler that ignores its time limit keeps its thread, and this loop starts no other message
  * of its partition meanwhile, unless the queue is {@code shared}. Another process may.
  */
 public final class Consumption implements AutoCloseable {
@@ -62,12 +62,13 @@ public final class Consumption implements AutoCloseable {
   private static final Duration CANCEL_TIME = Duration.ofSeconds(5);
 
   /**
-   * How to consume.
+   * The settings of a consume loop.
    *
-   * @param request what to pop; without a wait of its own it polls at once after an empty answer
-   * @param threads handlers that run at the same time
-   * @param leaseSeconds what a renewal asks for; the pop asks for it too
-   * @param onFailure told of every failed request and handler
+   * @param request what to pop; without a wait of its own, the loop polls again at once after an
+   *     empty response
+   * @param threads the number of handlers that run at the same time
+   * @param leaseSeconds the lease length that pops and renewals request
+   * @param onFailure called for every failed request and handler
    */
   public record Settings(
       PopRequest request, int threads, int leaseSeconds, Consumer<RuntimeException> onFailure) {
@@ -114,8 +115,8 @@ public final class Consumption implements AutoCloseable {
   }
 
   /**
-   * Works on one batch. After an exception it gets the same messages again, one by one, and the
-   * broker delivers only those again that fail alone, up to the retry limit.
+   * Processes one batch of messages. After an exception it is called again with the same messages,
+   * one by one, and the broker redelivers only those that fail alone, up to the retry limit.
    */
   @FunctionalInterface
   public interface Handler {
@@ -193,7 +194,7 @@ public final class Consumption implements AutoCloseable {
 
   /**
    * Why the loop takes no messages, for a health check: its last pop has failed, or all handlers
-   * hang beyond their time limit. Empty again once a pop is answered, or a handler ends.
+   * hang beyond their time limit. Empty again once a pop succeeds, or a handler ends.
    */
   public Optional<RuntimeException> pollFailure() {
     return overdue.standstill(settings.threads()).or(() -> Optional.ofNullable(pollFailure));
@@ -285,7 +286,7 @@ public final class Consumption implements AutoCloseable {
   }
 
   /**
-   * Stops, and gives the running handlers so long. Then it interrupts them and waits up to 5 s
+   * Stops, and gives the running handlers this long. Then it interrupts them and waits up to 5 s
    * more. A handler that throws by then gives its message back, which costs no retry.
    *
    * @return false when the loop still runs; its leases are then left to expire
@@ -309,7 +310,7 @@ public final class Consumption implements AutoCloseable {
     }
   }
 
-  /** One thread of the loop. */
+  /** One thread of the consume loop, which alternates between pops and handler calls. */
   private final class Worker {
     private final Thread thread;
     private final Hangup hangup = new Hangup();
@@ -388,7 +389,7 @@ public final class Consumption implements AutoCloseable {
       }
     }
 
-    /** Whatever goes wrong with the pop, the next {@link #poll} meets and reports it. */
+    /** If the pop fails, the next {@link #poll} meets the same error and reports it. */
     private PopResult ackAndPoll(JobScheduler.Pop pop) {
       Throwable failure = null;
       AckAndPopResult result = null;
@@ -506,8 +507,9 @@ public final class Consumption implements AutoCloseable {
   }
 
   /**
-   * A job that runs a pop's first suspect while the loop holds no other message, so that a crash
-   * counts against that one alone. The rest goes back, and so does all that arrives meanwhile.
+   * A job that runs a pop's first suspect (a message that may have crashed a worker) while the loop
+   * holds no other message, so that a crash counts against that one alone. The rest is given back,
+   * and so is all that arrives meanwhile.
    */
   private List<JobScheduler.Job> isolated(List<PoppedMessage> messages, Renewal lease) {
     var suspect = messages.stream().filter(PoppedMessage::isSuspect).findFirst();
@@ -572,7 +574,7 @@ public final class Consumption implements AutoCloseable {
 
   /**
    * Handles whole partitions of a pop; returns the pop that carries their acks, or null. Acks that
-   * go alone name every message, because earlier servers count only those as processed.
+   * are sent alone name every message, because earlier servers count only those as processed.
    */
   private JobScheduler.Pop workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
     var hold = heldAcks.begin(lease);
@@ -630,7 +632,7 @@ public final class Consumption implements AutoCloseable {
     return new Delivery(messages, handler, this::report, watched.andThen(verdicts));
   }
 
-  /** The calling thread's next pop with these acks; null when they have to go by themselves. */
+  /** The calling thread's next pop with these acks; null when they must be sent alone. */
   private JobScheduler.Pop popWith(AckBatch batch) {
     boolean mayCombine =
         client.combines(batch, settings.request())
@@ -650,7 +652,7 @@ public final class Consumption implements AutoCloseable {
     return () -> isStopped() || lease.isLost() || overdue.holdsCallingThread();
   }
 
-  /** A listener that fails ends nothing. */
+  /** A listener's exception does not end the loop. */
   private void report(Throwable failure) {
     if (QueenException.isRateLimit(failure)) {
       client.warnings.rateLimited();

@@ -6,7 +6,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The tenant-state service's admin calls that make tenants usable. Thread-safe; blocks. */
+/**
+ * A client for the admin API of the tenant-state service, which creates tenants, clusters and API
+ * keys. Thread-safe; calls block.
+ */
 public final class ControlPlane {
   /** How many hashes one {@link #checkKeys} call takes. */
   public static final int KEY_HASHES_MAX = 256;
@@ -25,9 +28,9 @@ public final class ControlPlane {
   }
 
   /**
-   * A tenant with one cluster of the same slug.
+   * A bootstrapped tenant, which has one cluster of the same slug.
    *
-   * @param apiKey plain text of the key that this very call created; empty when it created none
+   * @param apiKey plain text of the key that this call created; empty when it created none
    */
   public record Tenant(
       String tenantId, String clusterId, String brokerTenantUuid, String keyId, String apiKey) {}
@@ -45,7 +48,7 @@ public final class ControlPlane {
   }
 
   /**
-   * {@link #bootstrap} for many tenants in one transaction; answers in the order asked.
+   * {@link #bootstrap} for many tenants in one transaction; returns them in request order.
    *
    * @param slugs at most {@link #BOOTSTRAPS_MAX}
    * @param cell slug of the cell to place them on
@@ -72,7 +75,7 @@ public final class ControlPlane {
    * Issues one more key for a cluster, with every scope.
    *
    * @param name must be new to the cluster
-   * @return the key's plain text, told this once
+   * @return the key's plain text, returned only this once
    */
   public String issueKey(String clusterId, String name) {
     var request = new LinkedHashMap<String, Object>();

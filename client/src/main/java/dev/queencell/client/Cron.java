@@ -6,8 +6,9 @@ import java.time.ZoneOffset;
 import java.util.Map;
 
 /**
- * When a schedule runs, for {@link TimerOperation#schedule(String, String, Cron, byte[])}. The
- * broker checks the expression. Immutable: each method returns a changed copy.
+ * The cron expression and options that define when a schedule runs, for {@link
+ * TimerOperation#schedule(String, String, Cron, byte[])}. The broker checks the expression.
+ * Immutable: each method returns a changed copy.
  */
 public final class Cron {
   /** The header of a run's message that holds its planned instant, without the jitter. */
@@ -40,18 +41,18 @@ public final class Cron {
     return with("timeZone", zone.equals(ZoneOffset.UTC) ? "UTC" : zone.getId());
   }
 
-  /** Makes up for no run after an outage. By default one run stands for all missed ones. */
+  /** Skips the runs that an outage has missed. By default one run stands for all missed ones. */
   public Cron skipMissed() {
     return with("missed", "skip");
   }
 
-  /** Leaves a run out while the message of the last run is not completed. */
+  /** Skips a run while the message of the last run is not completed. */
   public Cron skipOverlap() {
     return with("overlap", "skip");
   }
 
   /**
-   * Lets each run come up to so much later, which spreads the schedules of one instant.
+   * Delays each run by up to this much, which spreads out the schedules of one instant.
    *
    * @param most up to a day; rounded up to whole seconds
    */

@@ -8,12 +8,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Gives messages of one pop to a handler, and tells their verdicts, so that only a message on which
- * the handler failed is charged. Where a queue keeps an order, a failure ends the work on its
- * partition, whose later messages come again; other partitions go on. Used by one thread.
+ * Passes the messages of one pop to a handler, and reports the ack status of each, so that only a
+ * message on which the handler failed uses up a retry. In a queue that keeps order, a failure stops
+ * the processing of its partition, whose later messages are redelivered; other partitions continue.
+ * Used by one thread.
  */
 final class Delivery {
-  /** The loop has ended a handler's call, which is not the message's fault. */
+  /**
+   * Signals that the consume loop has cancelled a handler's call, which does not count as a failure
+   * of the message.
+   */
   static final class CancelledException extends Exception {
     @Serial private static final long serialVersionUID = 1;
   }
@@ -38,7 +42,7 @@ final class Delivery {
 
   /** Hands over all messages at once, and after a failure one by one. */
   void together(BooleanSupplier stopped) {
-    // A batch that comes again has failed before. Without a lease, nothing is handled twice.
+    // A redelivered batch has failed before. Without a lease, nothing is handled twice.
     boolean suspect = messages.stream().anyMatch(message -> message.deliveryAttempt() > 1);
     if (leased && (suspect || messages.size() == 1 || stopped.getAsBoolean())) {
       oneByOne(stopped);

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** How a queue leases its messages: the queue option {@code delivery}. */
 public enum DeliveryMode {
-  /** One consumer holds a partition, and an ack completes all messages in front of it too. */
+  /** One consumer holds a partition, and an ack completes all messages before it too. */
   SPAN,
   /** Many consumers work on a partition; each message has its own lease, retries and delay. */
   SHARED,

@@ -15,8 +15,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Calls whose bodies are maps and records. A {@code byte[]} in them is the text of one JSON value,
- * which goes out and comes back byte for byte. Thread-safe.
+ * Makes API calls whose JSON bodies are mapped from and to maps and records. A {@code byte[]} in
+ * them is the text of one JSON value, which is sent and received byte for byte. Thread-safe.
  */
 final class Documents {
   private static final String BODY = "body";
@@ -29,7 +29,7 @@ final class Documents {
           .build();
 
   /**
-   * Sends one request, which the server may hold for {@code waitMs}, and returns the answer's body.
+   * Sends one request, which the server may hold for {@code waitMs}, and returns the response body.
    */
   interface Sender {
     byte[] send(String method, String path, byte[] body, long waitMs);

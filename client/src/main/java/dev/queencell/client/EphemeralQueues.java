@@ -4,11 +4,17 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import java.util.List;
 import java.util.Map;
 
-/** Queues in the broker's memory, which a restart empties. Thread-safe. */
+/**
+ * The client for ephemeral queues, which are kept only in the broker's memory, so that a restart
+ * empties them. Thread-safe.
+ */
 public final class EphemeralQueues {
   private static final String PATH = "/api/v1/ephemeral/";
 
-  /** A pop; an empty partition means any, and an empty group the shared one. */
+  /**
+   * A request to pop from an ephemeral queue. An empty partition means any partition, and an empty
+   * group the default consumer group.
+   */
   public record Pop(
       String queue, String partition, String group, int batch, long waitMs, boolean acksItself) {
     public static Pop fromQueue(String queue) {
@@ -36,7 +42,10 @@ public final class EphemeralQueues {
     }
   }
 
-  /** A message with its payload as JSON text; {@code attempts} is 1 at its first delivery. */
+  /**
+   * A message of an ephemeral queue, with its payload as JSON text; {@code attempts} is 1 at its
+   * first delivery.
+   */
   public record Message(
       String id, String partition, int attempts, byte[] payload, Map<String, String> headers) {
     @JsonCreator
@@ -49,10 +58,16 @@ public final class EphemeralQueues {
     }
   }
 
-  /** The outcome is {@code acked}, {@code redelivered}, {@code stale} or {@code unknown}. */
+  /**
+   * The result of acking one ephemeral message. The outcome is {@code acked}, {@code redelivered},
+   * {@code stale} or {@code unknown}.
+   */
   public record Acked(String id, String outcome) {}
 
-  /** A queue; its tier is {@code declared} or {@code implicit}. */
+  /**
+   * An ephemeral queue in a listing; its tier is {@code declared} (configured explicitly) or {@code
+   * implicit} (created by its use).
+   */
   public record Summary(
       String queue,
       String tier,
@@ -61,7 +76,9 @@ public final class EphemeralQueues {
       Map<String, Long> drops,
       Map<String, Object> options) {}
 
-  /** Each call's answer has one of these. */
+  /**
+   * The union of the fields of all responses of the ephemeral API; each response sets only its own.
+   */
   private record Response(
       int pushed,
       List<Message> messages,
@@ -78,8 +95,8 @@ public final class EphemeralQueues {
   }
 
   /**
-   * Pushes all payloads or none, and says how many. A full queue is a {@link QueenStatusException}
-   * with status 429.
+   * Pushes all payloads or none, and returns their number. A full queue is a {@link
+   * QueenStatusException} with status 429.
    *
    * @param partition null takes {@code Default}
    */
@@ -130,7 +147,7 @@ public final class EphemeralQueues {
     post("configure", Map.of("queue", queue, "options", options));
   }
 
-  /** Drops all messages, and says how many. */
+  /** Drops all messages, and returns their number. */
   public long reset(String queue) {
     return post("reset", Map.of("queue", queue)).dropped();
   }

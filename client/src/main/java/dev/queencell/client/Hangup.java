@@ -3,11 +3,12 @@ package dev.queencell.client;
 import java.io.InterruptedIOException;
 
 /**
- * Ends one thread's polls early from another thread, without losing an answer that is on its way.
+ * Cancels one thread's long polls from another thread, without losing a response that is in flight.
  *
- * <p>A poll that has been sent is half-closed. The server then answers at once without messages, or
- * has answered already, and the thread still reads that answer: no message stays leased to a
- * consumer that never saw it. Only a thread that has sent nothing yet is interrupted. Thread-safe.
+ * <p>The connection of a poll that has been sent is half-closed. The server then responds at once
+ * without messages, or has responded already, and the thread still reads that response, so no
+ * message stays leased to a consumer that never saw it. Only a thread that has sent nothing yet is
+ * interrupted. Thread-safe.
  */
 final class Hangup {
   /** The thread that is inside a poll; null between polls. */

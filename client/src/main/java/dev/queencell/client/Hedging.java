@@ -10,7 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Hedged requests. A client can't tell a slow server from a dead connection, so it allows for both.
+ * Hedged requests: when a response is overdue, the request is sent again while the first stays
+ * open, since a client can't distinguish a slow server from a dead connection.
  */
 final class Hedging {
   private static final long PAUSE_MS = 1_000;
@@ -18,8 +19,9 @@ final class Hedging {
   private Hedging() {}
 
   /**
-   * Repeats an idempotent request after each silence, and keeps the earlier ones open. The first
-   * outcome counts. A repeat's temporary error is no outcome: the original may still succeed.
+   * Repeats an idempotent request each time a wait passes without a response, and keeps the earlier
+   * ones open. The first outcome counts. A repeat's temporary error is no outcome: the original may
+   * still succeed.
    *
    * @param repeats is called on the caller's thread
    */

@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Verdicts that a consume loop keeps for later, such as those of a {@code span} batch until its
- * last message is handled. A stop sends them at once, because the process may not live to see the
- * running handlers end. Thread-safe.
+ * Acks that a consume loop holds back, such as those of a {@code span} batch until its last message
+ * is handled. A stop sends them at once, because the process may exit before the running handlers
+ * end. Thread-safe.
  */
 final class HeldAcks {
   private final AckSender sender;
@@ -30,7 +30,7 @@ final class HeldAcks {
     open.forEach(Hold::flush);
   }
 
-  /** The verdicts of some messages of one pop. */
+  /** The held-back acks for some messages of one pop. */
   final class Hold {
     private final Renewal lease;
     private List<Verdict> verdicts = new ArrayList<>();

@@ -25,9 +25,9 @@ import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
 import org.apache.hc.core5.ssl.SSLContexts;
 
 /**
- * One request, one answer, over a pool of kept-alive connections. Only this class, its {@link
- * ConnectionPool} and their {@link Connection}s know the HTTP library, which parses answers and
- * sets up TLS.
+ * Sends HTTP requests and reads their responses over a pool of keep-alive connections. Only this
+ * class, its {@link ConnectionPool} and their {@link Connection}s use the HTTP library, which
+ * parses responses and sets up TLS.
  *
  * <p>There are no cookies, redirects, compression or retries. Thread-safe; blocks the calling
  * thread, which should be a virtual one.
@@ -35,7 +35,7 @@ import org.apache.hc.core5.ssl.SSLContexts;
 final class HttpTransport implements AutoCloseable {
   private static final int ERROR_TEXT_MAX = 300;
 
-  /** A body up to this size is copied behind the head, so that both leave in one write. */
+  /** A body up to this size is copied behind the head, so that both are sent in one write. */
   private static final int JOINED_BODY_MAX_BYTES = 64 * 1024;
 
   private static final int HEAD_BYTES = 160;
@@ -55,7 +55,7 @@ final class HttpTransport implements AutoCloseable {
   /** Whether this server takes acks in the body of a pop. */
   final OptionalRoute ackAndPop = new OptionalRoute();
 
-  /** Headers made once and sent often. */
+  /** Request headers that are encoded once and reused for many requests. */
   static final class Headers {
     private final JsonBytes lines = new JsonBytes(0);
     private boolean hasHost;
@@ -142,11 +142,11 @@ final class HttpTransport implements AutoCloseable {
   }
 
   /**
-   * Sends a request and reads the whole answer.
+   * Sends a request and reads the whole response.
    *
    * @param body null sends none
-   * @throws QueenStatusException when the answer is no success
-   * @throws QueenTransportException when no complete answer came
+   * @throws QueenStatusException when the response has an error status
+   * @throws QueenTransportException when no complete response arrived
    */
   Response send(
       String method, String path, Headers headers, byte[] body, int bodyLength, long timeoutMs) {
@@ -242,7 +242,7 @@ final class HttpTransport implements AutoCloseable {
     };
   }
 
-  /** Turns a non-success answer into its exception, with the body's {@code error} and code. */
+  /** Turns an error response into its exception, with the body's {@code error} and code. */
   private static QueenStatusException refusal(String request, Response response) {
     var code = "";
     var reason = "";

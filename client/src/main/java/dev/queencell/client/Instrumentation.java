@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Watches sends and handlers. It keeps Micrometer, which is optional, out of the other classes; see
- * {@link QueenObservations}.
+ * Hooks that observe sends and handler calls, for metrics and tracing. The interface keeps
+ * Micrometer, which is optional, out of the other classes; see {@link QueenObservations}.
  */
 interface Instrumentation {
   Instrumentation NONE = new Instrumentation() {};
 
-  /** A send under way, which any thread may end. */
+  /** The observation of a send that is in progress, which any thread may end. */
   interface Send {
     Send UNWATCHED = new Send() {};
 

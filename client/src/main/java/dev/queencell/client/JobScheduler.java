@@ -10,29 +10,30 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Tells each thread of a consume loop what to do next: run a job, or pop.
+ * Assigns each thread of a consume loop its next step: run a job, or pop.
  *
- * <p>One thread pops for all that are idle, and takes no more jobs than these can begin at once, so
- * that no message waits here while another process is free. Only a pop's answer tells the queue's
- * mode; until then, one pop takes one message. While a suspect is {@linkplain #isolate isolated},
- * no pop begins. Thread-safe.
+ * <p>One thread pops on behalf of all idle threads, and takes no more jobs than they can start at
+ * once, so that no message waits here while another process is free. The queue's delivery mode is
+ * only known from a pop's response; until then, a pop takes one message. No pop starts while a
+ * message that may have crashed a worker runs {@linkplain #isolate in isolation}. Thread-safe.
  */
 final class JobScheduler {
-  /** What a thread does next. */
+  /** The next step of a consume loop's thread: a pop or a job. */
   sealed interface Turn {}
 
   /**
-   * Sends this pop, and then calls {@link #popped}, also after a failure.
+   * A step in which the thread sends this pop, and then calls {@link #popped}, also after a
+   * failure.
    *
-   * @param acks of the thread's last job, which travel with the pop; null for none
+   * @param acks the acks of the thread's last job, which are sent with the pop; null for none
    */
   record Pop(PopRequest request, boolean forAllIdle, AckBatch acks) implements Turn {}
 
   /**
-   * Work for one thread, which waits in the dispatcher until a thread is idle.
+   * A step in which one thread handles popped messages. It is queued until a thread is idle.
    *
-   * @param work gives the pop {@linkplain #popWith with its acks}, or null when these are taken
-   *     care of
+   * @param work returns the next pop {@linkplain #popWith with the job's acks}, or null when the
+   *     acks are sent separately
    */
   record Job(Supplier<Pop> work) implements Turn {}
 
@@ -43,7 +44,7 @@ final class JobScheduler {
   private final Condition jobEnded = lock.newCondition();
   private final ArrayDeque<Job> jobs = new ArrayDeque<>();
 
-  /** Of the last messages; null before the first ones, and after a suspect. */
+  /** The mode of the last messages; null before the first ones, and after a suspect. */
   private DeliveryMode mode;
 
   private int idleThreads;
@@ -66,7 +67,7 @@ final class JobScheduler {
   }
 
   /**
-   * The parts of a work queue's pop that may run side by side: each message of a {@code shared}
+   * The parts of a work queue's pop that may run in parallel: each message of a {@code shared}
    * queue, each partition of an {@code ordered} one.
    */
   static Collection<List<PoppedMessage>> independentParts(List<PoppedMessage> messages) {
@@ -79,8 +80,8 @@ final class JobScheduler {
   }
 
   /**
-   * Deals the partitions of a {@code span} queue's pop to the idle threads and the calling one. A
-   * thread gets several only if the request has named more partitions than that.
+   * Distributes the partitions of a {@code span} queue's pop to the idle threads and the calling
+   * one. A thread gets several only if the request has named more partitions than that.
    */
   Collection<List<PoppedMessage>> deal(List<PoppedMessage> messages) {
     int threads;
@@ -121,7 +122,7 @@ final class JobScheduler {
   }
 
   /**
-   * The next turn of a thread that has finished a job, if that turn is a pop which can leave at
+   * The next turn of a thread that has finished a job, if that turn is a pop which can be sent at
    * once; else null, so that no ack waits for another job or another thread's pop.
    */
   Pop popWith(AckBatch acks) {
@@ -149,8 +150,8 @@ final class JobScheduler {
   }
 
   /**
-   * Stops the pops, and waits at most so long for the open jobs. False at once when another thread
-   * has done so; after true, call {@link #endIsolation}.
+   * Stops the pops, and waits at most {@code nanos} for the open jobs. False at once when another
+   * thread has done so; after true, call {@link #endIsolation}.
    */
   boolean isolate(long nanos) {
     lock.lock();
@@ -218,7 +219,7 @@ final class JobScheduler {
   }
 
   /**
-   * Ends a pop. Its thread asks for the {@link #next} turn right away, which wakes the others.
+   * Ends a pop. Its thread calls {@link #next} right away, which wakes the others.
    *
    * @param seen the mode to pop for from now on; null when the pop brought no job
    */

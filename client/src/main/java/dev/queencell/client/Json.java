@@ -22,7 +22,10 @@ final class Json {
 
   private Json() {}
 
-  /** For requests and answers. An enum among options is its {@code toString}, the option's word. */
+  /**
+   * For requests and responses. An enum among options is written as its {@code toString}, the
+   * option's value on the wire.
+   */
   static JsonMapper.Builder builder() {
     return plain()
         .addModule(OptionValues.module())
@@ -39,7 +42,7 @@ final class Json {
         .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
   }
 
-  /** An answer as a tree; text that is no JSON is a {@link BadResponse} to the named request. */
+  /** Parses a response as a tree; invalid JSON is a {@link BadResponse} to the named request. */
   static JsonNode tree(String request, byte[] response) {
     try {
       return MAPPER.readTree(response);

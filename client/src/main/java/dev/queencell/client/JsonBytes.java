@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A growing buffer that JSON text is written into as bytes, without a tree and without strings in
- * between. Writes what it is told; the caller keeps the document well formed. Not thread-safe.
+ * A growable buffer into which JSON text is written directly as bytes, without an intermediate tree
+ * or strings. It does no validation; the caller keeps the document well formed. Not thread-safe.
  */
 final class JsonBytes {
 
@@ -30,7 +30,7 @@ final class JsonBytes {
     return Arrays.copyOf(buffer, length);
   }
 
-  /** Takes back everything after this length. */
+  /** Discards everything after this length. */
   JsonBytes truncate(int newLength) {
     length = newLength;
     return this;
@@ -90,7 +90,7 @@ final class JsonBytes {
     return raw(utf8, from, utf8.length - from).raw('"');
   }
 
-  /** Makes room for so many more bytes. */
+  /** Ensures capacity for {@code count} more bytes. */
   void reserve(int count) {
     if (buffer.length - length < count) {
       buffer = Arrays.copyOf(buffer, Math.max(buffer.length * 2, length + count));

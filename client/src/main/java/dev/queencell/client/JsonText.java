@@ -5,11 +5,11 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Steps over JSON text: each method takes a position and returns a later one. Follows strings and
- * nesting only, so numbers and words are not checked. A step beyond the text's end throws {@link
- * IndexOutOfBoundsException}.
+ * A minimal scanner that skips over JSON text: each method takes a position and returns a later
+ * one. It follows only strings and nesting, so numbers and literals are not validated. A step
+ * beyond the text's end throws {@link IndexOutOfBoundsException}.
  *
- * @param request text that is out of shape is a {@link BadResponse} to this request
+ * @param request the request that a {@link BadResponse} names when the text is malformed
  */
 record JsonText(String request, byte[] bytes) {
   private static final VarHandle WORDS =
@@ -42,7 +42,7 @@ record JsonText(String request, byte[] bytes) {
     return bytes[at] == ',' ? at + 1 : at;
   }
 
-  /** Steps over a character that must come next. Short, so that the quick compiler inlines it. */
+  /** Steps over a character that must come next. Short, so that the C1 compiler inlines it. */
   int after(char wanted, int at) {
     return (bytes[at] == wanted ? at : find(wanted, at)) + 1;
   }
@@ -105,7 +105,7 @@ record JsonText(String request, byte[] bytes) {
           at += Long.BYTES;
           continue;
         }
-        // Counts the bytes up to that bit; the quick compiler would count zeros with branches.
+        // Counts the bytes up to that bit; the C1 compiler would count zeros with branches.
         at += (int) ((((found - 1) & ~found & ONES) * ONES) >>> 56) - 1;
       }
       if (text[at] == '"') {

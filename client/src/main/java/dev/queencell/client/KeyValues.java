@@ -4,19 +4,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Key-value state. A lost race and a missing key are results, not exceptions. Thread-safe. */
+/**
+ * The client for the broker's key-value store. A failed condition and a missing key are results,
+ * not exceptions. Thread-safe.
+ */
 public final class KeyValues {
   private static final String PATH = "/api/v1/kv";
 
   /**
-   * The result of an operation. A component that its operation does not have is null, 0 or false.
+   * The result of a key-value operation. A component that its operation does not have is null, 0 or
+   * false.
    *
-   * @param found of a get
-   * @param applied of a write or a check
-   * @param reason why not: {@code exists}, {@code absent}, {@code version}, {@code limit} or {@code
-   *     type}
-   * @param value JSON text; after a lost write, the present value
-   * @param rows of getMany and getPrefix
+   * @param found whether a get found the key
+   * @param applied whether a write or a check was applied
+   * @param reason why it was not: {@code exists}, {@code absent}, {@code version}, {@code limit} or
+   *     {@code type}
+   * @param value JSON text; after a write that was not applied, the current value
+   * @param rows the entries that getMany and getPrefix return
    */
   public record Result(
       boolean found,
@@ -34,18 +38,21 @@ public final class KeyValues {
   public record Row(String key, byte[] value, long version, String expiresAt, String updatedAt) {}
 
   /**
-   * The answer to several operations.
+   * The result of a batch of key-value operations.
    *
-   * @param results one for each operation; empty when a required one was lost
+   * @param results one for each operation; empty when a required one was not applied
    */
   public record Outcome(List<Result> results, Optional<Lost> lost) {}
 
-  /** The required operation that undid everything, by its place among the key-value operations. */
+  /**
+   * The required operation whose failed condition rolled everything back, with its index among the
+   * key-value operations.
+   */
   public record Lost(int index, Result result) {}
 
   record Response(
       List<Result> results, int failedIndex, String kvReason, byte[] value, long version) {
-    /** Of an answer in which the results of other things come first. */
+    /** For a response in which the results of other operations come first. */
     Outcome outcome(int first, int count) {
       if (kvReason != null) {
         var result =

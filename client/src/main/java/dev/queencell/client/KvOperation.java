@@ -27,7 +27,7 @@ public final class KvOperation {
   }
 
   /**
-   * A page of the keys with a prefix; not as a rider.
+   * A page of the keys with a prefix; not allowed in a transaction.
    *
    * @param after {@code nextAfter} of the page before; null for the first page
    */

@@ -6,9 +6,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** A producer's messages for one partition. The {@link Outbox}'s lock guards the lane. */
+/**
+ * A producer's queue of pending messages for one partition. The {@link Outbox}'s lock guards the
+ * lane.
+ */
 final class Lane {
-  /** Every send looks one up; with the quick compiler, a record's own methods are slow. */
+  /**
+   * The queue and partition that identify a lane. Every send looks one up, and a record's generated
+   * {@code equals} and {@code hashCode} are slow under the C1 compiler.
+   */
   record Key(String queue, String partition) {
     static final String DEFAULT_PARTITION = "Default";
 
@@ -38,14 +44,17 @@ final class Lane {
   long sent;
   long responded;
 
-  /** The first failure, after which nothing of this lane leaves; set by the push that holds it. */
+  /** The first failure, after which nothing of this lane is sent; set by the push that holds it. */
   volatile SendException halt;
 
   Lane(Key key) {
     this.key = key;
   }
 
-  /** One message, from its send to its answer. The push that took the message may change it. */
+  /**
+   * A producer's pending message, from the call of {@code send} until its future completes. The
+   * push that took the message may modify it.
+   */
   static final class Message {
     /** Covers the message's objects in memory, and its names and quotes in a push. */
     private static final int OVERHEAD_BYTES = 256;
@@ -79,7 +88,7 @@ final class Lane {
     /** Why the last attempt failed. */
     volatile RuntimeException setback;
 
-    // Guarded by the monitor, so that a withdrawal knows whether the message may be stored.
+    // Guarded by the monitor, so that a withdrawal can determine whether the message may be stored.
     private boolean inRequest;
     private boolean withdrawn;
 
@@ -116,13 +125,13 @@ final class Lane {
       progressNanos = null;
     }
 
-    /** False when the message has been withdrawn, and must not leave. */
+    /** False when the message has been withdrawn, and must not be sent. */
     synchronized boolean enterRequest() {
       inRequest = !withdrawn;
       return inRequest;
     }
 
-    /** Call it once the request's outcome is noted in the message. */
+    /** Call it once the request's outcome is recorded in the message. */
     synchronized void leaveRequest() {
       inRequest = receipt != null;
     }
@@ -137,7 +146,7 @@ final class Lane {
       receipt = new Receipt(transactionId, status);
     }
 
-    /** Gives the message up, which may halt its lane. */
+    /** Fails the message for good, which may halt its lane. */
     void fail(SendException.Reason reason, String text, Throwable cause) {
       var where = lane.key.queue() + "/" + lane.key.partition() + ": ";
       failure = new SendException(reason, where + text, cause, transactionId, outcomeUnknown);

@@ -1,7 +1,7 @@
 package dev.queencell.client;
 
 /**
- * The answer to a lease renewal.
+ * The result of a lease renewal.
  *
  * @param renewed how many partitions of {@code span} queues and messages of work queues were
  *     renewed; 0 means that the lease is gone

@@ -12,7 +12,7 @@ import java.util.Map;
  */
 public record Message<T>(T payload, PoppedMessage popped) {
   /**
-   * Works on one message. Returning completes the message; throwing makes the broker deliver it
+   * Processes one message. Returning completes the message; throwing makes the broker deliver it
    * again, up to the queue's retry limit.
    *
    * @param <T> the type of the payload

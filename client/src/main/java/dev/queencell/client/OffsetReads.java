@@ -5,12 +5,17 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 
-/** Reads partitions by offset, without a lease and unnoticed by consumer groups. Thread-safe. */
+/**
+ * Reads messages from partitions by offset, without a lease and without affecting consumer groups.
+ * Thread-safe.
+ */
 public final class OffsetReads {
   /**
-   * A place to read from; the read ends behind the segment that reaches {@code maxBytes}.
+   * A partition and offset to read from; the read ends after the segment that reaches {@code
+   * maxBytes}.
    *
-   * @param partitionId of the answer that the offset is from; null for any partition of that name
+   * @param partitionId the id in the response that the offset came from; null for any partition of
+   *     that name
    */
   public record From(
       String queue, String partition, long offset, int maxBytes, String partitionId) {
@@ -19,7 +24,8 @@ public final class OffsetReads {
     }
 
     /**
-     * The same place, with the error {@code PARTITION_RECREATED} if the partition has another id.
+     * The same position, with the error {@code PARTITION_RECREATED} if the partition has another
+     * id.
      */
     public From inPartition(String id) {
       return new From(queue, partition, offset, maxBytes, id);
@@ -30,7 +36,7 @@ public final class OffsetReads {
     }
   }
 
-  /** A message with its payload as JSON text. */
+  /** A message that was read by offset, with its payload as JSON text. */
   public record Message(
       long offset, String transactionId, byte[] payload, Instant ts, Map<String, String> headers) {
     @JsonCreator
@@ -44,13 +50,13 @@ public final class OffsetReads {
   }
 
   /**
-   * The messages from one place.
+   * The messages that were read from one partition, with its offset bounds.
    *
-   * @param highWatermark the next offset that the partition will give
+   * @param highWatermark the next offset that the partition will assign
    * @param logStartOffset the oldest offset that is kept
    * @param error null, {@code OFFSET_OUT_OF_RANGE}, {@code PARTITION_RECREATED} or {@code
    *     UNKNOWN_TOPIC_OR_PARTITION}
-   * @param partitionId changes when the partition is made anew; null without a partition
+   * @param partitionId changes when the partition is recreated; null without a partition
    */
   public record Fetched(
       String queue,
@@ -71,11 +77,11 @@ public final class OffsetReads {
     }
   }
 
-  /** A partition with its bounds. */
+  /** A partition in a listing, with its first and last offset and the time of its last write. */
   public record Partition(String name, long lastOffset, long logStart, Instant lastWriteAt) {}
 
   /**
-   * A page of partitions.
+   * A page of the partitions that were written since a given time.
    *
    * @param safeTime no message of this time or before can still appear
    * @param next null on the last page
@@ -93,7 +99,9 @@ public final class OffsetReads {
     this.documents = documents;
   }
 
-  /** Reads from up to 1,024 places, and waits up to {@code waitMs} while all are at their ends. */
+  /**
+   * Reads from up to 1,024 positions, and waits up to {@code waitMs} while all are at their ends.
+   */
   public List<Fetched> fetch(List<From> places, long waitMs) {
     var request = Map.of("entries", places, "maxWaitMs", waitMs);
     return documents.call("POST", "/api/v1/fetch", request, waitMs, FetchResponse.class).entries();

@@ -10,12 +10,12 @@ import java.util.concurrent.TimeUnit;
 final class OptionalRoute {
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** How servers and gateways refuse a path or a method that they don't know. */
+  /** The statuses with which servers and gateways refuse an unknown path or method. */
   private static final Set<Integer> UNKNOWN_ROUTE = Set.of(403, 404, 405, 501);
 
   private volatile long retryAtNanos = System.nanoTime();
 
-  /** Whether a failure may mean that the server does not know the route. */
+  /** Whether a failure may mean that the server lacks the route. */
   static boolean mayBeMissing(QueenException failure) {
     return switch (failure) {
       case QueenStatusException refusal -> UNKNOWN_ROUTE.contains(refusal.status());

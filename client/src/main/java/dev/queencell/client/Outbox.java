@@ -14,9 +14,10 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * A producer's messages that have no answer yet, in a lane for each partition. One push at a time
- * holds a lane, from {@link #take} to {@link #giveBack}, and that keeps the partition's order.
- * Lanes take turns, and an empty lane is forgotten unless it is halted. Thread-safe.
+ * Buffers a producer's pending messages, in one queue (a lane) for each partition. Only one push at
+ * a time holds a lane, from {@link #take} to {@link #giveBack}, which keeps the partition's order.
+ * Lanes are served round robin, and an empty lane is removed unless a failure has halted it.
+ * Thread-safe.
  */
 final class Outbox {
   private final ProducerOptions options;
@@ -25,7 +26,7 @@ final class Outbox {
   private final Condition progress = lock.newCondition();
   private final Map<Lane.Key, Lane> lanes = new HashMap<>();
 
-  /** Lanes with unanswered messages; a halted one stays here after its partition was resumed. */
+  /** Lanes with pending messages; a halted one stays here after its partition was resumed. */
   private final Set<Lane> unanswered = new HashSet<>();
 
   /** Lanes with waiting messages that no push holds. */
@@ -38,7 +39,7 @@ final class Outbox {
   private long usedBytes;
   private int pushes;
 
-  /** Threads that wait for answers or room; nothing lingers meanwhile. */
+  /** Threads that wait for results or buffer space; no message lingers meanwhile. */
   private int hurrying;
 
   private boolean closed;
@@ -53,7 +54,9 @@ final class Outbox {
     this.options = options;
   }
 
-  /** Waits for room and lines the message up; one of a halted partition fails at once. */
+  /**
+   * Waits for buffer space and queues the message; a message of a halted partition fails at once.
+   */
   void add(Lane.Key key, Message message) throws InterruptedException {
     lock.lock();
     try {
@@ -87,7 +90,7 @@ final class Outbox {
     long leftNanos = MILLISECONDS.toNanos(message.timeoutMs);
     while (!closed && message.sizeBytes > options.bufferBytes() - usedBytes) {
       if (responding.contains(Thread.currentThread())) {
-        // Only the lanes that this thread holds may be able to free room, so it can't wait.
+        // Only the lanes that this thread holds may be able to free buffer space, so it can't wait.
         if (usedBytes + message.sizeBytes - options.bufferBytes() > options.bufferBytes()) {
           throw noCapacity(message, "the buffer and its reserve for callbacks are full");
         }
@@ -120,7 +123,7 @@ final class Outbox {
   }
 
   /**
-   * Waits until a push is due and returns its messages, lane by lane; empty once all are answered.
+   * Waits until a push is due and returns its messages, lane by lane; empty once all are completed.
    */
   List<Message> take() throws InterruptedException {
     lock.lock();
@@ -167,7 +170,8 @@ final class Outbox {
   }
 
   /**
-   * Frees a push's place and the memory of its settled messages, which this thread answers next.
+   * Frees a push's slot and the memory of its settled messages, whose futures this thread completes
+   * next.
    */
   void pushEnded(List<Message> batch) {
     lock.lock();
@@ -231,7 +235,7 @@ final class Outbox {
     }
   }
 
-  /** Waits for the answers to all earlier messages; false in a callback, which can't wait. */
+  /** Waits until all earlier messages are completed; false in a callback, which can't wait. */
   boolean flush() throws InterruptedException {
     lock.lock();
     try {

@@ -9,8 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The handler calls that still run after their time limit. Each keeps its thread of the consume
- * loop until it ends, so that no more handlers run than the loop has threads. Thread-safe.
+ * Tracks the handler calls that are still running after their time limit. Each occupies its thread
+ * of the consume loop until it ends, so that no more handlers run than the loop has threads.
+ * Thread-safe.
  */
 final class OverdueCalls {
   private record Call(String queue, Set<String> orderedPartitions, CompletableFuture<Void> end) {}
@@ -18,7 +19,7 @@ final class OverdueCalls {
   private final Map<Thread, Call> byLoopThread = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> stop = new CompletableFuture<>();
 
-  /** Notes that the calling thread's handler runs on until {@code end}. */
+  /** Records that the calling thread's handler keeps running until {@code end}. */
   void add(List<PoppedMessage> batch, CompletableFuture<Void> end) {
     var partitions =
         batch.stream()

@@ -4,9 +4,9 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A pop, in one of three shapes: from a queue ({@link #fromQueue}), from one partition ({@link
- * #fromPartition}) or from whatever queues match a namespace and task ({@link #discover}). Build it
- * once and send it often: the request line is made once. Immutable.
+ * A request to pop (receive) messages, in one of three forms: from a queue ({@link #fromQueue}),
+ * from one partition ({@link #fromPartition}) or from whatever queues match a namespace and task
+ * ({@link #discover}). Build it once and send it often: the request line is made once. Immutable.
  */
 public final class PopRequest {
   private static final String ROOT = "/api/v1/pop";
@@ -43,7 +43,7 @@ public final class PopRequest {
     return task.isEmpty() ? request : request.with("task", task);
   }
 
-  /** For a consumer group; without one the shared queue-mode group is meant. */
+  /** For a consumer group; without one, the default group (queue mode) is used. */
   public PopRequest group(String name) {
     return new PopRequest(with("consumerGroup", name).target, queue, name, waitMs);
   }

@@ -4,8 +4,8 @@ import java.util.AbstractList;
 import java.util.List;
 
 /**
- * The messages of one pop, as slices of the answer's bytes: one pass finds where each value lies,
- * nothing is decoded before it is asked for. Immutable.
+ * The messages of one pop, as slices of the response's bytes. One pass locates each value, and a
+ * value is decoded only when it is accessed. Immutable.
  */
 public final class PopResult {
   /** Nothing popped. */
@@ -24,7 +24,7 @@ public final class PopResult {
     return parse(body, "");
   }
 
-  /** Reads the answer to a pop of a queue; the name is empty for a pop by namespace or task. */
+  /** Reads the response to a pop of a queue; the name is empty for a pop by namespace or task. */
   static PopResult parse(byte[] body, String queue) {
     return new PopResult(
         new Rows("pop", body, Rows.Shape.UNDER_MESSAGES, PoppedMessage.COLUMNS), queue);

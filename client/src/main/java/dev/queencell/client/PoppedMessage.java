@@ -97,7 +97,7 @@ public final class PoppedMessage {
     return rows.string(row, CREATED_AT);
   }
 
-  /** The mode of its queue, which tells whether its ack concerns other messages too. */
+  /** The mode of its queue, which determines whether its ack concerns other messages too. */
   public DeliveryMode delivery() {
     if (rows.is(row, DELIVERY, SHARED)) {
       return DeliveryMode.SHARED;
@@ -105,7 +105,7 @@ public final class PoppedMessage {
     return rows.is(row, DELIVERY, ORDERED) ? DeliveryMode.ORDERED : DeliveryMode.SPAN;
   }
 
-  /** Whether its last lease expired, so that it may have killed its worker. */
+  /** Whether its last lease expired, so that it may have crashed its worker. */
   boolean isSuspect() {
     return rows.is(row, SUSPECT, TRUE);
   }

@@ -10,20 +10,20 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 
 /**
- * Sends single messages at the cost of batches: gathers what is sent within a few milliseconds into
- * pushes, and repeats a push that failed for a temporary reason. Thread-safe.
+ * Batches single messages: collects what is sent within a few milliseconds into pushes, and retries
+ * a push that failed for a temporary reason. Thread-safe.
  *
- * <p>A partition's messages are stored in the order of their sends, and once each while the queue's
- * deduplication window covers the attempts. A message that is given up halts its partition: the
- * later ones fail too, until {@link #resume}. Other partitions go on.
+ * <p>A partition's messages are stored in the order of their sends, and exactly once while the
+ * queue's deduplication window covers the attempts. A message that fails for good halts its
+ * partition: the later ones fail too, until {@link #resume}. Other partitions continue.
  *
  * <p>Futures complete on the producer's threads, and hold up their partitions meanwhile. Code that
  * blocks belongs in a future's {@code Async} methods. The producer itself never waits in a
- * callback: {@link #send} takes up to a second {@code bufferBytes} there, and {@link #close}
- * returns at once.
+ * callback: there, {@link #send} may fill the buffer up to twice {@code bufferBytes}, and {@link
+ * #close} returns at once.
  *
- * <p>A push is repeated after no response, 408, 429 and 5xx, honouring {@code Retry-After}.
- * Partitions that meet back pressure, a failed commit or a full spool are tried again while others
+ * <p>A push is retried after no response, 408, 429 and 5xx, honouring {@code Retry-After}.
+ * Partitions that meet back pressure, a failed commit or a full spool are retried while others
  * continue. A 413 for too many messages halves this and later batches. After 400, 403 or another
  * 413, the batch is split until only the rejected message fails. Any other status fails the whole
  * push.
@@ -202,7 +202,7 @@ public final class Producer implements AutoCloseable {
     }
   }
 
-  /** Push requests so far, the repeated ones included. */
+  /** Push requests so far, retries included. */
   public long requests() {
     return sender.requests();
   }

@@ -1,13 +1,13 @@
 package dev.queencell.client;
 
 /**
- * How a {@link Producer} gathers and how long it tries.
+ * The batching, buffer and timeout settings of a {@link Producer}.
  *
- * @param lingerMs how long a message waits for others, unless {@code batchMessages} are there
- * @param batchMessages most messages in a push
- * @param batchBytes most bytes in a push; a larger message travels alone
- * @param pushesMax most pushes under way, each with other partitions
- * @param bufferBytes most memory for messages without an answer
+ * @param lingerMs how long a message waits for others, unless {@code batchMessages} are waiting
+ * @param batchMessages the most messages in a push
+ * @param batchBytes the most bytes in a push; a larger message is sent alone
+ * @param pushesMax the most pushes in flight, each with different partitions
+ * @param bufferBytes the most memory for pending messages
  * @param deliveryTimeoutMs the age of a message from which no further attempt begins
  */
 public record ProducerOptions(

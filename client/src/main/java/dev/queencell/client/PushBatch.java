@@ -3,8 +3,8 @@ package dev.queencell.client;
 import java.util.Objects;
 
 /**
- * The body of one push, written straight into bytes. Reusable after {@link #clear()}; not
- * thread-safe.
+ * Builds the body of a request that pushes a batch of messages, directly as JSON bytes. Reusable
+ * after {@link #clear()}; not thread-safe.
  */
 public final class PushBatch extends Batch {
   private static final byte[] OPEN = JsonBytes.ascii("{\"items\":[");
@@ -20,7 +20,7 @@ public final class PushBatch extends Batch {
     super(OPEN);
   }
 
-  /** Makes room for so many more bytes of items at once; a batch otherwise grows by doubling. */
+  /** Reserves capacity for this many more bytes of items; a batch otherwise grows by doubling. */
   public PushBatch withCapacityFor(int bytes) {
     reserve(bytes);
     return this;
@@ -30,7 +30,7 @@ public final class PushBatch extends Batch {
    * Adds a message.
    *
    * @param partition null takes the queue's {@code Default}
-   * @param transactionId deduplication key; null lets the broker mint one
+   * @param transactionId deduplication key; null lets the broker generate one
    * @param payload holds one JSON value, taken as it is: text that is not JSON spoils the whole
    *     request
    */

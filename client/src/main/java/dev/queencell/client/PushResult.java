@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The answer to a push: a status per item in request order, read at once; ids only on demand, since
- * most producers never look at them. Immutable.
+ * The result of a push: a status for each item, in request order. Statuses are parsed at once, and
+ * ids only on demand, since most producers never read them. Immutable.
  */
 public final class PushResult {
   private static final byte[][] STATUS = Rows.columns("status");
@@ -16,9 +16,9 @@ public final class PushResult {
   private final PushStatus[] statuses;
 
   /**
-   * One item's answer.
+   * The result for one pushed item.
    *
-   * @param messageId of a duplicate, the original's
+   * @param messageId for a duplicate, the id of the original message
    */
   public record Item(String messageId, String transactionId, PushStatus status) {}
 
@@ -67,7 +67,8 @@ public final class PushResult {
   }
 
   /**
-   * Why an item failed, as one of the {@link Codes} and as a text; both are empty for the others.
+   * Why a pushed item failed, as one of the {@link Codes} and as text; both are empty for an
+   * accepted item.
    */
   record Failure(String code, String text) {
     boolean inDoubt() {

@@ -6,9 +6,9 @@ public enum PushStatus {
   QUEUED,
   /** The same transaction id was stored before; nothing written. */
   DUPLICATE,
-  /** Taken into the broker's spool, stored later. */
+  /** Written to the broker's spool on disk, and stored in the database later. */
   BUFFERED,
-  /** Not taken. */
+  /** Not accepted. */
   FAILED;
 
   static PushStatus of(String word) {

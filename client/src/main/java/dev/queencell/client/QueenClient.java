@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The message plane for one caller. Light: it adds three headers to requests over its transport's
- * pool. A call is one request and blocks until its answer; nothing is retried unless {@link
- * #retrying} or a send's timeout asks for it. Thread-safe.
+ * The client that pushes, pops and acks messages for one caller. Lightweight: it only adds three
+ * headers to requests over its transport's pool. A call is one request and blocks until its
+ * response; nothing is retried except with {@link #retrying} or a send's timeout. Thread-safe.
  *
  * <p>Failures are {@link QueenException}s: a {@link QueenStatusException} when the server refused,
- * a {@link QueenTransportException} when no answer came.
+ * a {@link QueenTransportException} when no response arrived.
  */
 public final class QueenClient implements Sender {
   /** A long poll's HTTP timeout is its wait plus this margin. */
@@ -133,7 +133,7 @@ public final class QueenClient implements Sender {
    * interrupt cancels the send, and stays set. No attempt begins after the call has ended.
    *
    * @return once the message is durable
-   * @throws SendException which tells whether the message may be stored all the same
+   * @throws SendException which reports whether the message may be stored all the same
    */
   @Override
   public Receipt send(NewMessage message, Duration timeout) {
@@ -143,7 +143,7 @@ public final class QueenClient implements Sender {
   /**
    * A sender whose sends share pushes and retry also without a timeout. Such a send gives up when
    * this client has stored no message for {@code patience}, or its own queue has held it back for
-   * so long. It throws as {@link #send(NewMessage)} does, or a {@link SendException}.
+   * that long. It throws as {@link #send(NewMessage)} does, or a {@link SendException}.
    */
   public Sender gathering(Duration patience) {
     return new Sender() {
@@ -226,7 +226,7 @@ public final class QueenClient implements Sender {
   }
 
   /**
-   * Pushes a batch. An answer that took only some items is no exception: look at the statuses.
+   * Pushes a batch. Does not throw if only some items were accepted: check the statuses.
    *
    * @return a status per item, in the batch's order
    */
@@ -251,7 +251,7 @@ public final class QueenClient implements Sender {
     return new Producer(this::pushOnce, () -> 0, ProducerOptions.DEFAULTS, true, instrumentation);
   }
 
-  /** Pops; nothing there is an empty result. */
+  /** Pops messages; the result is empty if none is due. */
   public PopResult pop(PopRequest request) {
     return pop(request, null);
   }
@@ -273,9 +273,9 @@ public final class QueenClient implements Sender {
    * Acks a batch and pops the next messages, in one request and one commit. The acks are durable
    * before the pop waits, and a refused ack ends the wait. A refusal of the pop is in the result.
    *
-   * <p>The acks go alone, and nothing is popped, when the server does not know the request, when
-   * the pop is by namespace or acks itself, and when the batch is empty or large: above 2 KiB for a
-   * pop that waits, else above 64 KiB.
+   * <p>The acks are sent alone, and nothing is popped, when the server does not support the
+   * request, when the pop is by namespace or acks itself, and when the batch is empty or large:
+   * above 2 KiB for a pop that waits, else above 64 KiB.
    *
    * @throws QueenException when the acks are not confirmed; sending them again is harmless
    */
@@ -432,7 +432,7 @@ public final class QueenClient implements Sender {
    * The messages that a group has still to complete. This lists every partition; {@link #queue}
    * gives the totals of a large queue at once.
    *
-   * @param group empty asks for the slowest group
+   * @param group empty selects the slowest group
    */
   public QueueDepth depth(String queue, String group) {
     var path = QUEUES + "/" + PopRequest.encode(queue) + "/depth";

@@ -3,7 +3,10 @@ package dev.queencell.client;
 import java.io.Serial;
 import java.lang.invoke.MethodHandles;
 
-/** Why a request did not do what was asked: the server said so, or no answer came. */
+/**
+ * The base class of a request's failures: the server responded with an error, or no response
+ * arrived.
+ */
 public abstract sealed class QueenException extends RuntimeException
     permits QueenStatusException, QueenTransportException {
   @Serial private static final long serialVersionUID = 1;
@@ -14,14 +17,14 @@ public abstract sealed class QueenException extends RuntimeException
   }
 
   /**
-   * A short stable word for counting: {@code 429.rate_limited}, {@code 500}, {@code refused},
+   * A short, stable label for metrics: {@code 429.rate_limited}, {@code 500}, {@code refused},
    * {@code reset}, {@code timeout}, …
    */
   public abstract String kind();
 
   /**
-   * Whether the server may have carried the request out all the same: no answer came although the
-   * request may have arrived, or a gateway or the server failed underway.
+   * Whether the server may have executed the request all the same: no response arrived although the
+   * request may have, or a gateway or the server failed while handling it.
    */
   public abstract boolean outcomeUnknown();
 

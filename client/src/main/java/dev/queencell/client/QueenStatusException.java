@@ -2,7 +2,7 @@ package dev.queencell.client;
 
 import java.io.Serial;
 
-/** The server answered with a status that is not a success. */
+/** Thrown when the server responds with an HTTP status that is not a success. */
 public final class QueenStatusException extends QueenException {
   /** The {@link #reason()} of a 403 for a key that lacks the route's scope. */
   public static final String MISSING_SCOPE = "missing_scope";
@@ -35,12 +35,12 @@ public final class QueenStatusException extends QueenException {
     return code;
   }
 
-  /** Tells refusals of one code apart, as {@link #MISSING_SCOPE} does; empty for most. */
+  /** Distinguishes refusals that share a code, as {@link #MISSING_SCOPE} does; empty for most. */
   public String reason() {
     return reason;
   }
 
-  /** Value of {@code Retry-After} in seconds; -1 when the answer has none. */
+  /** Value of {@code Retry-After} in seconds; -1 when the response has none. */
   public int retryAfterSeconds() {
     return retryAfterSeconds;
   }

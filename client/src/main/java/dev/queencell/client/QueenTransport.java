@@ -21,12 +21,13 @@ import javax.net.ssl.SSLSocket;
  */
 public final class QueenTransport implements AutoCloseable {
   /**
-   * The pool's size and times.
+   * The connection pool's size and timeouts.
    *
    * @param connectionsMax how many connections may be open at once; a request that finds none free
    *     waits up to its own timeout
    * @param connectTimeoutMs for making a connection
-   * @param responseTimeoutMs silence that ends a request; a waiting pop adds its own wait
+   * @param responseTimeoutMs time without data from the server after which a request fails; a long
+   *     poll adds its own wait
    * @param idleConnectionsMax how many connections are kept while no request uses them
    */
   public record Options(
@@ -88,10 +89,10 @@ public final class QueenTransport implements AutoCloseable {
   }
 
   /**
-   * The same for an {@code https} server that the JDK's authorities do not know.
+   * The same for an {@code https} server whose certificate the JDK does not trust.
    *
-   * @param trusted certificates of authorities, or the server's own, which then holds under any
-   *     host name; empty for the JDK's authorities
+   * @param trusted certificates of authorities, or the server's own, which is then accepted under
+   *     any host name; empty for the JDK's authorities
    */
   public QueenTransport(URI baseUrl, Options options, List<Certificate> trusted) {
     this.options = Objects.requireNonNull(options, "options");
@@ -131,7 +132,7 @@ public final class QueenTransport implements AutoCloseable {
     return "http".equals(scheme) || "https".equals(scheme);
   }
 
-  /** A view that speaks for one caller and never retries. */
+  /** A client that sends requests as one caller, and never retries. */
   public QueenClient client(Caller caller) {
     return new QueenClient(http, options.responseTimeoutMs(), caller, RetryOn429.NEVER);
   }

@@ -2,25 +2,27 @@ package dev.queencell.client;
 
 import java.io.Serial;
 
-/** No complete answer came. */
+/**
+ * Thrown when a request gets no complete, valid response, as after a network error or a timeout.
+ */
 public final class QueenTransportException extends QueenException {
   @Serial private static final long serialVersionUID = 1;
 
-  /** How the exchange broke. */
+  /** The ways in which a request can fail to get a valid response. */
   public enum Failure {
     /** Nothing listens there: the request was never sent. */
     REFUSED("refused", false),
-    /** The connection ended before the answer did. */
+    /** The connection ended before the response did. */
     RESET("reset", true),
     /** The connection could not be made in time: the request was never sent. */
     CONNECT_TIMEOUT("connect_timeout", false),
-    /** The answer did not come in time. */
+    /** The response did not arrive in time. */
     TIMEOUT("timeout", true),
     /** All pooled connections stayed in use for the whole wait: the request was never sent. */
     POOL_EXHAUSTED("pool_exhausted", false),
     /** The calling thread was interrupted. */
     INTERRUPTED("interrupted", true),
-    /** The answer does not have the documented form. */
+    /** The response does not have the documented format. */
     BAD_ANSWER("bad_answer", true);
 
     private final String kind;
@@ -47,7 +49,7 @@ public final class QueenTransportException extends QueenException {
     this.connected = connected;
   }
 
-  /** The cause in its own words, without the name of its class. */
+  /** The cause's message, without the name of its class. */
   private static String reason(Throwable cause) {
     return cause == null || cause.getMessage() == null ? "" : " (" + cause.getMessage() + ")";
   }

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Warns once when a job uses up its retries without a backoff, since a short outage then makes a
- * dead letter of every job. Thread-safe.
+ * Logs one warning when a message uses up its retries without a backoff, since a short outage would
+ * then turn every message into a dead letter. Thread-safe.
  */
 final class QuickDeaths {
   /** A retry that fails sooner than this after the last failure has had no useful backoff. */

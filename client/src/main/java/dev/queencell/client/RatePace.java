@@ -4,9 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Tells from the latest {@code RateLimit} headers of one caller how long to gather work for the
- * next request. Senders and workers of any process then keep a reserve in their common bucket,
- * instead of competing for its last token. Thread-safe.
+ * Computes from one caller's latest {@code RateLimit} response headers how long to delay and batch
+ * the next request. Producers and consumers in all processes then keep a reserve in their shared
+ * token bucket, instead of competing for its last token. Thread-safe.
  */
 final class RatePace {
   private static final double RESERVE_OF_BURST = 0.4;
@@ -14,7 +14,7 @@ final class RatePace {
   private static final Pattern POLICY = Pattern.compile("\"requests\";q=(\\d{1,9});w=(\\d{1,9})");
   private static final Pattern LEFT = Pattern.compile("\"requests\";r=(\\d{1,9});t=(\\d{1,9})");
 
-  /** The headers of one response, which are parsed only when somebody asks. */
+  /** The rate-limit headers of one response, which are parsed only when needed. */
   record Reading(String policy, String left, long atNanos) {}
 
   private final Warnings warnings;

@@ -1,9 +1,9 @@
 package dev.queencell.client;
 
 /**
- * The answer to a sent message, which is durable now.
+ * The confirmation that a sent message is durable.
  *
- * @param transactionId the sender's own, or the one that the producer made
+ * @param transactionId the sender's own id, or the one that the producer generated
  * @param status never {@code FAILED}; {@code DUPLICATE} also when the producer's own earlier
  *     attempt stored the message
  */

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Records messages for a test without a broker. Nothing is deduplicated. Thread-safe. */
+/**
+ * A fake {@link Sender} that records the sent messages, for a test without a broker. Nothing is
+ * deduplicated. Thread-safe.
+ */
 public final class RecordingSender implements Sender {
   private final Queue<NewMessage> sent = new ConcurrentLinkedQueue<>();
 

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 final class Renewal implements AutoCloseable {
   private final AtomicInteger unacked;
 
-  /** The {@link #parts} whose acks may have left, so that a renewal need not find them. */
+  /** The {@link #parts} whose acks may have been sent, so that a renewal need not find them. */
   private final AtomicInteger judged = new AtomicInteger();
 
   /** Null for a pop that acked itself, and so has no lease. */
@@ -45,7 +45,7 @@ final class Renewal implements AutoCloseable {
     this.nanoTime = nanoTime;
     unacked = new AtomicInteger(popped.size());
     leaseNanos = TimeUnit.SECONDS.toNanos(leaseSeconds);
-    // The lease began before its answer arrived. A long poll hides by how much, so allow a third.
+    // The lease began before its response arrived. A long poll hides by how much, so allow a third.
     long now = nanoTime.getAsLong();
     confirmedNanos = now - Math.min(now - popSentNanos, leaseNanos / 3);
     Runnable renew =
@@ -90,7 +90,7 @@ final class Renewal implements AutoCloseable {
     return lost || broken || nanoTime.getAsLong() - confirmedNanos >= leaseNanos;
   }
 
-  /** Notes that a message's ack is about to leave. */
+  /** Records that a message's ack is about to be sent. */
   void messageJudged() {
     judged.incrementAndGet();
   }

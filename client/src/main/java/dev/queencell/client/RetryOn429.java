@@ -3,8 +3,8 @@ package dev.queencell.client;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Retries of requests that were refused with 429, and of nothing else: the wait is the answer's
- * {@code Retry-After} with ±20% jitter, or 500 ms doubling to 30 s where it has none.
+ * The policy for retrying requests that were refused with 429, and no others. The wait is the
+ * response's {@code Retry-After} with ±20% jitter, or without that header 500 ms doubling to 30 s.
  *
  * @param attemptsMax the first attempt included; 1 never retries
  */

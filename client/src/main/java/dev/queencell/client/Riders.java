@@ -6,14 +6,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Operations on state and timers that commit with a transaction, or not at all. Not thread-safe.
+ * Key-value and timer operations that are attached to a transaction, and commit with it or not at
+ * all. Not thread-safe.
  */
 public final class Riders {
   private static final String REQUEST = "transaction";
 
   /**
-   * The answer to a transaction with riders. After a rollback the riders have no results. A lost
-   * required operation has undone the acks too: ack such a message by itself, or it comes again.
+   * The result of a transaction with attached key-value and timer operations. After a rollback
+   * these have no results. A required operation that was not applied has rolled back the acks too:
+   * ack such a message separately, or it is redelivered.
    */
   public record Result(
       TransactionResult transaction, KeyValues.Outcome kv, List<Timers.Result> timers) {}

@@ -6,9 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * An answer that has an object for each message, as a table of slices of its bytes. One pass finds
- * where the wanted values lie, and nothing is decoded before it is asked for. Names are compared as
- * they are written. Immutable once read.
+ * An index over a JSON response that has an object for each message: a table of slices of the
+ * response's bytes. One pass locates the wanted values, and a value is decoded only when it is
+ * accessed. Field names are compared as they are written, without unescaping. Immutable once
+ * parsed.
  */
 final class Rows {
   private static final int CAPACITY_ROWS = 16;
@@ -29,19 +30,19 @@ final class Rows {
 
   private final int[] fieldBounds;
 
-  /** Where the rows stand in an answer. */
+  /** Where the per-message objects are located in a JSON response. */
   enum Shape {
     ARRAY,
     ARRAY_OR_ONE_ROW,
     UNDER_MESSAGES
   }
 
-  /** Reads an answer; one of another shape is a {@link BadResponse} to the named request. */
+  /** Parses a response; one of another shape is a {@link BadResponse} to the named request. */
   Rows(String request, byte[] body, Shape shape, byte[][] columns) {
     this(request, body, shape, columns, NO_FIELDS);
   }
 
-  /** Reads an answer that has its rows under {@code messages}, and these fields beside them. */
+  /** Parses a response that has its rows under {@code messages}, and these fields beside them. */
   Rows(String request, byte[] body, byte[][] columns, byte[][] fields) {
     this(request, body, Shape.UNDER_MESSAGES, columns, fields);
   }

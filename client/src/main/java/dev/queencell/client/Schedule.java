@@ -4,13 +4,13 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A timer that sets itself again, as the broker tells it. {@link Timers#get} reads its message.
+ * A recurring timer, as the broker reports it. {@link Timers#get} reads its message.
  *
  * @param deliverAt the next run, with its jitter
- * @param missed {@code once} or {@code skip}
- * @param overlap {@code allow} or {@code skip}
+ * @param missed the policy for runs missed in an outage: {@code once} or {@code skip}
+ * @param overlap the policy while the last run is not completed: {@code allow} or {@code skip}
  * @param nextRuns the next three planned instants, without jitter
- * @param runs the messages that it has pushed
+ * @param runs the number of messages that it has pushed
  * @param lastRunAt null before the first run
  */
 public record Schedule(
@@ -27,7 +27,7 @@ public record Schedule(
     Skipped skipped) {
 
   /**
-   * The runs that pushed no message, by their reason.
+   * The numbers of a schedule's runs that pushed no message, by reason.
    *
    * @param missed fell into an outage
    * @param overlap the last run was not completed

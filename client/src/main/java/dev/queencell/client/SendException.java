@@ -2,13 +2,16 @@ package dev.queencell.client;
 
 import java.io.Serial;
 
-/** Why a producer gave a message up. The cause is the failed request, or the earlier message's. */
+/**
+ * Reports that a producer has given up sending a message. The cause is the failed request, or the
+ * failure of an earlier message of the partition.
+ */
 public final class SendException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
   /** The reason why the producer gave up. */
   public enum Reason {
-    /** The server does not take the message. */
+    /** The server refused the message. */
     REFUSED,
     /** The delivery timeout passed. */
     TIMED_OUT,
@@ -34,7 +37,7 @@ public final class SendException extends RuntimeException {
     return reason;
   }
 
-  /** The id with which to send the message again; null when it never left and had none. */
+  /** The id with which to send the message again; null when it was never sent and had none. */
   public String transactionId() {
     return transactionId;
   }

@@ -5,7 +5,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 
 /**
- * Queries that keep state for each partition of their source, exactly once by cycle. Thread-safe.
+ * The client for stream queries, which keep state at the broker for each partition of their source
+ * queue. Each step ({@link StreamCycle}) commits atomically, so processing is exactly-once.
+ * Thread-safe.
  */
 public final class Streams {
   private static final String PATH = "/streams/v1/";
@@ -39,7 +41,7 @@ public final class Streams {
     return documents.post(PATH + "queries", request, JsonNode.class).path("query_id").asText("");
   }
 
-  /** The state of a partition by key; an empty list of keys asks for all. */
+  /** The state of a partition by key; an empty list of keys selects all. */
   public List<Row> state(String queryId, String partitionId, List<String> keys) {
     return rows(partition(queryId, partitionId).putPOJO("keys", keys));
   }

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Times the calls of a consume loop's handler. With a time limit each call has a thread of its own,
- * so that the loop can fail the job of a handler that ignores its interrupt. Thread-safe.
+ * Wraps a consume loop's handler to track the duration of its calls and enforce an optional time
+ * limit. With a limit each call has a thread of its own, so that the loop can fail the job of a
+ * handler that ignores its interrupt. Thread-safe.
  */
 final class TimedHandler implements Consumption.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
@@ -104,7 +105,7 @@ final class TimedHandler implements Consumption.Handler {
     return late;
   }
 
-  /** Warns once of each call without a time limit that has run for so long. */
+  /** Warns once of each call without a time limit that has run for this long. */
   void logLongCalls(long seconds) {
     running.forEach(
         (thread, call) -> {

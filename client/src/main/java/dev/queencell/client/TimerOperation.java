@@ -4,7 +4,10 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.UUID;
 
-/** Sets or cancels the timer or schedule that a queue and a key name. Immutable. */
+/**
+ * An operation that sets or cancels a timer or a schedule, which is identified by its queue and
+ * key. Immutable.
+ */
 public final class TimerOperation {
   private final Map<String, Object> fields;
 
@@ -25,9 +28,9 @@ public final class TimerOperation {
   }
 
   /**
-   * Schedules a message again and again, in place of a timer or schedule of the same key. A
-   * schedule whose expression and zone are unchanged keeps its next time, so every start of a
-   * program may send this.
+   * Schedules a recurring message, in place of a timer or schedule of the same key. A schedule
+   * whose expression and zone are unchanged keeps its next time, so every start of a program may
+   * send this.
    *
    * @param payload holds one JSON value
    */

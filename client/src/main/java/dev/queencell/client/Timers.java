@@ -7,14 +7,15 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Messages that the broker pushes later: once, or on a {@link Schedule}. A schedule is a timer that
- * sets itself again, so the calls for timers also list, count and cancel schedules. Thread-safe.
+ * The client for timers: messages that the broker pushes later, once or on a {@link Schedule}. A
+ * schedule is a recurring timer, so the calls for timers also list, count and cancel schedules.
+ * Thread-safe.
  */
 public final class Timers {
   private static final String PATH = "/api/v1/timers";
 
   /**
-   * The result of an operation.
+   * The result of setting or cancelling a timer.
    *
    * @param status {@code scheduled}, {@code rescheduled} or {@code cancelled}; without {@code ok},
    *     {@code absent} (the timer may have fired) or {@code too_late}
@@ -56,7 +57,7 @@ public final class Timers {
     }
   }
 
-  /** Pending timers by key. */
+  /** A page of pending timers, ordered by key. */
   public record Page(List<Pending> rows, boolean truncated, String nextAfter) {}
 
   record Response(List<Result> results) {}
@@ -101,7 +102,7 @@ public final class Timers {
     return post(List.of(operation), Schedules.class).results().getFirst();
   }
 
-  /** Cancels by the route that no plan, storage quota or pause closes. */
+  /** Cancels a timer, through a route that no plan, storage quota or pause blocks. */
   public Result cancel(String queue, String key) {
     return documents.delete(path(queue, key), Result.class);
   }

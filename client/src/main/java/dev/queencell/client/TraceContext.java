@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The two headers of <a href="https://www.w3.org/TR/trace-context/">W3C Trace Context</a>. A cell
- * stores a message's own headers unchecked, so the library applies the cell's rules itself; {@code
- * TraceContextTest} holds the two to each other.
+ * Validates the two headers of <a href="https://www.w3.org/TR/trace-context/">W3C Trace
+ * Context</a>. A cell stores a message's own headers unchecked, so the library applies the cell's
+ * rules itself; {@code TraceContextTest} checks that the two agree.
  */
 final class TraceContext {
   static final String PARENT = "traceparent";

@@ -1,8 +1,8 @@
 package dev.queencell.client;
 
 /**
- * The body of one transaction: acks and pushes that all happen or none does. Written straight into
- * bytes. Reusable after {@link #clear()}; not thread-safe.
+ * Builds the body of a transaction: acks and pushes that commit together or not at all. Written
+ * directly as JSON bytes. Reusable after {@link #clear()}; not thread-safe.
  */
 public final class TransactionBatch extends Batch {
   private static final byte[] OPEN = JsonBytes.ascii("{\"operations\":[");
@@ -33,7 +33,7 @@ public final class TransactionBatch extends Batch {
    * Adds a push.
    *
    * @param transactionId deduplication key, on which a duplicate undoes everything; null lets the
-   *     broker mint one
+   *     broker generate one
    * @param payload holds one JSON value, taken as it is
    */
   public TransactionBatch push(

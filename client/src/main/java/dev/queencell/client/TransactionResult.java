@@ -1,11 +1,12 @@
 package dev.queencell.client;
 
 /**
- * The answer to a transaction.
+ * The result of a transaction.
  *
  * @param committed false when everything was rolled back
- * @param reason of a rollback, such as {@code duplicate} or {@code ack_rejected}; empty otherwise
- * @param error of a rollback, in words
+ * @param reason the code of a rollback, such as {@code duplicate} or {@code ack_rejected}; empty
+ *     otherwise
+ * @param error the description of a rollback
  */
 public record TransactionResult(boolean committed, String reason, String error) {
   static TransactionResult parse(byte[] body) {

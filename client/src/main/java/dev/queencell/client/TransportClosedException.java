@@ -2,7 +2,7 @@ package dev.queencell.client;
 
 import java.io.Serial;
 
-/** The transport was closed before a request could be sent. */
+/** Thrown when the transport was closed before a request could be sent. */
 final class TransportClosedException extends IllegalStateException {
   @Serial private static final long serialVersionUID = 1;
 

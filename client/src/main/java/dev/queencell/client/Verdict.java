@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The ack that a message is due.
+ * The outcome of handling one message: the ack status to send, and the handler's error.
  *
  * @param error null for a message that was completed, or is given back without having run
  */
@@ -25,7 +25,7 @@ record Verdict(PoppedMessage message, AckStatus status, Throwable error) {
     }
   }
 
-  /** The root cause comes last, since the text before the first frame is the signature. */
+  /** The root cause comes last, since the text before the first frame is the error's signature. */
   private String errorText() {
     Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     var root = error;

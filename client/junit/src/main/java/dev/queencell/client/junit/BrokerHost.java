@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The child process of {@link TestBroker}: starts a PostgreSQL that keeps nothing, and then becomes
- * the broker. When its standard input ends, it stops the server and deletes the folder.
+ * The child process of {@link TestBroker}: starts a throwaway PostgreSQL, and then runs the broker.
+ * When its standard input ends, it stops the database and deletes the folder.
  */
 final class BrokerHost {
   private static final Duration DEADLINE = Duration.ofMinutes(2);

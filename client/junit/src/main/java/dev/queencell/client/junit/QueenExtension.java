@@ -10,8 +10,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * The extension behind {@link QueenTest}. A test shares its tenant with its {@code BeforeEach} and
- * {@code AfterEach} methods.
+ * The JUnit extension behind {@link QueenTest}, which injects a client or a tenant as a test's
+ * parameter. A test shares its tenant with its {@code BeforeEach} and {@code AfterEach} methods.
  */
 public final class QueenExtension implements BeforeAllCallback, ParameterResolver {
   private static final String SPRING =

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /**
  * Gives each test of a class an empty tenant on a real broker, as a parameter of the type {@link
  * dev.queencell.client.QueenClient} or {@link TestTenant}. In a Spring test the application is
- * connected to the same tenant, and is therefore started anew for each test.
+ * connected to the same tenant, and is therefore restarted for each test.
  */
 @Documented
 @Inherited

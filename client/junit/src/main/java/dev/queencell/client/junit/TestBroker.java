@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one broker of this JVM's tests: a child process that runs {@link BrokerHost}, and ends when
- * this JVM does, however that ends.
+ * The single broker that all tests of this JVM share: a child process that runs {@link BrokerHost},
+ * and exits when this JVM does, even after a crash.
  *
  * @param process is held because its open standard input keeps the broker alive
  */
@@ -38,7 +38,10 @@ record TestBroker(Process process, URI url, QueenTransport transport) {
   private static final int START_MINUTES_MAX = 5;
   private static final int LAST_LINES = 30;
 
-  /** Started by the first use. A start that failed fails every use, and is not tried again. */
+  /**
+   * Holds the shared test broker, which is started on first use. A failed start fails every use,
+   * and is not retried.
+   */
   private static final class Once {
     static final CompletableFuture<TestBroker> BROKER =
         CompletableFuture.supplyAsync(TestBroker::start, Runnable::run);

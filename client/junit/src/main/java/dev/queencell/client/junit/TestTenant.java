@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * @param id the value of the header {@code x-queen-tenant}
  */
 public record TestTenant(String id) {
-  /** A tenant that has nothing yet. */
+  /** A new, empty tenant. */
   public static TestTenant fresh() {
     return new TestTenant(UUID.randomUUID().toString());
   }

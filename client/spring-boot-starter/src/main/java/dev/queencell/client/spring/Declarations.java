@@ -20,9 +20,10 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
- * Declares the application's {@link QueenQueue} and {@link QueenSchedule} beans at startup. A
- * refusal stops the start. After a temporary error the start goes on, and a background thread
- * retries until all is declared; listeners and the template wait for that. Thread-safe.
+ * Declares the application's {@link QueenQueue} and {@link QueenSchedule} beans at the broker
+ * during startup. A refused declaration fails the startup. After a temporary error the startup
+ * continues, and a background thread retries until all are declared; listeners and the template
+ * wait for that. Thread-safe.
  */
 final class Declarations implements SmartInitializingSingleton, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Declarations.class);
@@ -105,7 +106,7 @@ final class Declarations implements SmartInitializingSingleton, AutoCloseable {
     return true;
   }
 
-  /** Retries a refusal too, since the start is over, and an admin may remove its cause. */
+  /** Retries a refusal too, since startup is over, and an admin may remove its cause. */
   private void retry(Queue<Runnable> steps) {
     boolean isRefusalLogged = false;
     try {

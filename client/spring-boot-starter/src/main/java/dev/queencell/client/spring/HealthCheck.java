@@ -6,8 +6,9 @@ import dev.queencell.client.QueenStatusException;
 import java.util.Map;
 
 /**
- * Whether the server is well and the listeners take messages. Boot 3 and Boot 4 each have their own
- * types for the answer.
+ * The health check for Spring Boot Actuator: whether the server is healthy and the listeners are
+ * receiving messages. Independent of the Boot version, since Boot 3 and Boot 4 have different
+ * health types.
  */
 record HealthCheck(QueenClient client, QueenListeners listeners) {
   record Result(boolean up, Map<String, Object> details) {}
@@ -28,7 +29,7 @@ record HealthCheck(QueenClient client, QueenListeners listeners) {
       client.get("/health");
       return null;
     } catch (QueenException e) {
-      // A key that may only produce or consume is not told the broker's health.
+      // A key that may only produce or consume can't read the broker's health.
       boolean lacksScope =
           e instanceof QueenStatusException refusal
               && refusal.reason().equals(QueenStatusException.MISSING_SCOPE);

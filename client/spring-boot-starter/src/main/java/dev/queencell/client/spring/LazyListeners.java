@@ -16,8 +16,9 @@ import org.springframework.core.type.filter.AssignableTypeFilter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Creates the lazy beans whose declared type may hide a listener, since only a bean that exists
- * tells its class. Other lazy beans stay lazy.
+ * Instantiates the lazy Spring beans whose actual class may have a listener method that their
+ * declared type lacks, since a bean's class is only known once the bean exists. Other lazy beans
+ * stay lazy.
  */
 final class LazyListeners {
   private LazyListeners() {}
@@ -85,7 +86,7 @@ final class LazyListeners {
             found.add(type);
           }
         } catch (ClassNotFoundException | LinkageError | IllegalStateException e) {
-          // A class that needs an absent library is no bean's class.
+          // A class that needs a missing library is no bean's class.
         }
       }
     }

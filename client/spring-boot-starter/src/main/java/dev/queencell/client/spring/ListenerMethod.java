@@ -23,7 +23,10 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.AsyncAnnotationAdvisor;
 import org.springframework.util.ReflectionUtils;
 
-/** One method with {@link QueenListener}, checked and ready to consume. */
+/**
+ * A bean method that is annotated with {@link QueenListener}, validated and ready to consume
+ * messages.
+ */
 record ListenerMethod(
     Object bean,
     Method method,

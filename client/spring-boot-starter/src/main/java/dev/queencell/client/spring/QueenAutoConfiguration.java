@@ -28,7 +28,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.util.ClassUtils;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The starter's beans. A bean of the same type in the application replaces the starter's. */
+/**
+ * The Spring Boot auto-configuration that defines the starter's beans. A bean of the same type in
+ * the application replaces the starter's.
+ */
 @AutoConfiguration
 @EnableConfigurationProperties(QueenProperties.class)
 public class QueenAutoConfiguration {
@@ -114,7 +117,10 @@ public class QueenAutoConfiguration {
     return (name, definition, type) -> LazyListeners.hidesItsClass(definition, type);
   }
 
-  /** Loaded only where Jackson 3 is. */
+  /**
+   * Creates payload codecs from a Jackson 3 mapper. A separate class, so that it is only loaded
+   * when Jackson 3 is on the class path.
+   */
   private static final class Jackson3 {
     private Jackson3() {}
 

@@ -10,7 +10,8 @@ import java.lang.annotation.Target;
  * Makes a bean's method the handler of a queue's messages. Its one parameter is the payload, or a
  * {@link dev.queencell.client.Message} of the payload. Returning completes the message; throwing
  * makes the broker deliver it again, except for a {@link
- * dev.queencell.client.PermanentFailureException}. Texts may hold {@code ${placeholders}}.
+ * dev.queencell.client.PermanentFailureException}. String attributes may contain {@code
+ * ${placeholders}}.
  *
  * <p>With {@code spring.main.lazy-initialization}, beans that may have a listener are still created
  * at startup. If a listener's class is outside the application's packages, make it the return type
@@ -35,17 +36,17 @@ public @interface QueenListener {
   String threads() default "1";
 
   /**
-   * The most messages that one pop takes. On a {@code span} queue their acks leave together, so a
-   * crash repeats up to this many.
+   * The most messages that one pop takes. On a {@code span} queue their acks are sent together, so
+   * a crash repeats up to this many.
    */
   int batch() default 50;
 
-  /** How long the messages of a dead process stay leased. A living one renews its leases. */
+  /** How long the messages of a dead process stay leased. A live one renews its leases. */
   int leaseSeconds() default 60;
 
   /**
-   * After so long a call is interrupted and its message fails; 0 sets no limit. A call that goes on
-   * keeps its thread.
+   * A call is interrupted and its message fails after this time; 0 sets no limit. A call that
+   * ignores the interrupt keeps its thread.
    */
   int timeoutSeconds() default 0;
 }

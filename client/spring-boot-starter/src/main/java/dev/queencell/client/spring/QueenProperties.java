@@ -8,7 +8,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.io.Resource;
 
 /**
- * The properties below {@code queen}.
+ * The starter's configuration properties, with the prefix {@code queen}.
  *
  * @param url address of the proxy or the broker
  * @param apiKey key of a cluster, for the proxy
@@ -17,7 +17,7 @@ import org.springframework.core.io.Resource;
  * @param trustedCertificates PEM file of certificates to trust in place of the JDK's authorities
  * @param connectionsMax connections at once; each listener holds one while it waits
  * @param connectTimeout for making a connection
- * @param responseTimeout silence that ends a request
+ * @param responseTimeout time without data from the server after which a request fails
  * @param listenersEnabled whether listener methods consume
  */
 @ConfigurationProperties("queen")

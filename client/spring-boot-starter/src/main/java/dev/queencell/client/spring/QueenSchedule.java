@@ -10,7 +10,7 @@ import java.util.Objects;
  * A schedule that the application declares as a bean. Every instance sets it at its start, after
  * the {@link QueenQueue} beans, which needs a key with the scope {@code produce}. An unchanged
  * expression keeps its next time, so a deployment neither doubles nor skips a run. A refusal stops
- * the start. A schedule whose bean is removed runs on until somebody cancels it.
+ * the start. A schedule whose bean is removed keeps running until somebody cancels it.
  *
  * <p>At most one bean may name the same queue and key.
  *

@@ -19,7 +19,7 @@ public class QueenTemplate {
   private final Sender client;
   private final PayloadCodecs codecs;
 
-  /** Waits at most so long until a send may begin, and returns the rest of the time. */
+  /** Waits at most the given time until a send may begin, and returns the remaining time. */
   private final UnaryOperator<Duration> gate;
 
   public QueenTemplate(QueenClient client, PayloadCodecs codecs) {
