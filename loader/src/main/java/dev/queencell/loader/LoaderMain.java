@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Exit codes: 0 done and passed, 1 set-up failed, 2 bad options, 3 the verdict is FAIL, 130
  * interrupted. On an interrupt the JVM's shutdown hook ends the run, waits for its partial record
- * and leaves with 130.
+ * and exits with 130.
  */
 public record LoaderMain(
     Map<String, String> environment,
@@ -37,7 +37,7 @@ public record LoaderMain(
   private static final long RECORD_TIMEOUT_MS = 60_000;
   private static final String DEFAULT_MODE = "max";
 
-  /** A mode's body; returns the exit code. */
+  /** The code that runs one mode of the load generator, and returns the exit code. */
   private interface Body {
     int run(Invocation invocation) throws InterruptedException;
   }

@@ -1,5 +1,5 @@
 /**
- * The load generator's entry: finds the mode, hands over to it, and turns its outcome into an exit
- * code. Owns no rule of any mode.
+ * The load generator's entry point: selects the mode, runs it, and turns its outcome into an exit
+ * code. Each mode's logic is in a subpackage.
  */
 package dev.queencell.loader;

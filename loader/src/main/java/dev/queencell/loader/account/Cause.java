@@ -1,18 +1,21 @@
 package dev.queencell.loader.account;
 
-/** Mishaps of consumers that make a broker deliver again, under their names in a run's record. */
+/**
+ * Counters of the consumer-side events that make a broker redeliver messages, and so explain
+ * duplicates. A run's record has them under these names.
+ */
 public enum Cause {
-  /** Ack requests without a good answer: none of the batch is certain. */
+  /** Ack requests without a valid response: the outcome of the whole batch is unknown. */
   ACKS_FAILED,
   /** Acks that were refused for another reason than their lease. */
   ACKS_REFUSED,
-  /** Acks that were answered {@code invalid or expired lease}. */
+  /** Acks that were refused with {@code invalid or expired lease}. */
   LEASES_EXPIRED,
-  /** Pops whose answer was lost: their messages come again when the lease ends. */
+  /** Pops whose response was lost: their messages are redelivered when the lease ends. */
   POPS_LOST,
-  /** Consumers that died with a batch in hand. */
+  /** Consumers that crashed while holding a batch. */
   CONSUMER_RESTARTS,
-  /** Messages failed on purpose: each comes again, with the rest of its partition's batch. */
+  /** Messages failed on purpose: each is redelivered, with the rest of its partition's batch. */
   NACKED,
   /** Messages that came with an attempt above 1: an observation, which explains nothing. */
   REDELIVERIES,

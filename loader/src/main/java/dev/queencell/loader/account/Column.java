@@ -2,7 +2,10 @@ package dev.queencell.loader.account;
 
 import java.util.Locale;
 
-/** The columns of a tenant's account, in messages. A run's record has them under these names. */
+/**
+ * The message counters that a load run keeps for each tenant, such as offered, delivered and
+ * missing. A run's record has them under these names.
+ */
 public enum Column {
   /** Due by the schedule. */
   OFFERED,
@@ -11,7 +14,7 @@ public enum Column {
   ACCEPTED,
   /** Accepted into the broker's spool, and so in no order with the others. */
   BUFFERED,
-  /** Kept out by 429, 403 or 413. */
+  /** Refused with 429, 403 or 413. */
   REFUSED,
   /** Lost to any other failure of their push. */
   FAILED,
@@ -21,7 +24,7 @@ public enum Column {
   MISSING,
   /** Accepted, never delivered, and still queued by the broker's own count. */
   BACKLOG,
-  /** Delivered before; not looked at for order. */
+  /** Delivered before; not checked for order. */
   DUPLICATE,
   /** Delivered, never recorded as accepted. */
   EXTRA,

@@ -8,8 +8,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 
 /**
- * The account of a whole run: every message issued, its push's end, its deliveries. Each call
- * touches one partition. Thread-safe.
+ * Tracks every message of a load run: its sequence number, the outcome of its push, and its
+ * deliveries. Detects missing, duplicate and reordered messages. Each call touches one partition.
+ * Thread-safe.
  */
 public final class DeliveryTracker {
   /** How many offenders are named, per kind and tenant and over all. */
@@ -19,19 +20,19 @@ public final class DeliveryTracker {
   private final int readers;
   private final boolean ordered;
 
-  /** Opens an account in which each tenant reads its own messages, in order. */
+  /** Creates a tracker in which each tenant reads its own messages, in order. */
   public DeliveryTracker(int tenantCount, int partitions, boolean verify) {
     this(tenantCount, partitions, verify, 1, true);
   }
 
   /**
-   * Opens an account.
+   * Creates a tracker.
    *
-   * @param verify false keeps counts only: nothing can be told missing, duplicate or out of order
-   * @param readers the first so many tenants are groups that read the same messages: the messages
-   *     of tenant 0 are owed to each of them
+   * @param verify false keeps counts only, and detects no missing, duplicate or reordered message
+   * @param readers the first this many tenants are groups that read the same messages: each of them
+   *     must receive the messages of tenant 0
    * @param ordered false for messages that leave the queue as they are popped: several consumers
-   *     may then hold messages of a partition at once, and there is no order to judge
+   *     may then hold messages of a partition at once, and there is no order to check
    */
   public DeliveryTracker(
       int tenantCount, int partitions, boolean verify, int readers, boolean ordered) {
@@ -45,7 +46,7 @@ public final class DeliveryTracker {
     return tenants[index];
   }
 
-  /** Hands out sequences of a partition; returns the first. */
+  /** Allocates sequence numbers of a partition; returns the first. */
   public long issue(int tenant, int partition, int count) {
     long base = tenants[tenant].partition(partition).issue(count);
     for (int reader = 1; tenant == 0 && reader < readers; reader++) {
@@ -54,32 +55,37 @@ public final class DeliveryTracker {
     return base;
   }
 
-  /** A message goes on under the sequence that another account gave it. */
+  /** Registers a forwarded message under the sequence that another account gave it. */
   public void passOn(int tenant, int partition, long sequence) {
     tenants[tenant].partition(partition).issuedElsewhere(sequence, 1);
   }
 
-  /** Up to which sequence every push of the partition has been answered; -1 when none has. */
+  /**
+   * The sequence up to which every push of the partition has got its response; -1 when none has.
+   */
   public long confirmedThrough(int tenant, int partition) {
     return tenants[tenant].partition(partition).confirmedThrough();
   }
 
-  /** The server said that it has this message, or will have it. */
+  /** Records that the server has accepted this message, as stored or spooled. */
   public void accept(int tenant, int partition, long sequence) {
     for (int reader = tenant; reader < (tenant == 0 ? readers : tenant + 1); reader++) {
       tenants[reader].partition(partition).accept(sequence);
     }
   }
 
-  /** The push of these sequences has ended, well or not; call it after {@link #accept}. */
+  /**
+   * Records that the push of these sequences has ended, successfully or not; call it after {@link
+   * #accept}.
+   */
   public void conclude(int tenant, int partition, long base, int count) {
     tenants[tenant].partition(partition).conclude(base, count);
   }
 
   /**
-   * Judges one delivery and counts it, with the tenant whose consumer received it.
+   * Classifies one delivery and counts it for the tenant whose consumer received it.
    *
-   * @param stamp as read from the payload; believed in nothing
+   * @param stamp as read from the payload; not trusted
    */
   public Column deliver(int consumerTenant, Stamp stamp) {
     var account = tenants[consumerTenant];
@@ -102,8 +108,8 @@ public final class DeliveryTracker {
   }
 
   /**
-   * The consumer is done with a delivered message and its ack was carried out, or may have been.
-   * Only what was certainly not acked explains what the broker still counts as queued.
+   * Records that the ack of a delivered message was applied, or may have been. Only messages that
+   * were certainly not acked explain what the broker still counts as queued.
    */
   public void complete(int tenant, int partition, long sequence) {
     var account = tenants[tenant];
@@ -120,8 +126,8 @@ public final class DeliveryTracker {
   }
 
   /**
-   * Accepted minus first deliveries. Deliveries that overtake their own push's answer and extras
-   * make it smaller than what is undelivered, so zero is confirmed by {@link #undelivered}.
+   * Accepted minus first deliveries. Deliveries that overtake their own push's response, and extra
+   * ones, make it smaller than what is undelivered, so zero is confirmed by {@link #undelivered}.
    */
   public long open() {
     return sum(PartitionAccount::open);
@@ -146,7 +152,7 @@ public final class DeliveryTracker {
     return Arrays.stream(tenants).mapToLong(t -> t.counts.get(Column.DUPLICATE)).sum();
   }
 
-  /** Every tenant's account at the cutoff, given what the broker says is still queued. */
+  /** Every tenant's totals at the end of the run, given the broker's count of queued messages. */
   public List<TenantTotals> totals(IntFunction<Backlog> backlog) {
     return IntStream.range(0, tenants.length)
         .mapToObj(i -> tenants[i].totals(backlog.apply(i)))

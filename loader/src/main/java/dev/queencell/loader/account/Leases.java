@@ -8,15 +8,18 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The leases that the workers of a run hold, and the promises of a work queue that they show to be
- * broken. Thread-safe.
+ * Tracks the leases that the workers of a load run hold, and counts violations of a work queue's
+ * guarantees, such as two workers holding one job. Thread-safe.
  *
- * <p>A worker can't see when the broker began or ended a lease, so the account counts only what is
- * certain. A lease is held from its pop's answer until its ack leaves, and no longer than a lease
- * that began when the pop left. A count above 0 is therefore a fault of the broker on any machine.
+ * <p>A worker can't see when the broker began or ended a lease, so only certain violations count. A
+ * lease counts as held from its pop's response until its ack is sent, and no longer than a lease
+ * that began when the pop was sent. A count above 0 is therefore a fault of the broker on any
+ * machine.
  */
 public final class Leases {
-  /** A broken promise, under its name in a run's record. */
+  /**
+   * The work-queue guarantees that a run can find violated, under their names in the run's record.
+   */
   public enum Breach {
     HELD_TWICE("held by two workers at once"),
     ACK_FORGOTTEN("delivered after a confirmed acknowledgement"),
@@ -30,7 +33,7 @@ public final class Leases {
     }
   }
 
-  /** The limits of each partition; 0 is no limit. */
+  /** The limits on concurrent leases and on the delivery rate of each partition; 0 is no limit. */
   public record Limits(int concurrency, int rate, long rateWindowNanos) {}
 
   public final Tally<Breach> breaches = new Tally<>(Breach.class);
@@ -46,7 +49,7 @@ public final class Leases {
   }
 
   /**
-   * Judges a delivery that has just been answered.
+   * Checks a delivery whose response has just arrived.
    *
    * @param notBeforeNanos an instant that the delivery did not precede
    * @param leaseNanos the lease's length
@@ -58,7 +61,7 @@ public final class Leases {
     return lease;
   }
 
-  /** Why the run fails, in words; empty when no promise was broken. */
+  /** The reasons why the run fails; empty when no guarantee was violated. */
   public List<String> charges() {
     return Stream.of(Breach.values())
         .filter(breach -> breaches.get(breach) > 0)
@@ -78,7 +81,7 @@ public final class Leases {
       this.untilNanos = untilNanos;
     }
 
-    /** The broker has answered a renewal, which keeps the lease at least until then. */
+    /** Records a confirmed renewal, which keeps the lease at least until then. */
     public void renewed(long newUntilNanos) {
       untilNanos = newUntilNanos;
     }
@@ -95,7 +98,7 @@ public final class Leases {
       }
     }
 
-    /** The broker has answered that the message is completed. */
+    /** Records that the broker has confirmed the message's completion. */
     public void completed() {
       synchronized (partition) {
         partition.completed.add(offset);
@@ -103,7 +106,10 @@ public final class Leases {
     }
   }
 
-  /** Deliveries in the order of their answers, and an instant that none of them preceded. */
+  /**
+   * Checks a series of deliveries against the partition's rate limit, from their number and an
+   * instant that none of them preceded.
+   */
   private final class Deliveries {
     private long count;
     private long notBeforeNanos;
@@ -122,7 +128,9 @@ public final class Leases {
     private final Map<Long, Lease> held = new HashMap<>();
     private final SequenceSet completed = new SequenceSet();
 
-    /** All deliveries show a rate that is too high for long, the recent ones a burst. */
+    /**
+     * The count of all deliveries detects a sustained excess rate, that of the recent ones a burst.
+     */
     private final Deliveries all = new Deliveries();
 
     private Deliveries recent = new Deliveries();

@@ -1,6 +1,9 @@
 package dev.queencell.loader.account;
 
-/** One message that speaks against a run. */
+/**
+ * A message that failed a check of the run (missing, duplicate or out of order, for example), with
+ * the kind of failure.
+ */
 public record Offence(String kind, int tenant, int partition, long sequence) {
   @Override
   public String toString() {

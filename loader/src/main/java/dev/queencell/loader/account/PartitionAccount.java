@@ -1,13 +1,14 @@
 package dev.queencell.loader.account;
 
 /**
- * The account of one partition of one tenant: which sequences were issued, accepted, delivered and
- * completed. Thread-safe: producers and consumers meet here.
+ * Tracks one partition of one tenant in a load run: which sequence numbers were issued, accepted,
+ * delivered and completed. Thread-safe: producers and consumers share it.
  *
- * <p>Order. Pushes of a partition overlap, and pushes that overlap have no order. Each message says
- * which sequences come before it for certain: those that had been answered when it was sent, and
- * the earlier ones of its own request. A first delivery of a sequence that comes before an earlier
- * delivered message is a violation; nothing else is. All requests of a partition are of one size.
+ * <p>Concurrent pushes to a partition have no defined order. So each message records which
+ * sequences certainly precede it: those whose push had got its response when it was sent, and the
+ * earlier ones of its own request. The only order violation is the first delivery of a sequence
+ * that certainly precedes a message that was already delivered. All requests of a partition have
+ * the same size.
  */
 final class PartitionAccount {
   private static final long SEQUENCES_MAX = 1L << 32;
@@ -31,7 +32,7 @@ final class PartitionAccount {
     this.verify = verify;
   }
 
-  /** Hands out sequences; returns the first. */
+  /** Allocates sequence numbers; returns the first. */
   synchronized long issue(int count) {
     long base = issued;
     issued += count;
@@ -42,7 +43,7 @@ final class PartitionAccount {
     return base;
   }
 
-  /** Takes over sequences that another account of the same messages handed out. */
+  /** Takes over sequences that another account of the same messages has allocated. */
   synchronized void issuedElsewhere(long base, int count) {
     issued = Math.max(issued, base + count);
     requestSize = count;
@@ -59,14 +60,17 @@ final class PartitionAccount {
     }
   }
 
-  /** The push of these sequences has ended, well or not. */
+  /** Records that the push of these sequences has ended, successfully or not. */
   synchronized void conclude(long base, int count) {
     for (long s = base; s < base + count; s++) {
       confirmed.add(s);
     }
   }
 
-  /** Accounts one delivery of a sequence; {@code confirmedThrough} and {@code base} are its own. */
+  /**
+   * Records one delivery of a sequence; {@code confirmedThrough} and {@code base} are from its
+   * stamp.
+   */
   synchronized Column deliver(long sequence, long confirmedThrough, long base) {
     if (sequence < 0 || sequence >= issued) {
       return Column.NEVER_ISSUED;
@@ -83,9 +87,7 @@ final class PartitionAccount {
     return late ? Column.OUT_OF_ORDER : Column.DELIVERED;
   }
 
-  /**
-   * The broker need not hold this message any longer: its ack was carried out, or may have been.
-   */
+  /** The broker need not hold this message any longer: its ack was applied, or may have been. */
   synchronized void complete(long sequence) {
     if (verify && sequence >= 0 && sequence < issued) {
       completed.add(sequence);

@@ -1,4 +1,4 @@
 package dev.queencell.loader.account;
 
-/** A message's place in its tenant's account. */
+/** Identifies a message within a tenant's load, by its partition and sequence number. */
 public record Place(int partition, long sequence) {}

@@ -4,8 +4,9 @@ import java.util.Arrays;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * The pushes to one queue of a pipeline, per property: the first and the highest sequence, and
- * those whose push failed. Thread-safe.
+ * Tracks the pushes to one queue of the simulated hotel pipeline. For each property (a hotel, with
+ * its own partition) it keeps the first and the highest sequence number, and those whose push
+ * failed. Thread-safe.
  */
 public final class Produced {
   private final long[] base;
@@ -22,14 +23,14 @@ public final class Produced {
     Arrays.setAll(failed, _ -> new RoaringBitmap());
   }
 
-  /** The broker said that it has this one. */
+  /** Records that the broker has accepted this sequence. */
   public synchronized void accepted(int property, long sequence) {
     count++;
     base[property] = base[property] < 0 ? sequence : Math.min(base[property], sequence);
     highest[property] = Math.max(highest[property], sequence);
   }
 
-  /** Its push failed: it is owed to nobody, though it may come. */
+  /** Records a failed push: the message need not be delivered, though it may be. */
   public synchronized void failed(int property, long sequence) {
     failed[property].add(sequence, sequence + 1);
   }

@@ -3,9 +3,10 @@ package dev.queencell.loader.account;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * A set of sequences from 0 that is filled more or less in order: everything up to a watermark, and
- * a compressed bitmap of runs for what lies above a gap. In order it takes no memory at all beyond
- * the object; above a gap that never closes, a few bytes per 65,536 sequences. Not thread-safe.
+ * A compact set of sequence numbers from 0 that are added roughly in order. It stores a watermark
+ * up to which all are present, and a compressed bitmap for those above a gap. Without gaps it takes
+ * no memory beyond the object; above a gap that never closes, a few bytes per 65,536 sequences. Not
+ * thread-safe.
  */
 final class SequenceSet {
   /** How many additions above the gap are made between two attempts to turn them into runs. */

@@ -4,10 +4,10 @@ import java.util.stream.Stream;
 import org.roaringbitmap.RoaringBitmap;
 
 /**
- * The sequences that one stage of a pipeline received, for each property, in bounded memory. Unlike
- * the {@link DeliveryTracker}, a stage judges from its deliveries alone, so that its log can be
- * judged again. One property's surplus never hides another one's gap, and a duplicate is not looked
- * at for order. Thread-safe.
+ * Tracks the sequence numbers that one stage of the simulated hotel pipeline received for each
+ * property (hotel), in bounded memory. Unlike {@link DeliveryTracker}, it uses only the deliveries,
+ * so that a stage's log can be verified again later. One property's surplus never hides another
+ * one's gap, and a duplicate is not checked for order. Thread-safe.
  */
 public final class StageAccount {
   private final Property[] properties;
@@ -23,11 +23,11 @@ public final class StageAccount {
   }
 
   /**
-   * A stage's sums.
+   * The totals of one pipeline stage's delivery checks.
    *
-   * @param gaps sequences below the highest seen that never came, though they were pushed
-   * @param violations sequences that came after a higher one, though the broker had taken them
-   *     before it
+   * @param gaps sequences below the highest seen that never arrived, though they were pushed
+   * @param violations sequences that arrived after a higher one, though the broker had accepted
+   *     them before it
    * @param inFlight pushed sequences above the highest seen
    */
   public record Sums(
@@ -44,9 +44,9 @@ public final class StageAccount {
     }
 
     /**
-     * Whether it speaks against the broker.
+     * Whether the totals show a fault of the broker.
      *
-     * @param caused whether anything happened that makes a broker deliver again
+     * @param caused whether anything happened that makes a broker redeliver
      */
     public boolean failed(boolean caused) {
       return gaps > 0 || (!caused && (duplicates > 0 || violations > 0));
@@ -57,7 +57,7 @@ public final class StageAccount {
     properties = Stream.generate(Property::new).limit(propertyCount).toArray(Property[]::new);
   }
 
-  /** Accounts a delivery; true for a sequence that had not come before. */
+  /** Records a delivery; true for a sequence that had not arrived before. */
   public synchronized boolean deliver(int property, long sequence) {
     messages++;
     var account = properties[property];
@@ -87,7 +87,7 @@ public final class StageAccount {
    *
    * @param produced the pushes to the stage's queue
    * @param entered the pushes into the stage's flow
-   * @param first the flow's first stage: a failed push that never reached it is owed to nobody
+   * @param first the flow's first stage: a failed push that never reached it need not be delivered
    */
   public synchronized Sums against(Produced produced, Produced entered, StageAccount first) {
     long gaps = 0;
@@ -103,7 +103,7 @@ public final class StageAccount {
         owed.andNot(account.seen.toBitmap());
         gaps += owed.getLongCardinality();
       }
-      // A push that failed may be stored long after, behind others.
+      // A push that failed may be stored much later, after others.
       violations += RoaringBitmap.andNotCardinality(account.late.toBitmap(), failed);
       inFlight += Math.max(0, produced.highest(i) - Math.max(account.highest, base - 1));
     }

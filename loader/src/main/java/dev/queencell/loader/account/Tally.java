@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A count for each constant of an enum. Thread-safe. */
+/** A thread-safe counter for each constant of an enum. */
 @SuppressWarnings("EnumOrdinal") // counted for every message, so an array instead of a map
 public final class Tally<K extends Enum<K>> {
   private static final Pattern WORD_START = Pattern.compile("_(.)");

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.ToLongFunction;
 
-/** One tenant's partitions and counts; a partition exists from its first use. Thread-safe. */
+/**
+ * One tenant's message counters and per-partition tracking in a load run. A partition is created at
+ * its first use. Thread-safe.
+ */
 public final class TenantAccount {
   private final int index;
   private final boolean verify;
@@ -44,13 +47,13 @@ public final class TenantAccount {
     return sum;
   }
 
-  /** Notes a mishap, and how many messages it can bring back. */
+  /** Records an event that causes redeliveries, and how many messages it can affect. */
   public void caused(Cause cause, int messages) {
     causes.add(cause, 1);
     causes.add(Cause.EXPLAINABLE, messages);
   }
 
-  /** Counts a delivery that is amiss, and names the first few of each column. */
+  /** Counts a faulty delivery, and keeps the first few of each column as examples. */
   public synchronized void offended(Column column, Stamp stamp) {
     counts.add(column, 1);
     if (counts.get(column) <= DeliveryTracker.OFFENDERS_MAX) {

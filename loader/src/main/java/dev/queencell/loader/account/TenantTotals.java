@@ -3,10 +3,10 @@ package dev.queencell.loader.account;
 import java.util.List;
 
 /**
- * One tenant's account at the cutoff.
+ * One tenant's message counts at the end of a load run.
  *
- * @param backlogKnown whether the broker could be asked
- * @param offences first offenders of each kind
+ * @param backlogKnown whether the broker could be queried for its backlog
+ * @param offences the first offending messages of each kind
  */
 public record TenantTotals(
     int tenant,

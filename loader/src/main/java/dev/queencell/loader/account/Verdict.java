@@ -5,16 +5,17 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
- * The judgement on a tenant or on a run.
+ * The result of verifying one tenant's messages, or those of a whole load run: pass, fail or
+ * unverified.
  *
  * @param reasons why it failed; empty otherwise
- * @param offenders the first of those that made it fail
+ * @param offenders the first messages that made it fail
  */
 public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) {
-  /** From good to bad. */
+  /** The possible verdicts of a load run, from best to worst. */
   public enum Kind {
     PASS("PASS"),
-    /** Everything that is short is explained by recorded refusals and the broker's own lag. */
+    /** Every shortfall is explained by recorded refusals and the broker's own backlog. */
     PASS_ENFORCED("PASS (enforced)"),
     /** The run only counted its messages. */
     UNVERIFIED("UNVERIFIED"),
@@ -35,7 +36,7 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
     offenders = offenders.stream().limit(DeliveryTracker.OFFENDERS_MAX).toList();
   }
 
-  /** This verdict, or a failure when there are further charges. */
+  /** This verdict, or a failure when there are further reasons to fail. */
   public Verdict with(List<String> charges) {
     var all = new ArrayList<>(reasons);
     all.addAll(charges);
@@ -69,7 +70,7 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
     return new Verdict(reasons.isEmpty() ? passed : Kind.FAIL, reasons, offenders);
   }
 
-  /** The judgement on a run: as bad as its worst tenant. */
+  /** The verdict of a run: that of its worst tenant. */
   public static Verdict over(List<TenantTotals> tenants) {
     var kind = Kind.PASS;
     var reasons = new ArrayList<String>();

@@ -18,9 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One consumer of one group. It deals with each partition's part of a pop by itself: billing in one
- * transaction of acks and invoices, shipping up to the first order that fails, all others with
- * plain acks.
+ * A consumer of one group in the simulated order application. It handles each partition's part of a
+ * pop separately. The billing group acks orders and pushes invoices in one transaction, the
+ * shipping group acks up to the first order that fails, and all other groups send plain acks.
  */
 final class AppConsumer extends PollingWorker {
   static final int BILLING = 0;
@@ -33,7 +33,7 @@ final class AppConsumer extends PollingWorker {
   private final PushBatch pushes = new PushBatch();
   private final TransactionBatch transaction = new TransactionBatch();
 
-  /** The places of the part in hand; null for the messages of other runs. */
+  /** The places of the messages being handled; null for the messages of other runs. */
   private final List<Place> places = new ArrayList<>();
 
   /** Adds a message to a push or to a transaction. */
@@ -120,7 +120,10 @@ final class AppConsumer extends PollingWorker {
     }
   }
 
-  /** Invoices by themselves: one that is pushed again because its ack failed is there twice. */
+  /**
+   * Pushes invoices outside a transaction: one that is pushed again because its ack failed is
+   * stored twice.
+   */
   private boolean pushInvoices(List<PoppedMessage> part) {
     pushes.clear();
     for (int i = 0; i < part.size(); i++) {
@@ -140,7 +143,7 @@ final class AppConsumer extends PollingWorker {
     return false;
   }
 
-  /** Acks up to the first order that fails; that one is nacked, and the rest comes again. */
+  /** Acks up to the first order that fails; that one is nacked, and the rest is redelivered. */
   private void complete(List<PoppedMessage> part) {
     acks.clear();
     int good = 0;

@@ -16,9 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The mode {@code app}. One schedule of orders over uneven partitions; each group keeps an account
- * of its own, in which every order is owed to it exactly once: done, or a dead letter. Invoices are
- * owed to their reader as soon as the transaction that pushed them was committed.
+ * The load mode {@code app}, which simulates an order application. Orders are pushed on a fixed
+ * schedule to unevenly loaded partitions. Each consumer group is verified separately, and must
+ * finish every order exactly once: as completed, or as a dead letter. An invoice must reach its
+ * reader once the transaction that pushed it has committed.
  */
 public final class AppMode {
   /** The mode's options. */

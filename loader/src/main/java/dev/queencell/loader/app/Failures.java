@@ -6,8 +6,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Which orders shipping fails: a fixed share for good, another one the first time it sees them. The
- * choice is a hash of the order's place, so that it is the same on every redelivery. Thread-safe.
+ * Decides which orders the simulated shipping group fails: a fixed share on every delivery, and
+ * another share only on the first. The choice is a hash of the order's partition and sequence, so
+ * that it is the same on every redelivery. Thread-safe.
  */
 final class Failures {
   private final double poisonShare;
@@ -33,7 +34,7 @@ final class Failures {
     return isPoison(place) || (uniform(place) < poisonShare + failShare && failedOnce.add(place));
   }
 
-  /** The broker said that it filed this order as a dead letter. */
+  /** Records that the broker has made this order a dead letter. */
   synchronized void deadLettered(Place place) {
     dead.add(place);
   }
@@ -42,7 +43,7 @@ final class Failures {
     return dead.size();
   }
 
-  /** Dead letters of orders that would have been done the next time. */
+  /** Dead letters of orders that would have succeeded on the next attempt. */
   synchronized long deadBeforeTheirTime() {
     return dead.stream().filter(place -> !isPoison(place)).count();
   }

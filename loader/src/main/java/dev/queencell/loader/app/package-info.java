@@ -1,5 +1,6 @@
 /**
- * Owns the mode {@code app}: an application's shape on one broker, with groups that each get every
- * message, uneven partitions, failures, dead letters and transactions. Never measures capacity.
+ * The load mode {@code app}: simulates a typical application on one broker, with consumer groups
+ * that each get every message, uneven partitions, failures, dead letters and transactions. It does
+ * not measure capacity.
  */
 package dev.queencell.loader.app;

@@ -29,7 +29,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
-/** The mode {@code cloud}, from its options to its record and exit code. */
+/**
+ * Runs the load mode {@code cloud}: many tenants push at a fixed rate and consume, through the
+ * proxy or directly at the broker. Sets the run up from its options, and returns its exit code.
+ */
 public final class CloudMode {
 
   /** The mode's options. */
@@ -39,7 +42,7 @@ public final class CloudMode {
   private static final int STAGGERED_SETUPS = 64;
 
   /**
-   * A tenant of a crowd has a connection for so many pushes per second, and at least one per
+   * A tenant of a crowd has a connection for this many pushes per second, and at least one per
    * producer.
    */
   private static final double PUSHES_PER_SEC_PER_CONNECTION = 5;
@@ -283,7 +286,7 @@ public final class CloudMode {
   }
 
   /**
-   * A crowd creates its queues by its first pushes. That does not work for a tenant that never
+   * A crowd creates its queues with its first pushes. That does not work for a tenant that never
    * pushes, for queue options, or for the default tenant, whose queues need the loader's namespace.
    */
   private boolean needsQueueBeforehand(Member member, int tenants) {

@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * A worker that pops one job, waits the job's time, and acks the job. It renews the lease of a long
- * job, and repeats an ack for a lease's length, so that it outlives a restart of the broker.
+ * A simulated worker that pops one job, waits for the job's duration, and acks the job. It renews
+ * the lease of a long job, and retries an ack for one lease length, so that it survives a restart
+ * of the broker.
  */
 final class JobWorker extends PollingWorker {
   private static final long ACK_AGAIN_MS = 200;
@@ -104,7 +105,7 @@ final class JobWorker extends PollingWorker {
     UNKNOWN
   }
 
-  /** Sends the ack until it is answered, or the lease is over for certain. */
+  /** Retries the ack until it gets a response, or the lease has certainly expired. */
   private Outcome settle(Leases.Lease lease) {
     lease.release();
     var unlessDone = Outcome.NOT_DONE;

@@ -6,7 +6,7 @@ import dev.queencell.loader.pace.Skew;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Which of a tenant's jobs are stuck, and which fail. Thread-safe. */
+/** Decides which of a tenant's simulated jobs get stuck, and which fail. Thread-safe. */
 final class Jobs {
   private final int partitions;
   private final int stuck;
@@ -24,7 +24,7 @@ final class Jobs {
     return number(job) < stuck;
   }
 
-  /** Whether this try fails; a job that fails does so once. */
+  /** Whether this attempt fails; a job that fails does so once. */
   boolean fails(Place job) {
     return Skew.uniform(number(job)) < failShare && failed.add(job);
   }

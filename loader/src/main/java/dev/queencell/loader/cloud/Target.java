@@ -14,7 +14,10 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.List;
 
-/** Where a load of tenants goes, a proxy or a broker, and who its tenants are there. */
+/**
+ * The server that a multi-tenant load is sent to (a proxy or a broker), and the tenants that the
+ * load uses there.
+ */
 final class Target {
   private static final String HOST_SUFFIX = ".queencell.localhost";
 
@@ -72,8 +75,8 @@ final class Target {
   }
 
   /**
-   * Where the proxy answers about itself: its admin listener, on the port above the tenants' unless
-   * the home says otherwise. Null when it isn't in the path.
+   * The URL of the proxy's admin listener: the port above the tenants' port, unless the home sets
+   * another. Null when the load bypasses the proxy.
    */
   private String proxyUrl() {
     if (!toProxy || url.getPort() < 0) {

@@ -23,9 +23,10 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The mode {@code work}: many workers on each tenant's queue of jobs. The ledger counts a job as
- * delivered when a worker has done it, so a failed job that never comes again is missing, and the
- * end-to-end latency includes the job's time. {@link Leases} judges who held what.
+ * The load mode {@code work}: many workers process each tenant's queue of jobs. A job counts as
+ * delivered when a worker has finished it, so a failed job that is never redelivered is missing,
+ * and the end-to-end latency includes the job's duration. {@link Leases} checks the lease
+ * guarantees.
  */
 public final class WorkMode {
   /** The mode's options. */
@@ -93,7 +94,7 @@ public final class WorkMode {
     if (tenants.size() > 1 && !target.toProxy && !options.get(CloudOptions.BROKER_TENANT_HEADER)) {
       throw new BadOptionException("-tenants takes 1 without -broker-tenant-header");
     }
-    // A worker has one request under way: its pop, a renewal or its ack.
+    // A worker has one request in flight: its pop, a renewal or its ack.
     int workers = tenants.size() * options.get(WorkOptions.WORKERS);
     var transport = target.open(tenants, options.get(RunOptions.MAX_INFLIGHT) + workers);
     // A queue keeps its mode, so each mode has a queue of its own.

@@ -5,13 +5,13 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** How many of which fault to inject. */
+/** How many faults of each kind to inject into a load run, to test the verifier. */
 public record FaultPlan(Map<Fault, Integer> counts) {
   public static final FaultPlan NONE = new FaultPlan(Map.of());
 
   private static final int COUNT_MAX = 1_000_000;
 
-  /** Reads a plan; throws {@link IllegalArgumentException} when the text is none. */
+  /** Reads a plan; throws {@link IllegalArgumentException} for invalid text. */
   public static FaultPlan parse(String text) {
     if (text.equals("none")) {
       return NONE;

@@ -12,22 +12,22 @@ import java.util.Set;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Stands between the consumers and the ledger and brings the planned faults about. Each message is
- * hit by one fault at most, and only on its first delivery, so that N faults make N counts; with
- * nothing left to inject it passes deliveries straight on. Thread-safe.
+ * Injects the planned faults between the consumers and the delivery tracker, to test the verifier.
+ * Each message is hit by one fault at most, and only on its first delivery, so that N faults make N
+ * counts. With nothing left to inject, it passes deliveries on unchanged. Thread-safe.
  *
  * <ul>
- *   <li>{@code lose-msg}: the delivery never reaches the ledger; its ack is sent.
- *   <li>{@code swap}: the delivery is held back until one of its partition arrives that was sent
- *       after it had been answered; that one is judged first.
- *   <li>{@code cross}: the delivery is judged for the next tenant's consumer, then for its own.
+ *   <li>{@code lose-msg}: the delivery never reaches the tracker; its ack is sent.
+ *   <li>{@code swap}: the delivery is held back until a message of its partition arrives that was
+ *       sent after its push's response; that one is recorded first.
+ *   <li>{@code cross}: the delivery is recorded for the next tenant's consumer, then for its own.
  *   <li>{@code drop-ack}: see {@link #takeDroppedAcks}; the acks of the last messages of a batch
- *       stay unsent. The broker keeps their lease to its end, then delivers exactly these again.
+ *       are not sent. The broker keeps their lease to its end, then redelivers exactly these.
  *   <li>{@code dup-push}: see {@link #takeDuplicatePush}.
  * </ul>
  */
 public final class Judge {
-  /** Faults hit whoever comes first. */
+  /** Faults hit the messages of any tenant. */
   public static final int ANY_TENANT = -1;
 
   private final DeliveryTracker tracker;
@@ -51,7 +51,7 @@ public final class Judge {
     this.active = !plan.isEmpty();
   }
 
-  /** The outcome of a delivery. */
+  /** The outcome of passing a delivery through the fault injector. */
   public enum Fate {
     FIRST,
     REPEATED,
@@ -59,7 +59,7 @@ public final class Judge {
     TAMPERED
   }
 
-  /** Accounts a delivery; the stamp is copied where it is kept. */
+  /** Records a delivery; the stamp is copied if it is kept. */
   public Fate deliver(int consumerTenant, Stamp stamp) {
     if (hits(stamp.tenant) && stamp.tenant == consumerTenant) {
       return deliverTampering(consumerTenant, stamp);
@@ -136,15 +136,15 @@ public final class Judge {
     }
   }
 
-  /** Nothing more is injected, and what is held back is judged as it comes. */
+  /** Stops injecting, and records the deliveries that are held back. */
   public synchronized void close() {
     closing = true;
     release();
   }
 
   /**
-   * Whether the drain is over: nothing is open that a fault did not throw away, and the duplicates
-   * that were caused on purpose have come.
+   * Whether the drain is over: only messages that a fault discarded are undelivered, and the
+   * injected duplicates have arrived.
    */
   public boolean drained() {
     if (tracker.open() > withheld() || tracker.undelivered() > withheld()) {
@@ -154,7 +154,7 @@ public final class Judge {
     return tracker.duplicates() >= injected.get(Fault.DUP_PUSH) + injected.get(Fault.DROP_ACK);
   }
 
-  /** Messages that the ledger waits for because a fault keeps them from it. */
+  /** Messages that the tracker waits for because a fault withholds them. */
   private synchronized long withheld() {
     return injected.get(Fault.LOSE_MSG) + held.size();
   }
@@ -164,7 +164,7 @@ public final class Judge {
     held.clear();
   }
 
-  /** For a run's record: how many of each fault were asked for, and how many came about. */
+  /** For a run's record: how many of each fault were requested, and how many were injected. */
   public ObjectNode json() {
     var json = Json.object();
     for (var fault : Fault.values()) {

@@ -1,18 +1,18 @@
 package dev.queencell.loader.measure;
 
-/** The counters of a run. */
+/** The counters of messages and requests that a load run keeps. */
 public enum Counter {
   /** Messages due by the schedule. */
   OFFERED,
   /** Messages due at the cap on requests in flight: never sent. */
   SHED,
-  /** Messages that the server took. */
+  /** Messages that the server accepted. */
   ACCEPTED,
   /** Messages whose push failed. */
   PUSH_FAILED,
   /** First deliveries. */
   DELIVERED,
-  /** Deliveries that were none. */
+  /** Deliveries that were not a message's first. */
   REPEATED,
   ACKED,
   PUSH_REQUESTS,

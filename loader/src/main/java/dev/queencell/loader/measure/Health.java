@@ -1,14 +1,15 @@
 package dev.queencell.loader.measure;
 
 /**
- * Whether the loader measured the server or itself, over the steady window.
+ * The load generator's own health during a run's steady window, which shows whether it was
+ * saturated and so distorted the measurement.
  *
  * @param cores CPU used, in cores
  * @param availableCores CPUs that the JVM may use
- * @param latenessP99Micros how late pushes left after they were due
+ * @param latenessP99Micros how long after their due time pushes were sent
  * @param lateEvents events that the pacer itself served more than 5 ms late
- * @param connectionWaits requests that the loader kept back since all its connections were in use
- * @param pushes that left in the steady window
+ * @param connectionWaits requests that had to wait because all connections were in use
+ * @param pushes the pushes sent in the steady window
  * @param latencyP99Micros the longer of the push latency and the end-to-end latency
  */
 public record Health(
@@ -49,12 +50,12 @@ public record Health(
             latencies.steady(Series.END_TO_END).getValueAtPercentile(99)));
   }
 
-  /** A saturated loader measures itself. */
+  /** Whether the loader was saturated, so that the latencies are partly its own. */
   public boolean saturated() {
     return !saturation().isEmpty();
   }
 
-  /** The reason in words; empty when it is not saturated. */
+  /** The reason as text; empty when it is not saturated. */
   public String saturation() {
     if (latenessP99Micros > LATENESS_P99_MAX_MICROS
         && latenessP99Micros >= LATENESS_SHARE_MIN * latencyP99Micros) {

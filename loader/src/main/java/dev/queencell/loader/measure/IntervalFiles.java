@@ -12,8 +12,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Writes, per report interval, a row of {@code RUN-ID-interval.csv} and the interval's histograms
- * in {@code RUN-ID.hlog} (HdrHistogram's log format, one tag per series, µs). A disk that can't
- * take them costs the run nothing but these files: see {@link #problem}. Belongs to one thread.
+ * in {@code RUN-ID.hlog} (HdrHistogram's log format, one tag per series, µs). A write error loses
+ * these files but does not fail the run: see {@link #problem}. Used by one thread.
  */
 public final class IntervalFiles implements AutoCloseable {
   private static final String ROW =

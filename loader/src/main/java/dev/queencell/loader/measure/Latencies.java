@@ -5,9 +5,9 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Two histograms per series, in µs: one since the last report, for the interval files, and one of
- * what was scheduled in the steady window. Recording is wait-free and thread-safe; the rest belongs
- * to the reporting thread.
+ * Records a load run's latencies in µs, with two histograms for each kind: one since the last
+ * report, for the interval files, and one of the events that were scheduled in the measured
+ * (steady) window. Recording is wait-free and thread-safe; only the reporting thread reads.
  */
 @SuppressWarnings("EnumOrdinal") // recorded for every message, so an array instead of a map
 public final class Latencies {
@@ -17,14 +17,17 @@ public final class Latencies {
   private final Track[] tracks =
       Arrays.stream(Series.values()).map(_ -> new Track()).toArray(Track[]::new);
 
-  /** One series. A value goes to one recorder only, and the reader adds the two up. */
+  /**
+   * The histograms of one latency series. A value goes to only one of two recorders, and the reader
+   * adds the two up.
+   */
   private static final class Track {
     private final Recorder inside = new Recorder(HIGHEST_MICROS, SIGNIFICANT_DIGITS);
     private final Recorder outside = new Recorder(HIGHEST_MICROS, SIGNIFICANT_DIGITS);
     private final Histogram steady = new Histogram(HIGHEST_MICROS, SIGNIFICANT_DIGITS);
   }
 
-  /** Notes a duration; outside the histogram's range it is clamped. */
+  /** Records a duration; outside the histogram's range it is clamped. */
   void record(Series series, long nanos, boolean inSteady) {
     var track = tracks[series.ordinal()];
     var recorder = inSteady ? track.inside : track.outside;

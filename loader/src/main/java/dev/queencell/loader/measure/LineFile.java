@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * A text file that a run writes line by line. A disk that can't take the lines is remembered and
- * costs the run nothing else. Thread-safe.
+ * A text file that a run writes line by line. A write error is remembered and does not fail the
+ * run. Thread-safe.
  */
 public final class LineFile implements AutoCloseable {
   private static final int SHOWN_CHARS_MAX = 60;
@@ -54,9 +54,9 @@ public final class LineFile implements AutoCloseable {
   }
 
   /**
-   * Hands over a file of any length line by line, without an editor's byte order mark.
+   * Reads a file of any length line by line, without an editor's byte order mark.
    *
-   * @param wanted what is said of a line that is none, after its text
+   * @param wanted the error text for an invalid line, which follows the line's own text
    * @param reader throws any runtime exception for such a line
    */
   public static void read(Path file, String wanted, Consumer<String> reader) throws IOException {

@@ -9,8 +9,9 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts and latencies, over a run and within its steady window, and errors by kind. The instant of
- * an event says whether the event is steady. Thread-safe.
+ * Records a load run's counts, latencies and errors by kind, both for the whole run and for its
+ * steady window (after the ramp-up, before the drain). An event's timestamp determines whether it
+ * is in that window. Thread-safe.
  */
 public final class Meter {
 

@@ -7,7 +7,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 
-/** Why a file could not be read or written, in words instead of the names of Java's classes. */
+/** Describes an I/O failure in plain words, without the names of Java exception classes. */
 public final class Reason {
   private Reason() {}
 

@@ -2,17 +2,17 @@ package dev.queencell.loader.measure;
 
 import java.util.Locale;
 
-/** The latencies that a run records. */
+/** The kinds of latency that a load run records. */
 public enum Series {
-  /** A push: due to answered. */
+  /** A push: from its due time to its response. */
   PUSH,
-  /** A push: sent to answered. */
+  /** A push: from its send to its response. */
   PUSH_FROM_SEND,
-  /** A message: due to received by a consumer. */
+  /** A message: from its due time to its receipt by a consumer. */
   END_TO_END,
-  /** An ack: sent to answered. */
+  /** An ack: from its send to its response. */
   ACK,
-  /** A push: due to sent, the loader's own lateness. */
+  /** A push: from its due time to its send, the loader's own lateness. */
   LATENESS;
 
   /** Its tag in the histogram log. */

@@ -6,8 +6,9 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Fills a line with the values of a JSON object. {@code {verdict}} is a value as it is, and {@code
- * {latencyMs/p99:10.2f}} is a nested value in a format of {@link String#format}.
+ * Fills the placeholders of a text template with the values of a JSON object. {@code {verdict}} is
+ * a value as it is, and {@code {latencyMs/p99:10.2f}} is a nested value in a format of {@link
+ * String#format}.
  */
 public final class Template {
   private static final Pattern FIELD = Pattern.compile("\\{([\\w/]+)(?::([^}]+))?}");

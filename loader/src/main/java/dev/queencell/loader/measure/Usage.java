@@ -5,10 +5,10 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * The CPU time and the collections of this process up to an instant.
+ * A snapshot of this process's cumulative CPU time and garbage collections.
  *
  * @param cpuNanos CPU time of all its threads, the collector's included
- * @param gcMs time in which the collector stopped it
+ * @param gcMs the total time of GC pauses
  */
 public record Usage(long nanoTime, long cpuNanos, long gcMs, long gcCount) {
   private static final OperatingSystemMXBean SYSTEM =

@@ -14,7 +14,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
 import java.util.Set;
 
-/** Replaces a JSON file by a rename, so that a reader sees all of it or what was there before. */
+/**
+ * Replaces a JSON file atomically by a rename, so that a reader sees either all of the new content
+ * or the old.
+ */
 public final class WholeFile {
   private WholeFile() {}
 
@@ -28,7 +31,7 @@ public final class WholeFile {
     var bytes = Json.mapper().writerWithDefaultPrettyPrinter().writeValueAsBytes(content);
     var draft = file.resolveSibling(file.getFileName() + ".draft");
     if (attributes.length > 0) {
-      // A draft that was left behind would keep its own.
+      // A leftover temporary file would keep its own attributes.
       Files.deleteIfExists(draft);
     }
     try (var channel =

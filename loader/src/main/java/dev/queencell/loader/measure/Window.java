@@ -1,8 +1,9 @@
 package dev.queencell.loader.measure;
 
 /**
- * The steady window of a run, on the monotonic clock and on the wall clock: after the ramp, until
- * the load ends. The drain is outside. It can be cut short once, by an interruption.
+ * The steady window of a load run, which is the period that is measured: from the end of the
+ * ramp-up to the end of the load, without the drain. Kept on both the monotonic and the wall clock.
+ * An interruption can cut it short once.
  */
 public final class Window {
   public final long runStartNanos;

@@ -1,5 +1,5 @@
 /**
- * Owns the numbers of a run: counters, latency histograms, the interval file, and the loader's
- * watch over itself. Never decides what a number means for the verdict.
+ * The measurements of a load run: counters, latency histograms, the interval file, and the loader's
+ * monitoring of its own saturation. The verdict is decided elsewhere.
  */
 package dev.queencell.loader.measure;

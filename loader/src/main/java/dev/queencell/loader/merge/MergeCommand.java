@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Locale;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code loader merge A.json B.json …}: one line per run, one for all, and a merged record. */
+/**
+ * The command {@code loader merge A.json B.json …}: merges the records of several runs, prints one
+ * line per run and one for the total, and writes the merged record.
+ */
 public final class MergeCommand {
   private static final double ENOUGH_OVERLAP = 0.9;
   private static final String ROW =

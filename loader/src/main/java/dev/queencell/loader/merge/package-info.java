@@ -1,2 +1,4 @@
-/** Owns the command {@code merge}, which joins the records of loaders that ran side by side. */
+/**
+ * The command {@code merge}, which combines the result records of loaders that ran concurrently.
+ */
 package dev.queencell.loader.merge;

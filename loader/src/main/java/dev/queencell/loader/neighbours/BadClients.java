@@ -8,7 +8,10 @@ import dev.queencell.platform.Interrupts;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** The neighbours whose programs are slow, leak connections, or ignore refusals. */
+/**
+ * Noisy-neighbour scenarios in which a tenant's clients are slow, leak connections, or ignore
+ * refusals.
+ */
 final class BadClients {
   static final List<Kind> KINDS =
       List.of(
@@ -102,7 +105,7 @@ final class BadClients {
   /** A push of 12 MiB by a further tenant; the trial fails when it is refused. */
   private static Runnable otherTenantsLargePush(Trial trial) {
     var other = trial.tenant("pro").api;
-    // Blanks take memory on their way like any bytes, and cost no commit.
+    // Whitespace takes memory in transit like any bytes, and costs no commit.
     var large = Bodies.push("files", "1", 1, 1) + " ".repeat(12 * MIB);
     return () -> {
       var response = other.post(PUSH, large);

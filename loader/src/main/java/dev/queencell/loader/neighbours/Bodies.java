@@ -8,7 +8,10 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** JSON texts for requests. Names in them are the mode's own, and need no escapes. */
+/**
+ * Builds the JSON request bodies of the noisy-neighbour scenarios. The names in them are the
+ * loader's own, and need no escaping.
+ */
 final class Bodies {
   static final int KIB = 1024;
   static final int MIB = KIB * KIB;

@@ -5,7 +5,10 @@ import static dev.queencell.loader.neighbours.Bodies.KIB;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Many neighbours at once, who each push and consume within their plan, and fill the cell. */
+/**
+ * Noisy-neighbour scenarios in which many tenants together saturate the cell, while each pushes and
+ * consumes within its plan.
+ */
 final class BusyCrowds {
   static final List<Kind> KINDS =
       List.of(
@@ -26,7 +29,7 @@ final class BusyCrowds {
 
   private BusyCrowds() {}
 
-  /** Each tenant has so many producers and as many consumers, who share the given rate. */
+  /** Each tenant has this many producers and as many consumers, which share the given rate. */
   private static Runnable crowd(
       Trial trial, String plan, int payloadBytes, double callsPerSecond, int workers) {
     var push = Bodies.push("files", Bodies.compressible(payloadBytes), BATCH, 1);

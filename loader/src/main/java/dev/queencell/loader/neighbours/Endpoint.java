@@ -23,7 +23,10 @@ import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
 import org.apache.hc.core5.util.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/** A server of the cell, and the headers of one caller. Repeats no request. Thread-safe. */
+/**
+ * A plain HTTP client for one server of the cell, with the headers of one caller. Never retries.
+ * Thread-safe.
+ */
 record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, String> headers) {
   private static final String OTHER_LOOPBACK = "127.0.0.2";
   private static final String NO_RESPONSE = "no answer";
@@ -31,14 +34,14 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
   private static final int TIMEOUT_MS = 40_000;
   private static final int RECEIVE_BUFFER_BYTES = 64 * 1024;
 
-  /** The rest of a longer answer is read and dropped, to keep the loader's heap small. */
+  /** The rest of a longer response is read and dropped, to keep the loader's heap small. */
   private static final int KEPT_BYTES_MAX = 1024 * 1024;
 
   /**
-   * The answer to a request.
+   * An HTTP response.
    *
    * @param status 0 when the connection failed
-   * @param cookie what the server set; empty for none
+   * @param cookie the cookie that the server set; empty for none
    */
   record Response(int status, byte[] body, String cookie) {
     boolean isOk() {
@@ -112,7 +115,7 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
   /**
    * Sends a request of the set-up.
    *
-   * @throws SetupFailedException unless the server does it
+   * @throws SetupFailedException unless it succeeds
    */
   Response must(String method, String path, String body) {
     var response = call(method, path, body == null ? null : body.getBytes(UTF_8));

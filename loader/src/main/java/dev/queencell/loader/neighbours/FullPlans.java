@@ -4,8 +4,8 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * The neighbours that keep all the queues and groups that their plan allows. A plan bounds one
- * tenant, so this kind is a crowd of tenants.
+ * Noisy-neighbour scenarios in which tenants create all the queues and groups that their plan
+ * allows. A plan bounds one tenant, so the scenario uses many tenants.
  */
 final class FullPlans {
   static final Kind KIND =

@@ -6,7 +6,7 @@ import static dev.queencell.loader.neighbours.Bodies.MIB;
 import dev.queencell.platform.Interrupts;
 import java.util.List;
 
-/** The neighbours whose few requests make the cell read much. */
+/** Noisy-neighbour scenarios in which a tenant's few requests make the cell read a lot of data. */
 final class HeavyReaders {
   static final List<Kind> KINDS =
       List.of(
@@ -84,7 +84,7 @@ final class HeavyReaders {
     var api = withBacklog(trial, "free", 64, 1);
     var partition =
         api.must("GET", POP + "?batch=1&leaseSeconds=1", null).json().get("partitionId");
-    // The lease must have expired, or the broker finds the answer in it.
+    // The lease must have expired, or the broker finds the result in it.
     Interrupts.sleep(1500);
     return trial.repeat(
         5,

@@ -7,7 +7,7 @@ import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
 import java.util.List;
 
-/** The neighbours that store, move or delete much. */
+/** Noisy-neighbour scenarios in which a tenant stores, moves or deletes a lot of data. */
 final class HeavyWriters {
   static final List<Kind> KINDS =
       List.of(
@@ -63,7 +63,7 @@ final class HeavyWriters {
     long[] dueEpochMs = new long[1];
     tenant.withoutRateLimits(
         () -> {
-          // A tenth of the work, for later, tells how long the scheduling will take.
+          // A tenth of the timers, due much later, measures how long the scheduling will take.
           long began = System.currentTimeMillis();
           schedule(tenant, "later", TIMERS / 10, began + DAY_MS);
           long now = System.currentTimeMillis();

@@ -5,10 +5,11 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A way of being a heavy neighbour.
+ * A noisy-neighbour scenario: one way in which a heavy tenant loads the cell.
  *
- * @param does what the heavy tenant does, for people
- * @param prepare makes the tenant and stores its data; returns the load, which ends with the trial
+ * @param does a description of what the heavy tenant does
+ * @param prepare creates the tenant and stores its data; returns the load, which ends with the
+ *     trial
  */
 record Kind(String name, String does, Function<Trial, Runnable> prepare) {
   static final Kind NONE = new Kind("none", "no neighbour: the machine's own noise", _ -> () -> {});

@@ -4,7 +4,10 @@ import dev.queencell.platform.Interrupts;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 
-/** The neighbours that take jobs from work queues, and give them up or never come back. */
+/**
+ * Noisy-neighbour scenarios in which tenants take jobs from work queues, and dead-letter them or
+ * never acknowledge them.
+ */
 final class Leavers {
   static final List<Kind> KINDS =
       List.of(
@@ -24,7 +27,9 @@ final class Leavers {
   private static final int WORKER_BATCH = 200;
   private static final String POP = "/api/v1/pop/queue/jobs";
 
-  /** For the leases of those who left to end, and for the broker to notice that nobody pops. */
+  /**
+   * Long enough for the abandoned leases to expire, and for the broker to notice that nobody pops.
+   */
   private static final long GONE_MS = 8000;
 
   private Leavers() {}
@@ -48,7 +53,7 @@ final class Leavers {
     return trial.together(GROUPS, n -> tenant.api.post("/api/v1/ack/batch", batches[n]));
   }
 
-  /** Pops each partition's message for a group; returns the batch that gives them all up. */
+  /** Pops each partition's message for a group; returns the batch that dead-letters them all. */
   private static String deadLettersOf(Endpoint api, String group) {
     var query = "?subscriptionMode=all&leaseSeconds=900&consumerGroup=" + group;
     var acks =

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The neighbours whose schedules fall due in the same minute. A plan bounds one tenant's schedules,
- * so this kind is a crowd of tenants.
+ * Noisy-neighbour scenarios in which many cron schedules fall due in the same minute. A plan bounds
+ * one tenant's schedules, so the scenario uses many tenants.
  */
 final class Midnight {
   static final Kind KIND =
@@ -18,7 +18,7 @@ final class Midnight {
   private static final int TENANTS = 400;
   private static final int SCHEDULES_PER_TENANT = 50;
 
-  /** The quiet tenants begin so long before the schedules are due. */
+  /** The quiet tenants begin this long before the schedules are due. */
   private static final long LEAD_MS = 1000;
 
   private static final long POLL_MS = 100;
@@ -41,7 +41,7 @@ final class Midnight {
     };
   }
 
-  /** Tells how much of the burst the quiet tenants have met. */
+  /** Reports how much of the burst the quiet tenants were exposed to. */
   private static void countRuns(Trial trial, List<Endpoint> tenants, Instant due) {
     for (var api : tenants) {
       var page = api.get("/api/v1/timers/reports?limit=" + SCHEDULES_PER_TENANT);

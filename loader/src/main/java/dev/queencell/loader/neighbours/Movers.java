@@ -4,7 +4,10 @@ import dev.queencell.platform.Interrupts;
 import java.util.List;
 import java.util.Set;
 
-/** The neighbours that the operator moves between the measured cell and a second one. */
+/**
+ * Noisy-neighbour scenarios in which the operator moves a tenant between the measured cell and a
+ * second one.
+ */
 final class Movers {
   static final List<Kind> KINDS =
       List.of(
@@ -35,7 +38,7 @@ final class Movers {
     tenant.withoutRateLimits(
         () -> {
           for (int mib = 0; mib < STORED_MIB; mib++) {
-            // Random text packs to three quarters.
+            // Random text compresses to three quarters.
             tenant.store(1, Bodies.push("files", Bodies.random(Bodies.MIB / 3), 4, 1));
           }
         });

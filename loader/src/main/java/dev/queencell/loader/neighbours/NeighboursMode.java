@@ -27,7 +27,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 
-/** The mode {@code neighbours}, from its options to its table, record and exit code. */
+/**
+ * Runs the load mode {@code neighbours}: for each noisy-neighbour scenario it measures quiet
+ * tenants beside a heavy one, then prints a table, writes a record and returns the exit code.
+ */
 public final class NeighboursMode {
   private static final Option<String> KINDS =
       Option.text(

@@ -8,15 +8,17 @@ import java.util.stream.Collectors;
 import org.HdrHistogram.Histogram;
 
 /**
- * What the quiet tenants saw beside one kind: a row of the table and of the record.
+ * The latencies and errors of the quiet tenants during one noisy-neighbour scenario: a row of the
+ * table and of the record.
  *
  * @param p50Ms over the messages of all quiet tenants; null when none was delivered
  * @param worstP99Ms the highest p99 that a single quiet tenant had
  * @param worstNewConnectionMs the slowest push of a quiet tenant on a new connection; null without
  *     any
- * @param errors of the quiet tenants, by call and status, and what the kind's own check found
+ * @param errors the quiet tenants' errors by call and status, and what the scenario's own check
+ *     found
  * @param neighbourAnswers how often the heavy tenant got each status
- * @param problem why the kind could not be tried; null when it was
+ * @param problem why the scenario could not be run; null when it ran
  */
 record Outcome(
     String name,

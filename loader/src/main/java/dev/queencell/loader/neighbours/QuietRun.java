@@ -17,10 +17,11 @@ import org.HdrHistogram.Histogram;
 import tools.jackson.databind.JsonNode;
 
 /**
- * One quiet tenant's load: ten messages a second on a fixed schedule, and a consumer that
- * acknowledges them. Of every twenty messages one is large, one is a timer that is due at once, and
- * one takes a new connection. Latency counts from a message's scheduled instant to its delivery.
- * All threads are platform threads, so that the heavy tenant's virtual threads don't delay them.
+ * The load of one quiet tenant, whose latency is measured beside a noisy neighbour: ten messages a
+ * second on a fixed schedule, and a consumer that acknowledges them. Of every twenty messages one
+ * is large, one is a timer that is due at once, and one takes a new connection. Latency counts from
+ * a message's scheduled instant to its delivery. All threads are platform threads, so that the
+ * heavy tenant's virtual threads don't delay them.
  */
 final class QuietRun implements Callable<QuietRun.Result> {
   private static final int PER_SECOND = 10;
@@ -30,9 +31,10 @@ final class QuietRun implements Callable<QuietRun.Result> {
   private static final String LARGE = Bodies.random(200 * Bodies.KIB);
 
   /**
-   * Latencies in µs, and how often each error occurred.
+   * A quiet tenant's latencies in µs, and how often each error occurred.
    *
-   * @param newConnections from connecting to the response, of the pushes on a new connection
+   * @param newConnections the time from connecting to the response, for the pushes on a new
+   *     connection
    */
   record Result(Histogram latencies, Histogram newConnections, Map<String, Integer> errors) {}
 

@@ -1,6 +1,9 @@
 package dev.queencell.loader.neighbours;
 
-/** The cell refused a step that prepares a trial, so the trial says nothing. */
+/**
+ * Thrown when the cell refuses a set-up step of a noisy-neighbour scenario, which then has no
+ * result.
+ */
 final class SetupFailedException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -10,7 +10,9 @@ import java.util.HexFormat;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
-/** A tenant's pair of SQS credentials, which signs calls of the JSON protocol at the path "/". */
+/**
+ * A tenant's SQS credentials, with which it signs calls of the SQS JSON protocol at the path "/".
+ */
 public record SqsKey(String id, String secret) {
   /** Where a tenant gets its pair, with a POST. */
   public static final String PATH = "/api/v1/sqs/credentials";
@@ -19,7 +21,7 @@ public record SqsKey(String id, String secret) {
   private static final String SIGNED = "host;x-amz-date;x-amz-target";
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'");
 
-  /** The pair in an answer of {@link #PATH}. */
+  /** The pair in a response of {@link #PATH}. */
   public static SqsKey of(JsonNode response) {
     return new SqsKey(
         response.path("access_key_id").asString(), response.path("secret_access_key").asString());

@@ -9,7 +9,7 @@ import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** The neighbours that use SQS. */
+/** Noisy-neighbour scenarios in which a tenant loads the cell through the SQS API. */
 final class SqsUsers {
   static final List<Kind> KINDS =
       List.of(
@@ -37,7 +37,7 @@ final class SqsUsers {
 
   private SqsUsers() {}
 
-  /** A tenant's calls of SQS. A queue's name serves as its URL. */
+  /** Makes one tenant's SQS calls. A queue's name serves as its URL. */
   private record Sqs(Endpoint proxy, SqsKey key) {
     static Sqs of(TrialTenant tenant) {
       var pair = tenant.api.must("POST", SqsKey.PATH, null).json();
@@ -139,7 +139,9 @@ final class SqsUsers {
     return "arn:aws:sqs:us-east-1:000000000000:" + queue;
   }
 
-  /** The sum of a field over a tenant's queues; the trial fails when the cell does not tell. */
+  /**
+   * The sum of a field over a tenant's queues; the trial fails when the cell does not report it.
+   */
   private static long sumOfQueues(Trial trial, TrialTenant tenant, String field) {
     var response = tenant.api.get("/api/v1/resources/queues");
     if (!response.isOk()) {
@@ -150,7 +152,7 @@ final class SqsUsers {
     return queues.mapToLong(queue -> queue.path(field).asLong(0)).sum();
   }
 
-  /** Runs a load, after which a tenant may have so many partitions. */
+  /** Runs a load, after which a tenant may have at most this many partitions. */
   private static Runnable within(
       int partitionsMax, Trial trial, TrialTenant tenant, Runnable load) {
     return () -> {

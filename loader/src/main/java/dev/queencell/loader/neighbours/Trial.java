@@ -17,9 +17,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 
 /**
- * One kind's run: its tenants, its open connections, the instant at which its load ends, and the
- * answers that the heavy tenant got. Closing the trial closes the connections and deletes the
- * tenants.
+ * One run of a noisy-neighbour scenario: its tenants, its open connections, the instant at which
+ * its load ends, and the statuses that the heavy tenant got. Closing the trial closes the
+ * connections and deletes the tenants.
  */
 final class Trial implements AutoCloseable {
   private static final long POLL_MS = 50;
@@ -34,13 +34,13 @@ final class Trial implements AutoCloseable {
   private final Queue<String> failures = new ConcurrentLinkedQueue<>();
   private volatile long endNanos = System.nanoTime();
 
-  /** Writes to a connection on which the head of a request was sent. */
+  /** Writes a request's body to a connection on which its headers were already sent. */
   interface Upload {
     void send(Socket socket) throws IOException;
   }
 
   /**
-   * The slugs of the cells.
+   * The slugs of the measured cell, and of a second cell to move tenants to.
    *
    * @param second null when there is none
    */
@@ -79,7 +79,7 @@ final class Trial implements AutoCloseable {
     return Map.copyOf(answers);
   }
 
-  /** Notes harm that the quiet tenants' small messages would not show. */
+  /** Records harm that the quiet tenants' small messages would not show. */
   void fail(String harm) {
     failures.add(harm);
   }
@@ -88,12 +88,15 @@ final class Trial implements AutoCloseable {
     return List.copyOf(failures);
   }
 
-  /** A load that repeats a call at a rate until the end, with at most so many calls under way. */
+  /**
+   * A load that repeats a call at a rate until the end, with at most {@code atOnce} calls in
+   * flight.
+   */
   Runnable repeat(double perSecond, int atOnce, IntFunction<Endpoint.Response> call) {
     return paced(perSecond, Integer.MAX_VALUE, atOnce, n -> call.apply(n).outcome());
   }
 
-  /** A load that makes so many calls together, once. */
+  /** A load that makes {@code count} concurrent calls, once. */
   Runnable together(int count, IntFunction<Endpoint.Response> call) {
     return paced(Double.MAX_VALUE, count, count, n -> call.apply(n).outcome());
   }

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A tenant that exists for one trial, with connections of its own. Closing it deletes it. */
+/**
+ * A temporary tenant for one run of a noisy-neighbour scenario, with connections of its own.
+ * Closing it deletes the tenant.
+ */
 final class TrialTenant implements AutoCloseable {
   private static final List<String> RATE_LIMITS =
       List.of("max_req_per_sec", "req_burst", "max_msgs_per_sec", "msgs_burst", "max_batch_items");
@@ -42,7 +45,7 @@ final class TrialTenant implements AutoCloseable {
     }
   }
 
-  /** Stores with the rate limits lifted what the plan would let the tenant store in minutes. */
+  /** Stores data with the rate limits lifted, which would take minutes within the plan. */
   void withoutRateLimits(Runnable store) {
     var lifted = features.deepCopy();
     RATE_LIMITS.forEach(lifted::putNull);
@@ -56,7 +59,7 @@ final class TrialTenant implements AutoCloseable {
     override(features.put(name, value));
   }
 
-  /** Sends the same push so many times. */
+  /** Sends the same push repeatedly. */
   void store(int times, String push) {
     for (int i = 0; i < times; i++) {
       api.must("POST", "/api/v1/push", push);

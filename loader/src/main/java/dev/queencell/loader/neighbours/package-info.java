@@ -1,6 +1,7 @@
 /**
- * The mode {@code neighbours}: quiet tenants beside one heavy tenant at a time, and whether the
- * quiet ones notice. It makes its own tenants in the cell of a home, and deletes them again. Heavy
- * tenants send what the client library never would, so this package speaks HTTP itself.
+ * The load mode {@code neighbours}, which tests tenant isolation: it runs quiet tenants beside one
+ * heavy tenant at a time, and measures their latency and errors. It creates its own tenants in a
+ * local cell, and deletes them again. Heavy tenants send what the client library never would, so
+ * this package makes its own HTTP requests.
  */
 package dev.queencell.loader.neighbours;

@@ -2,7 +2,7 @@ package dev.queencell.loader.options;
 
 import java.io.Serial;
 
-/** A command line that can't be run; the message is one line for its author. */
+/** Thrown for an invalid command line; the message is one line for the user. */
 public final class BadOptionException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 

@@ -6,8 +6,9 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * The defaults that a cell's {@code cell.env} gives: addresses, the place of the admin token, the
- * caps in force. Without a cell, the directory is the working one and there are no settings.
+ * A cell's home directory, with the settings in its {@code cell.env} that serve as the loader's
+ * defaults: addresses, the location of the admin token, and the resource limits. Without a cell,
+ * the directory is the working directory and there are no settings.
  */
 public record Home(Path directory, Map<String, String> settings) {
 
@@ -43,7 +44,7 @@ public record Home(Path directory, Map<String, String> settings) {
     return Path.of(options.get(option, directory.resolve("tenants.json").toString()));
   }
 
-  /** A value; the fallback, which may be null, when the cell doesn't say. */
+  /** A value; the fallback, which may be null, when the cell has no such setting. */
   public String get(String key, String fallback) {
     var value = settings.get(key);
     return value == null || value.isEmpty() ? fallback : value;

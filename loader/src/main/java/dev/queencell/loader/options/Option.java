@@ -8,14 +8,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * One long option: its name, default, what it accepts and what it is for. Declared once as a
- * constant; the same constant parses the command line, prints the help and reads the value.
+ * The declaration of one command-line option: its name, default, accepted values and help text.
+ * Declared once as a constant, which is used to parse the command line, print the help and read the
+ * value.
  *
  * @param <T> type of the value
  * @param fallback the default; null means that the mode finds one itself
- * @param accepts what a value looks like, for the help and for refusals
- * @param text what it is for
- * @param parser throws {@link IllegalArgumentException} for text that is no value
+ * @param accepts describes the valid values, for the help and for error messages
+ * @param text what the option is for
+ * @param parser throws {@link IllegalArgumentException} for an invalid value
  */
 public record Option<T>(
     String name,
@@ -54,7 +55,7 @@ public record Option<T>(
     return new Option<>(name, fallback, "true or false", text, words::get, _ -> true);
   }
 
-  /** One word of a closed choice; the first is the default. */
+  /** One of a fixed list of values; the first is the default. */
   public static Option<String> choice(String name, String text, String... words) {
     var accepts = "one of " + String.join(", ", words);
     return new Option<>(

@@ -10,11 +10,11 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * The options of one mode, or of a command beside the modes that also takes words. Every option is
- * accepted with one dash or two, its value after a space or an equals sign.
+ * The command-line options of one load mode, or of a command that also takes positional arguments.
+ * Every option is accepted with one dash or two, its value after a space or an equals sign.
  *
- * @param command what refusals and the help call it
- * @param words what the words are, for the help; empty where none are taken
+ * @param command its name in error messages and the help
+ * @param words describes the positional arguments, for the help; empty where none are taken
  * @param options in the order of the help and of a run's configuration line
  */
 public record OptionSet(String command, String summary, String words, List<Option<?>> options) {
@@ -103,7 +103,7 @@ public record OptionSet(String command, String summary, String words, List<Optio
         "'%s' is not an option of %s; -h lists the options".formatted(argument, command));
   }
 
-  /** The parser names the option in the middle of its own words. */
+  /** The parser names the option in the middle of its own message. */
   private String oneLine(CommandLine.ParameterException e) {
     var line = e.getMessage().lines().findFirst().orElse("bad options");
     for (var option : options) {

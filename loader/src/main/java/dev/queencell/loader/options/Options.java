@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The values of a parsed command line, by the options' names: a mode's own default or text changes
- * nothing about how an option is read. Remembers which were asked for. Thread-safe.
+ * The values of a parsed command line, looked up by option name, so a mode's own default or help
+ * text does not change how an option is read. Tracks which options were read. Thread-safe.
  */
 public final class Options {
   private final Map<String, Option<?>> declared = new LinkedHashMap<>();
@@ -62,8 +62,8 @@ public final class Options {
   }
 
   /**
-   * Declared options whose value nobody has asked for: the help lists them and nothing reads them.
-   * The mode's name is none of them: it chose the set.
+   * The declared options that the help lists but nothing has read. The mode's name is not among
+   * them, since it chose the set.
    */
   public List<Option<?>> unread() {
     return declared.values().stream()

@@ -1,5 +1,5 @@
 /**
- * Owns command lines and the cell home that gives them defaults: one declaration per option serves
- * parsing, checking and help. Never knows what an option means to a mode.
+ * Command-line parsing, and the defaults that come from a cell's home directory. One declaration
+ * per option serves parsing, validation and help. What an option means is up to each mode.
  */
 package dev.queencell.loader.options;

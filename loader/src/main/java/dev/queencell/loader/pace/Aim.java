@@ -1,8 +1,8 @@
 package dev.queencell.loader.pace;
 
 /**
- * Where each event of a schedule goes. A pure function, so that any number of pacer threads agree
- * on it without speaking to each other.
+ * Maps each scheduled push (an event) to its tenant and partition. A pure function, so that any
+ * number of pacer threads agree without coordination.
  */
 public interface Aim {
   /** The tenant's index. */

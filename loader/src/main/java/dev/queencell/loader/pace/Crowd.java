@@ -1,10 +1,10 @@
 package dev.queencell.loader.pace;
 
 /**
- * Tenants that behave as independent programs: when each arrives, and which of them reconnect,
- * pause or use new partitions. The schedule runs at its full rate from the start, and the events of
- * a tenant that has not arrived or that pauses are left out. So the load ramps up by tenants, and
- * each tenant sends at its own full rate.
+ * Models tenants that behave as independent programs: when each arrives, and which of them
+ * reconnect, pause or use new partitions. The schedule runs at its full rate from the start, and
+ * the pushes of a tenant that has not arrived or is pausing are skipped. So the load ramps up by
+ * tenants, and each tenant sends at its own full rate.
  *
  * @param arrivalNanos all tenants arrive evenly within this time
  * @param pauseNanos a pausing tenant alternately sends and pauses for this long

@@ -1,12 +1,13 @@
 package dev.queencell.loader.pace;
 
 /**
- * One tenant whose partitions come alive in turns: in each second a window of partitions takes all
- * events round robin, and the next second's window lies beside it, so that a large space of
- * partitions is covered steadily and most of it is idle at any moment.
+ * Spreads one tenant's pushes over a moving window of partitions. In each second, one window takes
+ * all pushes round robin, and the next second uses the adjacent window. So a large set of
+ * partitions is covered steadily, and most of it is idle at any moment.
  *
- * @param partitions all partitions
- * @param active partitions in a window; all of them at once when it is as large as the space
+ * @param partitions the number of all partitions
+ * @param active the partitions in a window; if it is as large as the whole set, all are active at
+ *     once
  */
 public record MovingWindow(int partitions, int active) implements Aim {
   private static final long SECOND_NANOS = 1_000_000_000;

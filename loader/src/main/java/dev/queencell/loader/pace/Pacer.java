@@ -7,22 +7,22 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 /**
- * Serves a schedule: hands over each event once, never before it is due. The pacer waits for the
- * clock and for nothing else; when it falls behind, it hands over late and skips nothing.
+ * Emits each event of a schedule once, never before it is due. The pacer waits only for the clock;
+ * when it falls behind, it emits late and skips nothing.
  *
- * <p>Thread i of n serves the events i, i + n, i + 2n and so on, in order. The schedule is a pure
- * function, so the threads need no word with each other, and a thread that the kernel holds back
- * delays its own share only.
+ * <p>Thread i of n emits the events i, i + n, i + 2n and so on, in order. The schedule is a pure
+ * function, so the threads need no coordination, and a thread that the kernel deschedules delays
+ * only its own share.
  */
 public final class Pacer {
-  /** Takes events; must return at once. */
+  /** Receives the pacer's events as they fall due; must return at once. */
   @FunctionalInterface
   public interface Sink {
     /** The event with this number, from 0, is due at this instant of the pacer's clock. */
     void offer(long event, long dueNanos);
   }
 
-  /** An event handed over later than this counts as late. */
+  /** An event that is emitted later than this counts as late. */
   public static final long LATE_NANOS = 5_000_000;
 
   /** So that a stop is noticed on a slow schedule. */
@@ -52,7 +52,9 @@ public final class Pacer {
     return Math.clamp((long) Math.ceil(perSecond / PER_THREAD), 1, THREADS_MAX);
   }
 
-  /** Starts so many threads on a schedule that begins at this instant of the pacer's clock. */
+  /**
+   * Starts {@code count} threads on a schedule that begins at this instant of the pacer's clock.
+   */
   public void start(int count, long startNanos) {
     IntStream.range(0, count).forEach(i -> threads.execute(() -> serve(i, count, startNanos)));
     threads.shutdown();
@@ -87,7 +89,7 @@ public final class Pacer {
     threads.close();
   }
 
-  /** Events handed over more than {@link #LATE_NANOS} after they were due. */
+  /** Events emitted more than {@link #LATE_NANOS} after they were due. */
   public long late() {
     return late.sum();
   }

@@ -1,13 +1,13 @@
 package dev.queencell.loader.pace;
 
 /**
- * Events go round the tenants' producers; each producer walks its own share of its tenant's
- * partitions, every n-th of them. With fewer partitions than producers each walks all of them,
- * entering at a place of its own.
+ * Assigns scheduled pushes round robin to the tenants' producers. Each producer cycles through its
+ * own share of its tenant's partitions, every n-th of them. With fewer partitions than producers,
+ * each cycles through all of them from a different start.
  *
- * @param tenants that produce
- * @param perTenant producers of each
- * @param partitions partitions of each
+ * @param tenants the number of tenants that produce
+ * @param perTenant the producers of each tenant
+ * @param partitions the partitions of each tenant
  */
 public record RoundOfProducers(int tenants, int perTenant, int partitions) implements Aim {
   @Override

@@ -1,8 +1,9 @@
 package dev.queencell.loader.pace;
 
 /**
- * The instants at which events are due, fixed before the run: evenly spaced at the full rate, after
- * a ramp in which the rate grows linearly from zero. A pure function of its numbers.
+ * The instants at which the pushes (events) of a load run are due, fixed before the run: evenly
+ * spaced at the full rate, after a ramp in which the rate grows linearly from zero. A pure function
+ * of its numbers.
  *
  * <p>With rate {@code r} and ramp {@code R}, {@code r·t²/2R} events are due by {@code t ≤ R} and
  * {@code r·(t − R/2)} by {@code t > R}; instants are the inverse.

@@ -1,11 +1,11 @@
 package dev.queencell.loader.pace;
 
 /**
- * One tenant whose partitions are unevenly busy: with {@code u} uniform in [0, 1), an event goes to
- * partition {@code n·u^exponent}. Exponent 1 is even; with 3 a tenth of the partitions takes almost
- * half of the events. The uniform number is a hash of the event's own.
+ * Spreads one tenant's pushes unevenly over its partitions: with {@code u} uniform in [0, 1), a
+ * push goes to partition {@code n·u^exponent}. Exponent 1 is even; with 3 a tenth of the partitions
+ * takes almost half of the pushes. {@code u} is a hash of the push's number.
  *
- * @param partitions all partitions
+ * @param partitions the number of partitions
  * @param exponent how uneven, from 1
  */
 public record Skew(int partitions, double exponent) implements Aim {

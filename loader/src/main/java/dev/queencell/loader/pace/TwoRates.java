@@ -1,12 +1,13 @@
 package dev.queencell.loader.pace;
 
 /**
- * Shares a schedule between busy tenants and the other producing tenants. The events of both sets
- * are interleaved evenly, and the tenants of a set take turns.
+ * Splits one schedule of pushes between busy tenants and the other producing tenants, so that the
+ * two sets get different rates. The pushes of both sets are interleaved evenly, and within a set
+ * they go round robin.
  *
- * @param busy aims at the first tenants
- * @param others aims at the tenants after the busy ones, counting them from 0
- * @param busyShare the part of all events that goes to the busy tenants, above 0 and below 1
+ * @param busy assigns pushes to the first tenants
+ * @param others assigns pushes to the tenants after the busy ones, counting them from 0
+ * @param busyShare the part of all pushes that goes to the busy tenants, above 0 and below 1
  */
 public record TwoRates(RoundOfProducers busy, RoundOfProducers others, double busyShare)
     implements Aim {

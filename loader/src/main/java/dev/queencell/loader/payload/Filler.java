@@ -5,14 +5,15 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * Text that messages are filled up with. Each message takes its own window, found from its stamp,
- * so that a reader can tell whether it came back unchanged without keeping a copy. Immutable.
+ * The text that pads test messages to their size. Each message takes its own slice, which is
+ * derived from its identity (its stamp), so that a consumer can detect corruption without keeping a
+ * copy. Immutable.
  */
 public record Filler(byte[] text) {
   /** Large enough that neighbouring messages don't share text. */
   private static final int WINDOW_STARTS = 1 << 20;
 
-  /** Words and the odds of the next character make zstd-1 pack a batch of 100 about 3:1. */
+  /** Words and the odds of the next character make zstd-1 compress a batch of 100 about 3:1. */
   private static final int VOCABULARY = 600;
 
   private static final int WORD_LETTERS_MIN = 2;
@@ -35,7 +36,7 @@ public record Filler(byte[] text) {
     return new Filler(text.substring(0, length).getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** One character over and over: packs far better than any real load. */
+  /** One character over and over: compresses far better than any real load. */
   public static Filler constant(int payloadBytesMax) {
     var text = new byte[WINDOW_STARTS + payloadBytesMax];
     Arrays.fill(text, (byte) 'x');

@@ -1,11 +1,11 @@
 package dev.queencell.loader.payload;
 
 /**
- * Reads stamps back out of payload bytes, in any key order and spacing, without decoding anything
- * else. Thread-safe; the stamp that is filled is the caller's.
+ * Parses the stamp (a test message's identity and timestamps) from payload bytes, in any key order
+ * and spacing, without decoding anything else. Thread-safe; the caller supplies the stamp to fill.
  */
 public record PayloadReader(Filler filler, int run) {
-  /** The state of a payload. */
+  /** The result of checking a received payload: intact, corrupt, or not from this run. */
   public enum Finding {
     /** A message as this run wrote it. */
     INTACT,

@@ -3,11 +3,11 @@ package dev.queencell.loader.payload;
 import java.util.Arrays;
 
 /**
- * Writes a stamped message of a given size. Not thread-safe; its buffer is overwritten by the next
- * message.
+ * Writes a test message's payload of a given size: its stamp (identity and timestamps), and filler.
+ * Not thread-safe; its buffer is overwritten by the next message.
  */
 public final class PayloadWriter {
-  /** Room that the longest stamp can take. */
+  /** The size of the longest stamp. */
   private static final int STAMP_BYTES_MAX = 192;
 
   private final Filler filler;
@@ -76,7 +76,7 @@ public final class PayloadWriter {
       digits++;
     }
     for (int i = length + digits - 1; i >= length; i--) {
-      // The quick compiler would divide, which takes many times as long as this product.
+      // The C1 compiler would divide, which takes many times as long as this product.
       long tenth = rest <= Integer.MAX_VALUE ? (rest * 0xCCCCCCCDL) >>> 35 : rest / 10;
       buffer[i] = (byte) ('0' + rest - tenth * 10);
       rest = tenth;

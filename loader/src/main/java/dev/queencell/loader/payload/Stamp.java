@@ -1,14 +1,14 @@
 package dev.queencell.loader.payload;
 
 /**
- * A message's identity and times. Mutable so that a consumer reads millions of messages through
- * one; not thread-safe.
+ * The identity and timestamps that a test message carries in its payload. Mutable so that a
+ * consumer reads millions of messages through one; not thread-safe.
  *
  * <p>In the payload, one JSON object: {@code {"r":run,"t":tenant,"p":partition,"s":sequence,
  * "d":answered,"b":base,"a":scheduled,"x":sent,"f":"filler"}}, times in µs from the run's start.
  */
 public final class Stamp {
-  /** Tells the messages of this run from those of another. */
+  /** Distinguishes the messages of this run from those of another. */
   public int run;
 
   public int tenant;
@@ -18,8 +18,8 @@ public final class Stamp {
   public long sequence;
 
   /**
-   * Every push of the partition up to this sequence had been answered when this message was sent,
-   * so these come before it; pushes that were underway at the same time have no order.
+   * Every push of the partition up to this sequence had got its response when this message was
+   * sent, so these come before it; pushes that were in flight at the same time have no order.
    */
   public long confirmed;
 

@@ -1,2 +1,5 @@
-/** Writes and reads a measured message's stamp and filler. Never judges a delivery. */
+/**
+ * Writes and parses the payloads of test messages: a stamp with the message's identity and
+ * timestamps, and filler text. Deliveries are verified elsewhere.
+ */
 package dev.queencell.loader.payload;

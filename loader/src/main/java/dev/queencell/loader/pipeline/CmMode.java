@@ -22,7 +22,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The mode {@code cm}, from its options to its table, record and exit code. */
+/**
+ * Runs the load mode {@code cm}, which simulates a hotel channel manager: a pipeline of four queues
+ * in which the order of each hotel's events is verified at every stage. Prints a table, writes a
+ * record and returns the exit code.
+ */
 public final class CmMode {
 
   /** The mode's options. */
@@ -91,7 +95,8 @@ public final class CmMode {
         addWorkers(bench, stage, stage.member(client));
       }
       if (options.get(CmOptions.WARMUP)) {
-        // The same workers go on with the load, since a poll that is cut may take messages along.
+        // The same workers continue with the load, since a cancelled poll may take messages with
+        // it.
         workers.forEach(StageWorker::start);
         warmUp(bench, ingress);
       }

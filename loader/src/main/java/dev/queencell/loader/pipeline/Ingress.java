@@ -9,18 +9,18 @@ import java.util.Arrays;
 import java.util.concurrent.Executors;
 
 /**
- * The events that enter the pipeline: one message per request, on a fixed schedule. Events of one
- * property are pushed one after the other, since two that overlap would have no order to check; one
- * that is due while its property's push is underway waits behind it, with its latency counted from
- * when it was due. An event gets its sequence when it is sent and one attempt; a failed one is
- * noted as owed to nobody.
+ * Pushes the events that enter the simulated hotel pipeline: one message per request, on a fixed
+ * schedule. The events of one property (hotel) are pushed one after the other, since concurrent
+ * pushes would have no order to check. An event that falls due during its property's push waits for
+ * it, with its latency counted from its due time. An event gets its sequence number when it is
+ * sent, and one attempt; after a failure it need not be delivered.
  */
 final class Ingress extends PacedLoad {
   private final Pipeline pipeline;
   private final int properties;
   private final Chain[] chains;
 
-  /** One property's events of one flow that wait for each other. */
+  /** The queue of one property's events in one flow, which are pushed one at a time. */
   private final class Chain {
     private final int flow;
     private final int property;
@@ -91,7 +91,7 @@ final class Ingress extends PacedLoad {
     chains[flow * properties + property].add(dueNanos);
   }
 
-  /** One event of every property, in both flows; returns how many were not taken. */
+  /** One event of every property, in both flows; returns how many were not accepted. */
   long warmUp() {
     long now = bench.now();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

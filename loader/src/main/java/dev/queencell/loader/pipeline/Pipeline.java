@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The stages of a run and the pushes to their queues, warm-up included. The two flows never meet:
- * {@code cm-avail} → {@code cm-db} → {@code cm-ota-sync} → {@code ota-1..n}, and {@code cm-prices}
- * → {@code cm-cal} → {@code cm-ota-prices} → {@code otap-1..n}.
+ * The stages of the simulated hotel pipeline, and the pushes to their queues, warm-up included. The
+ * two flows are independent: {@code cm-avail} → {@code cm-db} → {@code cm-ota-sync} → {@code
+ * ota-1..n}, and {@code cm-prices} → {@code cm-cal} → {@code cm-ota-prices} → {@code otap-1..n}.
  *
  * <p>The file {@code produced.meta} beside the stage logs keeps the pushes, one fact a line:
  *
@@ -39,7 +39,7 @@ final class Pipeline {
   /** The pushes to each queue. */
   final Map<String, Produced> produced = new LinkedHashMap<>();
 
-  /** How many redelivered messages the consumers' mishaps can account for, at most. */
+  /** How many redelivered messages the consumers' failures can account for, at most. */
   long causes;
 
   private int properties;
@@ -85,7 +85,7 @@ final class Pipeline {
     return produced.get(first(flow).queue());
   }
 
-  /** Deliveries that are owed: an event has to come out of every stage of its flow. */
+  /** The outstanding deliveries: an event has to pass every stage of its flow. */
   long open() {
     return stages.stream()
         .mapToLong(stage -> Math.max(0, entered(stage.flow()).count() - stage.account().unique()))

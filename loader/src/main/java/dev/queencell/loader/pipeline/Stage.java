@@ -6,7 +6,7 @@ import dev.queencell.loader.run.Member;
 import java.nio.file.Path;
 
 /**
- * One group's reading of one queue.
+ * A stage of the simulated hotel pipeline: one consumer group that reads one queue.
  *
  * @param flow 0 for availabilities, 1 for prices
  * @param next the queue that the stage pushes to; null for a final stage

@@ -10,9 +10,10 @@ import java.util.Map;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The stages' sums, as a table, as a verdict and as part of a record.
+ * The verification totals of all pipeline stages, rendered as a table, as a verdict and as part of
+ * the run's record.
  *
- * @param caused whether anything happened that makes a broker deliver again
+ * @param caused whether anything happened that makes a broker redeliver
  */
 record StageTable(Map<String, StageAccount.Sums> stages, boolean caused) {
   private static final String HEADING =

@@ -19,13 +19,13 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * One consumer of one stage: pops, and for each property's batch works a while, pushes what follows
- * from it as one batch, then acks. A push that fails is tried again with the same deduplication
- * keys until it is taken or the run ends; only then the batch is acked, so that nothing is lost on
- * the way. What is never acked comes again.
+ * A consumer of one stage of the simulated hotel pipeline. It pops, and for the batch of each
+ * property (hotel) simulates work, pushes the derived messages as one batch, and then acks. A
+ * failed push is retried with the same deduplication keys until it is accepted or the run ends. The
+ * batch is acked only after that, so nothing is lost; an unacked batch is redelivered.
  *
- * <p>With {@code -gather} the properties of a pop are worked on side by side, and share the push
- * and the ack.
+ * <p>With {@code -gather} the properties of a pop are processed in parallel, and share the push and
+ * the ack.
  */
 final class StageWorker extends PollingWorker {
   private static final long BACKOFF_MS = 100;
@@ -116,7 +116,7 @@ final class StageWorker extends PollingWorker {
     Interrupts.sleep(workMs);
   }
 
-  /** False when the run ended before the batch was taken. */
+  /** False when the run ended before the batch was accepted. */
   private boolean pushOn() {
     while (true) {
       try {

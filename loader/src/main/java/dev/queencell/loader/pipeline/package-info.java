@@ -1,5 +1,5 @@
 /**
- * Owns the mode {@code cm}, a channel manager's pipeline of four queues: its topology, its ingress,
- * its workers, its stage logs and their verification. Never measures a broker without that shape.
+ * The load mode {@code cm}, which simulates a hotel channel manager's pipeline of four queues: its
+ * topology, its input, its workers, its stage logs and their verification.
  */
 package dev.queencell.loader.pipeline;

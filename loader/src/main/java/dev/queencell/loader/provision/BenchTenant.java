@@ -1,7 +1,7 @@
 package dev.queencell.loader.provision;
 
 /**
- * A tenant that the loader may speak for, a row of the tenants file.
+ * A test tenant with its API key, as stored in the loader's tenants file.
  *
  * @param plan the plan on which {@code provision} last found the tenant; null when it isn't known
  */

@@ -17,7 +17,10 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/** The mode {@code provision}: its options and their defaults from the cell's home. */
+/**
+ * The mode {@code provision}, which creates the test tenants for load runs. Declares its options,
+ * and takes their defaults from the cell's home directory.
+ */
 public final class ProvisionMode {
   private static final String SLUG = "[a-z0-9][a-z0-9-]{0,61}";
   private static final Option<Integer> TENANTS =

@@ -18,10 +18,10 @@ import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 
 /**
- * Brings the tenants file and the tenant-state service to the same N tenants. A run creates what is
- * missing, replaces keys that are no longer accepted and leaves everything else alone; keys reach
- * the file soon after they are made, also when a later step fails. A key whose plain text was lost
- * can't be had again, so its tenant gets another one.
+ * Creates N test tenants in the tenant-state service, and keeps their API keys in the tenants file.
+ * A run creates missing tenants, replaces keys that are no longer accepted, and leaves everything
+ * else alone. Keys are saved soon after they are issued, also when a later step fails. A key whose
+ * plain text was lost can't be recovered, so its tenant gets a new one.
  */
 public record Provisioner(
     ControlPlane control,
@@ -35,7 +35,9 @@ public record Provisioner(
 
   private static final long SAVE_PAUSE_NANOS_MIN = 200_000_000;
 
-  /** The file is written whole, so the pause after a write is so many times what the write took. */
+  /**
+   * The file is written whole, so the pause after a write is this many times what the write took.
+   */
   private static final int SAVE_PAUSE_FACTOR = 10;
 
   /** The numbers of tenants that a run created, gave a new key, and left alone. */
@@ -66,7 +68,7 @@ public record Provisioner(
     return new Outcome(created, made - created, count - wanted.size());
   }
 
-  /** Gives tenants a key, in {@code held} and in the file; answers how many before an interrupt. */
+  /** Gives tenants a key, in {@code held} and in the file; returns how many before an interrupt. */
   private int makeUsable(List<Integer> wanted, Map<Integer, BenchTenant> held, int count)
       throws IOException {
     int made = 0;
@@ -116,7 +118,7 @@ public record Provisioner(
   }
 
   /**
-   * Notes in the file on which plans the first {@code count} tenants are.
+   * Records in the file on which plans the first {@code count} tenants are.
    *
    * @param move whether tenants on other plans are put on {@link #plan}
    * @return how many of the tenants are on each plan afterwards
@@ -145,7 +147,7 @@ public record Provisioner(
 
   private BenchTenant withKey(int index, Tenant made) {
     var slug = prefix + index;
-    // A tenant that was there keeps its keys, whose text nobody can tell any more: it gets another.
+    // An existing tenant keeps its keys, whose text can't be recovered, so it gets another one.
     var apiKey =
         made.apiKey().isEmpty()
             ? control.issueKey(made.clusterId(), KEY_NAME + "-" + System.currentTimeMillis())

@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * The plans of a run's tenants, for its record. The home's tenant-state service knows the plans of
- * this moment. A loader that can't ask that service takes the plans from the tenants file.
+ * Counts a run's tenants by plan, for the run's record. The current plans come from the cell's
+ * tenant-state service, or from the tenants file if the loader can't reach that service.
  */
 public final class TenantPlans {
   private static final QueenTransport.Options QUICK = new QueenTransport.Options(1, 1_000, 5_000);

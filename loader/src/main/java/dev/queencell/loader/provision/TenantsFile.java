@@ -13,9 +13,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.exc.StreamReadException;
 
 /**
- * The file with the tenants' keys: a JSON array, readable by its owner only. It is replaced whole
- * by a rename, after the new content has reached the disk, so that no moment exists in which a key
- * that it held is gone.
+ * The file with the test tenants' API keys: a JSON array, readable only by its owner. It is
+ * replaced atomically by a rename, after the new content has reached the disk, so that a crash
+ * never loses a stored key.
  */
 public final class TenantsFile {
   private TenantsFile() {}
@@ -49,7 +49,7 @@ public final class TenantsFile {
     var where =
         ": line %d, column %d"
             .formatted(e.getLocation().getLineNr(), e.getLocation().getColumnNr());
-    // Of what is JSON and fits no tenant the parser's own words name classes.
+    // For valid JSON that is not a tenant, the parser's own message would name Java classes.
     return e instanceof StreamReadException
         ? where + ": " + e.getOriginalMessage().lines().findFirst().orElse("")
         : where;

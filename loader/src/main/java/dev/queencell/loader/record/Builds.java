@@ -11,8 +11,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The identity of every build in the path. A server that doesn't answer, or says nothing of its
- * build, is null in the record: a run never fails for it.
+ * Reads the build versions of the loader, the broker and the proxy, for a run's record. A server
+ * that doesn't respond, or reports no build, is null in the record and does not fail the run.
  */
 public final class Builds {
   private static final QueenTransport.Options QUICK = new QueenTransport.Options(1, 1_000, 2_000);
@@ -20,10 +20,10 @@ public final class Builds {
   private Builds() {}
 
   /**
-   * Asks the servers.
+   * Queries the servers.
    *
    * @param brokerUrl null when it isn't known
-   * @param proxyUrl where the proxy answers about itself; null when it isn't in the path
+   * @param proxyUrl the proxy's admin listener; null when the load bypasses the proxy
    */
   public static ObjectNode read(String brokerUrl, String proxyUrl) {
     var builds = Json.object();
@@ -36,7 +36,7 @@ public final class Builds {
     return builds;
   }
 
-  /** A server says it under {@code build} or, where it says little else, at the top. */
+  /** A server reports it under {@code build} or, in a short response, at the top level. */
   private static JsonNode identity(JsonNode document) {
     return document.has("commit") && !document.has("build") ? document : document.get("build");
   }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The limits that the kernel puts on this process: the tightest of its control group and the groups
- * above it, in either version of the interface.
+ * The CPU and memory limits of this process: the tightest of its Linux control group and that
+ * group's ancestors, in cgroup v1 or v2.
  *
  * @param cpuCores null when nothing limits it
  * @param memoryBytes null when nothing limits it
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 record Cgroup(String path, Double cpuCores, Long memoryBytes) {
   private static final Path ROOT = Path.of("/sys/fs/cgroup");
 
-  /** The first version writes "no limit" as a number near 2^63. */
+  /** Version 1 writes "no limit" as a number near 2^63. */
   private static final long UNLIMITED_BYTES = 1L << 60;
 
   static Cgroup ofThisProcess() {

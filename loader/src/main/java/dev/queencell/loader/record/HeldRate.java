@@ -4,11 +4,11 @@ import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Whether a measured load was carried at its rate. A verdict says only that no message was lost, so
- * every headline has this beside the verdict.
+ * Whether the server sustained a run's offered rate. The verdict only says that no message was
+ * lost, so every summary line shows this beside it.
  *
- * @param achievedShare the smaller of pushed and delivered messages, by the offered ones
- * @param shedShare the part of the offered messages that the loader gave up without sending
+ * @param achievedShare the smaller of pushed and delivered messages, divided by the offered ones
+ * @param shedShare the part of the offered messages that the loader dropped without sending
  * @param p99Ms from a message's scheduled instant to its delivery; NaN when nothing was delivered
  * @param rampMaxMs the worst latency during the ramp; NaN without a ramp
  */

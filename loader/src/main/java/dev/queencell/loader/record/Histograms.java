@@ -10,7 +10,10 @@ import java.util.zip.Deflater;
 import org.HdrHistogram.Histogram;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Histograms in a record: as percentiles to read, and whole, so that records can be merged. */
+/**
+ * Writes latency histograms into a run's JSON record: as readable percentiles, and in full, so that
+ * records can be merged.
+ */
 final class Histograms {
   private Histograms() {}
 
@@ -43,7 +46,7 @@ final class Histograms {
     return Base64.getEncoder().encodeToString(java.util.Arrays.copyOf(buffer.array(), length));
   }
 
-  /** Reads that form; throws {@link IllegalArgumentException} when the text is none. */
+  /** Reads that form; throws {@link IllegalArgumentException} for invalid text. */
   static Histogram decode(String text) {
     try {
       return Histogram.fromString(text);

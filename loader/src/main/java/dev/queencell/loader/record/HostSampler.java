@@ -17,15 +17,15 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Samples the loader's whole machine once a second: a machine that is short of CPU, memory or
- * network measures itself, whatever the loader's own process uses. A long run keeps fewer samples,
- * of longer spans. A machine without {@code /proc} has none. Thread-safe.
+ * Samples the CPU, memory and network use of the loader's whole machine once a second, because an
+ * overloaded machine distorts the measurement, whatever the loader's own process uses. A long run
+ * keeps fewer samples, of longer spans. A machine without {@code /proc} has none. Thread-safe.
  */
 public final class HostSampler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HostSampler.class);
   static final int READINGS_MAX = 600;
 
-  /** The kernel's counters at an instant; the network's without the loopback device. */
+  /** A snapshot of the kernel's CPU, memory and network counters, without the loopback device. */
   private record Reading(
       long nanoTime,
       long ticks,

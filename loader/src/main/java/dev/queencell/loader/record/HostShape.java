@@ -12,7 +12,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The machine that a run happened on, as the kernel tells it and as its disk was measured. */
+/**
+ * Describes the machine that a run was made on, for its record: the hardware as the kernel reports
+ * it, and the disk's measured sync time.
+ */
 public final class HostShape {
   private static final int SYNC_SAMPLES = 20;
   private static final int SYNC_BLOCK_BYTES = 8192;

@@ -17,9 +17,10 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Joins records of loaders that ran side by side into one of the same shape: counts and rates are
- * summed, histograms added and their percentiles taken anew, the verdict is the worst of all. What
- * can't be summed, such as the host, is the first record's.
+ * Merges the result records of loaders that ran concurrently into one record of the same format.
+ * Counts and rates are summed, histograms are added and their percentiles recomputed, and the
+ * verdict is the worst of all. What can't be summed, such as the host, is taken from the first
+ * record.
  */
 public final class RecordMerge {
   private static final List<String> SUMS =
@@ -43,7 +44,7 @@ public final class RecordMerge {
 
   private RecordMerge() {}
 
-  /** Reads a record, with a reason in words where it is none. */
+  /** Reads a record; for an invalid one, the exception gives a readable reason. */
   public static ObjectNode read(Path file) throws IOException {
     try {
       var node = Json.mapper().readTree(Files.readAllBytes(file));
@@ -148,7 +149,7 @@ public final class RecordMerge {
     into.put(key, how.applyAsLong(into.path(key).asLong(0), from.path(key).asLong(0)));
   }
 
-  /** Adds a number. An absent one counts as 0, and a null, which is unknown, makes the sum null. */
+  /** Adds a number. A missing one counts as 0, and a null, which is unknown, makes the sum null. */
   private static void sum(ObjectNode into, String key, JsonNode from) {
     var one = into.path(key);
     var other = from.path(key);

@@ -12,8 +12,9 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The record of one run, {@code RUN-ID.json}. Keys that have no value are null, never absent;
- * {@code run-record.schema.json} describes the record. Built by one thread, written once.
+ * The JSON result file (the record) of one load run, {@code RUN-ID.json}. A key without a value is
+ * null, never omitted; {@code run-record.schema.json} describes the format. Built by one thread,
+ * written once.
  */
 public record RunRecord(ObjectNode json) {
   /** Adds a part that others have described. */
@@ -21,7 +22,7 @@ public record RunRecord(ObjectNode json) {
     json.set(key, Json.mapper().valueToTree(part));
   }
 
-  /** Adds the judgement and every tenant's account. */
+  /** Adds the verdict and every tenant's totals. */
   public void verdict(Verdict verdict, boolean partial, List<TenantTotals> tenants) {
     boolean verified = verdict.kind() != Verdict.Kind.UNVERIFIED;
     json.put("verdict", verdict.kind().text()).put("verified", verified).put("partial", partial);
@@ -47,7 +48,7 @@ public record RunRecord(ObjectNode json) {
     json.putNull("stages");
   }
 
-  /** Adds rates, counts, errors, latencies, and the loader's watch over itself. */
+  /** Adds rates, counts, errors, latencies, and the loader's own health. */
   public void numbers(Meter meter, Health health) {
     json.put("steadySeconds", meter.window.seconds());
     json.put("steadyStartEpochMs", meter.window.epochMs(meter.window.startNanos));

@@ -1,5 +1,5 @@
 /**
- * Owns a run's JSON record: the configuration, the host and its usage, the builds, the numbers and
- * the verdict. Never judges a message.
+ * Builds a load run's JSON result file (its record): the configuration, the host and its usage, the
+ * build versions, the measurements and the verdict. Messages are verified elsewhere.
  */
 package dev.queencell.loader.record;

@@ -11,14 +11,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 
 /**
- * Asks the broker what it still holds for tenants that are short at the cutoff: the group's depth
- * per partition, or the queue's total where the broker has no depth. Asked again for a while when
- * it doesn't answer, since a broker that was just killed comes back.
+ * Queries the broker for the backlog of tenants that have undelivered messages at the end of a run:
+ * the group's depth per partition, or the queue's total if the broker reports no depth. Retries for
+ * a while without a response, since a broker that was just killed restarts.
  */
 final class Backlogs {
   private static final long PATIENCE_NANOS = 15_000_000_000L;
 
-  /** The group of those that name none. */
+  /** The default consumer group. */
   private static final String QUEUE_MODE = "__QUEUE_MODE__";
 
   private static final long PAUSE_MS = 500;

@@ -13,7 +13,10 @@ import dev.queencell.loader.payload.Stamp;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The things that producers and consumers of one run share. Thread-safe. */
+/**
+ * The state that the producers and consumers of one load run share: options, tenants, delivery
+ * tracker and meter. Thread-safe.
+ */
 public final class Bench {
   public final Options options;
   public final List<Member> members;
@@ -22,7 +25,7 @@ public final class Bench {
   /** Whether messages name a transaction id, for queues that deduplicate. */
   public final boolean transactionIds;
 
-  /** Tells this run's messages from another's. */
+  /** Distinguishes this run's messages from another's. */
   final int run = ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE);
 
   /** Messages in a push, all to one partition. */

@@ -114,7 +114,9 @@ public final class ClientTls implements QueenTransport.Tls {
     return (X509TrustManager) factory.getTrustManagers()[0];
   }
 
-  /** The JDK's validation of certificate chains, for either provider. */
+  /**
+   * A trust manager that uses the JDK's validation of certificate chains, with either TLS provider.
+   */
   private record JdkTrust(X509TrustManager jdk) implements X509TrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType)

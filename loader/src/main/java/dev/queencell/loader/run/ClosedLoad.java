@@ -5,9 +5,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Producers that push again as soon as they are answered: they find how much a server takes, and
- * say nothing of how it fares under a given load, since a slow server slows them down. A push is
- * due when it is sent.
+ * A closed-loop load: each producer pushes again as soon as it gets a response. It finds a server's
+ * maximum throughput, but not its behaviour at a given rate, since a slow server slows the
+ * producers down. A push counts as due when it is sent.
  */
 public final class ClosedLoad extends Load {
   private final int partitions;
@@ -57,7 +57,7 @@ public final class ClosedLoad extends Load {
 
   @Override
   public void stop(boolean atOnce) {
-    // Those that are underway end by their own timeout at the latest; the run waits for them.
+    // Pushes in flight end by their own timeout at the latest; the run waits for them.
     stopped = true;
   }
 

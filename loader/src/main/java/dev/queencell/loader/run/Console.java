@@ -8,8 +8,8 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A run's output: on a terminal one live line that is written over, elsewhere one plain line per
- * report interval. Plain lines are kept for the record. Belongs to one thread.
+ * Prints a run's progress: on a terminal one live line that is overwritten, elsewhere one plain
+ * line per report interval. Plain lines are kept for the run's record. Used by one thread.
  */
 public final class Console {
   private static final int LINES_MAX = 20_000;
@@ -44,7 +44,7 @@ public final class Console {
     return terminal;
   }
 
-  /** Says a line and keeps it. */
+  /** Prints a line and keeps it. */
   public void line(String text) {
     if (terminal) {
       out.print("\r\u001b[K");
@@ -85,7 +85,7 @@ public final class Console {
     }
   }
 
-  /** Everything said so far, live lines left out. */
+  /** Everything printed so far, except live lines. */
   public List<String> lines() {
     return lines;
   }

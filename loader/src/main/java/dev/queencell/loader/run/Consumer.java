@@ -19,8 +19,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 
 /**
- * One consumer of one tenant: pops, accounts for every message, and acks each pop in one request.
- * With {@code -ack-async}, threads of their own send the acks while the consumer goes on.
+ * A consumer of one tenant in a load run: pops, records every delivery for verification, and acks
+ * each pop in one request. With {@code -ack-async}, separate threads send the acks while the
+ * consumer continues.
  */
 public final class Consumer extends PollingWorker {
   private static final long RETRY_AFTER_MS = 20;
@@ -31,7 +32,7 @@ public final class Consumer extends PollingWorker {
   private final Semaphore free;
   private final ConcurrentLinkedQueue<AckBatch> idle = new ConcurrentLinkedQueue<>();
 
-  /** A consumer that asks these pops in turn. */
+  /** A consumer that sends these pops in turn. */
   public Consumer(Bench bench, Member member, PopRequest... pops) {
     super(bench, member, pops);
     async = bench.options.get(RunOptions.ACK_ASYNC, false);
@@ -40,7 +41,7 @@ public final class Consumer extends PollingWorker {
     free = new Semaphore(acksMax);
   }
 
-  /** Waits for the acks under way too; each ends by its own timeout at the latest. */
+  /** Waits for the acks in flight too; each ends by its own timeout at the latest. */
   @Override
   void join() throws InterruptedException {
     super.join();

@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The other end of a warm-up, on a loopback port: answers each pop with the messages of one push,
- * and every push and ack with a success. A real HTTP server takes longer to start than the whole
- * warm-up.
+ * A minimal fake broker on a loopback port, for the loader's JIT warm-up. It responds to each pop
+ * with the messages of one push, and to every push and ack with a success. A real HTTP server takes
+ * longer to start than the whole warm-up.
  */
 final class EchoServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EchoServer.class);

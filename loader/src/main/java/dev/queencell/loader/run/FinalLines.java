@@ -8,7 +8,10 @@ import dev.queencell.loader.record.HeldRate;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A run's last lines: accounts, errors, rates, latencies, the verdict last. */
+/**
+ * Prints a run's final summary: the tenants' counts, errors, rates, latencies, and last the
+ * verdict.
+ */
 record FinalLines(Console console, ObjectNode record) {
   private static final int TENANT_LINES_MAX = 20;
   private static final String ACCOUNT =
@@ -30,7 +33,7 @@ record FinalLines(Console console, ObjectNode record) {
       "FAULTS ARE MISSING: {injected} of {asked} {fault} were injected; the run had too"
           + " few messages";
 
-  /** Says all lines; the remark follows the verdict. */
+  /** Prints all lines; the remark follows the verdict. */
   void say(Verdict verdict, Health health, String remark) {
     var tenants = record.get("tenants");
     tenants.valueStream().limit(TENANT_LINES_MAX).forEach(tenant -> line(tenant, ACCOUNT));
@@ -53,7 +56,7 @@ record FinalLines(Console console, ObjectNode record) {
     if (health.saturated()) {
       console.line("THE LOADER WAS SATURATED, so it measured itself: " + health.saturation());
     }
-    // A fault that never came about proves nothing about the checker.
+    // A fault that was never injected proves nothing about the checker.
     for (var fault : Fault.values()) {
       var counts = record.withObject("/faults/" + fault.word()).deepCopy();
       if (counts.get("injected").asLong() < counts.get("asked").asLong()) {

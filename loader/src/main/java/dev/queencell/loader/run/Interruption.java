@@ -3,12 +3,12 @@ package dev.queencell.loader.run;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** A request that a run ends early: at once, or with its drain. Thread-safe. */
+/** A signal that ends a run early: at once, or after draining its messages. Thread-safe. */
 public final class Interruption {
   private final CountDownLatch wished = new CountDownLatch(1);
   private volatile boolean loadEnded;
 
-  /** Asks the run to end; it still writes its record. */
+  /** Ends the run early; it still writes its record. */
   public void raise() {
     wished.countDown();
   }
@@ -26,7 +26,7 @@ public final class Interruption {
     return wished.getCount() == 0;
   }
 
-  /** Waits until that instant on the monotonic clock; true as soon as an end is asked for. */
+  /** Waits until that instant on the monotonic clock; true as soon as an end is requested. */
   public boolean awaitUntil(long nanoTime) throws InterruptedException {
     return wished.await(nanoTime - System.nanoTime(), TimeUnit.NANOSECONDS);
   }

@@ -5,9 +5,10 @@ import java.io.PrintStream;
 import java.util.Map;
 
 /**
- * One call of a mode.
+ * The inputs with which a load mode is run: its parsed options and its surroundings, such as the
+ * output stream.
  *
- * @param terminal whether the output is one
+ * @param terminal whether the output is a terminal
  */
 public record Invocation(
     Options options,

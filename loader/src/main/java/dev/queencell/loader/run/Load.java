@@ -8,18 +8,21 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The source of a run's pushes. */
+/**
+ * The base class of the generators of a run's pushes, which send at a fixed rate or in a closed
+ * loop.
+ */
 public abstract class Load {
   protected final Bench bench;
 
-  /** Pushes under way. */
+  /** Pushes in flight. */
   protected final AtomicInteger inFlight = new AtomicInteger();
 
   private final int retries;
   private final List<QueenClient> clients;
   private final ConcurrentLinkedQueue<Sender> idle = new ConcurrentLinkedQueue<>();
 
-  /** Prepares a load whose pushes get so many further attempts after any failure. */
+  /** Prepares a load whose pushes get this many retries after any failure. */
   Load(Bench bench, int retries) {
     this.bench = bench;
     this.retries = retries;
@@ -52,7 +55,7 @@ public abstract class Load {
     bench.tracker.tenant(tenant).counts.add(Column.OFFERED, bench.batch);
   }
 
-  /** Makes a {@link Push} and waits for the answer; true when all of it was taken. */
+  /** Makes a {@link Push} and waits for the response; true when all of it was accepted. */
   protected final boolean push(
       int tenant, int partition, long base, long dueNanos, long readyNanos) {
     var kept = idle.poll();

@@ -7,8 +7,8 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
 
 /**
- * The file lock of {@code -while-locked}, which another program holds for as long as it needs the
- * load. The kernel releases the lock of a program that dies, so that the load ends then too.
+ * Watches the file lock of {@code -while-locked}, which another program holds for as long as the
+ * load should run. The kernel releases the lock of a program that dies, so the load ends then too.
  */
 final class LoadLock implements AutoCloseable {
   /** Null without the option. */
@@ -29,7 +29,7 @@ final class LoadLock implements AutoCloseable {
     }
   }
 
-  /** Whether the holder has let go; never without the option. */
+  /** Whether the holder has released the lock; never without the option. */
   boolean isReleased() {
     if (file == null) {
       return false;
@@ -38,7 +38,7 @@ final class LoadLock implements AutoCloseable {
     try (var lock = file.tryLock(0, Long.MAX_VALUE, true)) {
       return lock != null;
     } catch (OverlappingFileLockException | IOException e) {
-      // The holder is in this JVM, or the file system can't tell now; -duration bounds the load.
+      // The holder is in this JVM, or the file system fails just now; -duration bounds the load.
       return false;
     }
   }

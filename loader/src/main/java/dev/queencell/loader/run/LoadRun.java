@@ -10,9 +10,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The phases of one run: load (ramp, then the steady window), then drain until everything accepted
- * has been delivered or the time is up, then an end to all consumers. One thread steers, reports
- * and reads the loader's own usage at the window's edges.
+ * Drives the phases of one run: the load (ramp-up, then the measured steady window), the drain
+ * until all accepted messages are delivered or the time is up, and the stop of all consumers. One
+ * thread controls the phases, reports progress, and reads the loader's own CPU use at the window's
+ * start and end.
  */
 final class LoadRun {
   private static final long SECOND_NANOS = 1_000_000_000;
@@ -28,7 +29,10 @@ final class LoadRun {
   private long nextReport;
   private long nextLive;
 
-  /** Prepares a run; {@code open} tells how many messages are owed, as a quick upper bound. */
+  /**
+   * Prepares a run; {@code open} returns the number of outstanding messages, as a quick upper
+   * bound.
+   */
   LoadRun(RunFrame frame, Load load, LongSupplier open, IntervalFiles files, LoadLock lock) {
     this.frame = frame;
     this.load = load;
@@ -77,7 +81,7 @@ final class LoadRun {
     return frame.interruption.isLoadEnded();
   }
 
-  /** Reports until the phase is done or its time is up; true when an end was asked for. */
+  /** Reports until the phase is done or its time is up; true when an end was requested. */
   private boolean steer(String phase, long untilNanos, BooleanSupplier done)
       throws InterruptedException {
     while (!done.getAsBoolean() && System.nanoTime() - untilNanos < 0) {
@@ -101,9 +105,9 @@ final class LoadRun {
   }
 
   /**
-   * Pushes that are still underway end by their own timeout at the latest. An interrupted run waits
-   * briefly too: a push that is accepted after the broker has told its backlog would count as
-   * missing.
+   * Pushes that are still in flight end by their own timeout at the latest. An interrupted run
+   * waits briefly too: a push that is accepted after the broker has reported its backlog would
+   * count as missing.
    */
   private void awaitPushes() throws InterruptedException {
     long start = System.nanoTime();

@@ -8,12 +8,13 @@ import dev.queencell.loader.pace.Schedule;
 import dev.queencell.platform.process.Descriptors;
 
 /**
- * Sends what the schedule says is due: one thread and one attempt per push. {@link #offer} runs on
- * the pacers' threads and returns at once; everything else runs on the pushes' threads.
+ * An open-loop load: sends each push when the schedule makes it due, with one thread and one
+ * attempt per push. {@link #offer} runs on the pacer's threads and returns at once; everything else
+ * runs on the pushes' threads.
  */
 public class PacedLoad extends Load {
 
-  /** For pacers that the machine held back to hand over what was due; they wait for nothing. */
+  /** The time for descheduled pacer threads to emit what was due; they wait for nothing else. */
   private static final long LATE_END_MS = 30_000;
 
   private final Aim aim;
@@ -43,7 +44,7 @@ public class PacedLoad extends Load {
     return sharesConnections ? wanted : (int) Math.min(wanted, Descriptors.max() / 8 * 7);
   }
 
-  /** The paced load that the options ask for: of single sends, or of plain pushes. */
+  /** The paced load that the options select: of single sends, or of plain pushes. */
   public static PacedLoad of(Bench bench, double messagesPerSecond, Aim aim) {
     return bench.options.get(RunOptions.SEND, false)
         ? new SendLoad(bench, messagesPerSecond, aim)
@@ -81,7 +82,7 @@ public class PacedLoad extends Load {
     }
   }
 
-  /** Threads of the pacer, unless {@code -pacers} says. */
+  /** Threads of the pacer, unless {@code -pacers} sets it. */
   int pacerThreads() {
     return Pacer.threadsFor(schedule.perSecond());
   }

@@ -21,9 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A consumer's loop on a virtual thread: pop, hand over what came, again, until stopped. No failure
- * ends it: failed requests are counted by kind and followed by a backoff. {@link #stop} lets what
- * is in hand be finished and cuts a parked poll, unless what that poll takes would be lost.
+ * The base class of the loader's consumers: on a virtual thread, it pops and handles messages until
+ * it is stopped. No failure ends the loop: failed requests are counted by kind and followed by a
+ * backoff. {@link #stop} lets the current batch finish and cancels a waiting long poll, unless that
+ * could lose the poll's messages.
  */
 public abstract class PollingWorker {
   private static final Logger LOG = LoggerFactory.getLogger(PollingWorker.class);
@@ -40,7 +41,7 @@ public abstract class PollingWorker {
   /** The stamp of the last message that was {@link #read}. */
   protected final Stamp stamp = new Stamp();
 
-  /** When the pop left that is being handled. */
+  /** When the pop that is being handled was sent. */
   protected long popSentNanos;
 
   protected volatile boolean stopped;
@@ -59,7 +60,7 @@ public abstract class PollingWorker {
   /** What the last acks' request has popped, and the worker has not handled yet; null for none. */
   private PopResult poppedWithAcks;
 
-  /** Makes a worker that is not started yet, and that asks these pops in turn. */
+  /** Makes a worker that is not started yet, and that sends these pops in turn. */
   protected PollingWorker(Bench bench, Member member, PopRequest... pops) {
     this.bench = bench;
     this.member = member;
@@ -72,7 +73,7 @@ public abstract class PollingWorker {
     acksWithPop = bench.options.get(RunOptions.ACK_AND_POP, false);
   }
 
-  /** Deals with a pop that is not empty. */
+  /** Handles a pop that is not empty. */
   protected abstract void handle(PopResult popped);
 
   /**
@@ -92,7 +93,7 @@ public abstract class PollingWorker {
     }
   }
 
-  /** Asks the worker to end after the pop that it has in hand; returns at once. */
+  /** Signals the worker to end after its current pop; returns at once. */
   public final synchronized void stop() {
     stopped = true;
     if (parked) {
@@ -113,7 +114,7 @@ public abstract class PollingWorker {
       try {
         consume();
       } catch (RuntimeException | OutOfMemoryError e) {
-        // Anything but a failed request is a fault of the loader; the run goes on and says so.
+        // Anything but a failed request is a fault of the loader; the run continues and logs it.
         LOG.error("a consumer of {} restarts", member.name(), e);
         bench.meter.error("consumer", "restart");
         account.caused(Cause.CONSUMER_RESTARTS, popBatch);
@@ -149,7 +150,8 @@ public abstract class PollingWorker {
       poppedWithAcks = null;
       return popped;
     }
-    // The messages of a cut poll come again when their lease ends, unless the poll acks itself.
+    // The messages of a cancelled poll are redelivered when their lease ends, unless the poll acks
+    // itself.
     if (!park(!bench.autoAck)) {
       return PopResult.EMPTY;
     }
@@ -223,7 +225,7 @@ public abstract class PollingWorker {
     return new Place(stamp.partition, stamp.sequence);
   }
 
-  /** Notes how long after it was due the message of the stamp came. */
+  /** Records how long after its due time the stamp's message arrived. */
   final void arrived(long receivedNanos) {
     var meter = bench.meter;
     long due = meter.window.runStartNanos + stamp.scheduledMicros * 1000;
@@ -242,7 +244,7 @@ public abstract class PollingWorker {
     }
   }
 
-  /** Tells the ledger that the broker need not hold these messages; skips nulls. */
+  /** Marks these messages as completed in the tracker; skips nulls. */
   protected final void completed(List<Place> places) {
     for (var place : places) {
       if (place != null) {
@@ -251,7 +253,10 @@ public abstract class PollingWorker {
     }
   }
 
-  /** Sends acks once, and counts and times the request. A refusal may bring so many back. */
+  /**
+   * Sends acks once, and counts and times the request. A refusal may cause {@code messages}
+   * redeliveries.
+   */
   protected final AckResult send(AckBatch acks, int messages) {
     long sent = bench.now();
     bench.meter.count(Counter.ACK_REQUESTS, 1, sent);
@@ -290,7 +295,8 @@ public abstract class PollingWorker {
     } finally {
       unpark();
     }
-    // The stop has cut the request. The broker refuses these acks if it has carried them out.
+    // The stop has cancelled the request. The broker refuses these acks if it has already applied
+    // them.
     member.client().ack(acks);
     return new AckResult(acks.size(), 0, List.of());
   }

@@ -8,14 +8,14 @@ import dev.queencell.loader.measure.Series;
 import dev.queencell.loader.payload.Stamp;
 
 /**
- * One event of a load, from the moment that it leaves: a batch of messages to one partition. Books
- * their fate in the ledger and the meter.
+ * One push of a load, from the moment that it is sent: a batch of messages to one partition.
+ * Records their outcome in the delivery tracker and the meter.
  *
- * @param base the first sequence, as the ledger issued it
+ * @param base the first sequence number, as the tracker issued it
  */
 record Push(Bench bench, int tenant, int partition, long base, long dueNanos, long sentNanos) {
   /**
-   * Notes the loader's lateness, and fills in the part of a stamp that the messages share.
+   * Records the loader's lateness, and fills in the part of a stamp that the messages share.
    *
    * @param readyNanos when nothing but the loader itself kept the push back any more
    */
@@ -30,7 +30,7 @@ record Push(Bench bench, int tenant, int partition, long base, long dueNanos, lo
     stamp.sentMicros = (sentNanos - meter.window.runStartNanos) / 1000;
   }
 
-  /** Times an answer; returns its instant. */
+  /** Records a response's latency; returns its instant. */
   long confirmed() {
     long now = bench.now();
     bench.meter.time(Series.PUSH, now - dueNanos, dueNanos);
@@ -46,7 +46,10 @@ record Push(Bench bench, int tenant, int partition, long base, long dueNanos, lo
     }
   }
 
-  /** Gives messages up; the cause, which may be null, tells an enforced quota or rate. */
+  /**
+   * Counts messages as failed; the cause, which may be null, distinguishes an enforced quota or
+   * rate limit.
+   */
   void failed(int messages, Throwable cause) {
     boolean refused =
         cause instanceof QueenStatusException e

@@ -9,13 +9,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Gives each scheduled push a thread. A carrier runs new virtual threads for as long as there are
- * any, so a loader that is behind its schedule would read no answer and deliver no message. Such a
- * loader starts its pushes in waves, and the carrier turns to the other threads between two waves.
- * Thread-safe.
+ * Runs each scheduled push on a thread of its own. A carrier thread runs new virtual threads for as
+ * long as there are any, so a loader that is behind its schedule would read no response and receive
+ * no message. Such a loader starts its pushes in waves, and the carrier runs the other threads
+ * between two waves. Thread-safe.
  */
 final class PushThreads implements Executor {
-  /** A push of so many messages takes long enough to be worth a switch of platform threads. */
+  /** A push of this many messages takes long enough to be worth a switch of platform threads. */
   private static final int LARGE_BATCH = 50;
 
   private static final int PLATFORM_THREADS = 128;
@@ -37,7 +37,7 @@ final class PushThreads implements Executor {
 
   private boolean inWaves;
 
-  /** Makes the threads for pushes of so many messages. */
+  /** Makes the threads for pushes of this many messages. */
   PushThreads(int batch) {
     platform = batch >= LARGE_BATCH ? platformThreads() : null;
     wave = Math.clamp(WAVE_MESSAGES_MAX / batch, 1, WAVE_PUSHES_MAX);
@@ -45,7 +45,7 @@ final class PushThreads implements Executor {
 
   /**
    * Threads that the kernel schedules beside the consumers. A new virtual thread waits until its
-   * carrier has run every consumer that has an answer, and after a large commit that takes tens of
+   * carrier has run every consumer that has a response, and after a large commit that takes tens of
    * ms. Pushes beyond the pool's size take virtual threads all the same.
    */
   private ThreadPoolExecutor platformThreads() {

@@ -35,9 +35,9 @@ import java.util.function.LongSupplier;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The steps that all measuring modes share: the configuration line first, the record's heading,
- * then, after the mode's own part, the judgement, the final lines, the record and the exit code.
- * The result is printed before the record is written, and a record that can't be written costs
+ * The steps that all load modes share: printing the configuration and starting the JSON record,
+ * then, after the mode's own part, the verdict, the final summary, the record and the exit code.
+ * The result is printed before the record is written, and a failure to write the record changes
  * neither the result nor the exit code.
  */
 public final class RunFrame {
@@ -50,7 +50,7 @@ public final class RunFrame {
   /** The same with time to open the run's files and samplers on a slow machine. */
   private static final long WARMED_UP_HEAD_START_MS = 500;
 
-  /** Tells the measuring tools that a reset may delete the queue (stored-tenants.sql). */
+  /** Marks the queue as one that the measuring tools' reset may delete (stored-tenants.sql). */
   private static final String NAMESPACE = "queencell-loader";
 
   public final Options options;
@@ -66,7 +66,7 @@ public final class RunFrame {
   private Bench bench;
   private Health health;
 
-  /** The part of a mode that may find that it can't start. */
+  /** The mode-specific part of a load run, whose set-up may fail. */
   public interface Body {
     int run(RunFrame frame) throws IOException, InterruptedException;
   }
@@ -90,7 +90,7 @@ public final class RunFrame {
     record.set("plans", tenantsByPlan);
   }
 
-  /** Runs a mode's body; a set-up that fails is said in words and ends with 1. */
+  /** Runs a mode's body; a failed set-up prints its reason and exits with 1. */
   public static int run(Invocation invocation, Body body) throws InterruptedException {
     RunOptions.check(invocation.options());
     var frame = new RunFrame(invocation);
@@ -118,13 +118,13 @@ public final class RunFrame {
   }
 
   /**
-   * Says the configuration, reads what the record says of the machine and the builds, and opens the
-   * run's connections, which the frame closes.
+   * Prints the configuration, reads the machine's description and the builds for the record, and
+   * opens the run's connections, which the frame closes.
    *
-   * @param url what the load goes to
-   * @param brokerUrl where the broker answers about itself; null when that isn't known
-   * @param proxyUrl the same of the proxy; null when it isn't in the path
-   * @param connections most that pushes, pops and acks use at once
+   * @param url the target of the load
+   * @param brokerUrl where the broker reports its build; null when that isn't known
+   * @param proxyUrl the same for the proxy; null when the load bypasses it
+   * @param connections the most that pushes, pops and acks use at once
    */
   public QueenTransport open(
       String url, String brokerUrl, String proxyUrl, int connections, ClientTls tls)
@@ -204,7 +204,7 @@ public final class RunFrame {
         : queue;
   }
 
-  /** Runs a load until its ledger has seen all that was accepted. */
+  /** Runs a load until the tracker has seen all accepted messages. */
   public void load(Load load, List<? extends PollingWorker> consumers)
       throws IOException, InterruptedException {
     load(load, consumers, load.bench.tracker::open, load.bench.judge::drained);
@@ -213,8 +213,8 @@ public final class RunFrame {
   /**
    * Runs a load from its start to its last consumer's end.
    *
-   * @param open messages that are owed, as a quick upper bound
-   * @param drained whether nothing is owed any more
+   * @param open the number of outstanding messages, as a quick upper bound
+   * @param drained whether no message is outstanding any more
    */
   public void load(
       Load load,
@@ -239,7 +239,10 @@ public final class RunFrame {
     }
   }
 
-  /** Concludes by the ledger; the broker is asked about the tenants that are short. */
+  /**
+   * Concludes from the tracker's counts, and the broker's backlog of the tenants with undelivered
+   * messages.
+   */
   public int conclude(boolean verified) {
     var totals = totals();
     var verdict = Verdict.over(totals);
@@ -263,9 +266,9 @@ public final class RunFrame {
   }
 
   /**
-   * Says the result and writes the record; returns the exit code.
+   * Prints the result and writes the record; returns the exit code.
    *
-   * @param findings keys of the record that the mode knows better than the tenants' sums
+   * @param findings keys of the record for which the mode's values replace the tenants' sums
    * @param remark follows the verdict in the last line
    */
   public int conclude(

@@ -7,7 +7,7 @@ import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.Options;
 
-/** Options that mean the same in every mode that has them. */
+/** The command-line options that several load modes share, with the same meaning in each. */
 public final class RunOptions {
   public static final int DAY_SECONDS = 86_400;
   public static final int YEAR_SECONDS = 365 * DAY_SECONDS;

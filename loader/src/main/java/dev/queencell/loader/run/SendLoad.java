@@ -14,9 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /**
- * A paced load whose messages go one by one through the client's {@link Producer}, one producer for
- * each tenant. Each message claims that all earlier ones of its partition come before it, so the
- * ledger checks the order of the sends.
+ * A fixed-rate load that sends messages one by one through the client library's {@link Producer},
+ * one producer for each tenant. Each message's stamp declares that all earlier ones of its
+ * partition precede it, so the tracker verifies the order of the sends.
  */
 final class SendLoad extends PacedLoad {
   private final List<Source> sources;
@@ -55,7 +55,7 @@ final class SendLoad extends PacedLoad {
     sources.forEach(source -> Thread.startVirtualThread(source.producer::close));
   }
 
-  /** One tenant's sends. */
+  /** Sends one tenant's messages through its producer. */
   private final class Source {
     private final Member member;
     private final Producer producer;
@@ -106,7 +106,10 @@ final class SendLoad extends PacedLoad {
     }
   }
 
-  /** No lambda, which the quick compiler allocates by a call into the JVM. */
+  /**
+   * The completion callback of one send. Not a lambda, which the C1 compiler allocates by a call
+   * into the JVM.
+   */
   private record Callback(Source source, Push push, long sequence)
       implements BiConsumer<Receipt, Throwable> {
     @Override

@@ -12,8 +12,8 @@ import dev.queencell.platform.Interrupts;
 import java.util.Locale;
 
 /**
- * Makes one push at a time: stamps its messages, sends them, and accounts for every one by the
- * answer. A failure is counted by its kind and the messages are dropped. Not thread-safe.
+ * Sends one push at a time: stamps its messages, sends them, and records each one's outcome from
+ * the response. A failure is counted by its kind and the messages are dropped. Not thread-safe.
  */
 final class Sender {
   private static final long RETRY_AFTER_MS = 50;
@@ -36,7 +36,7 @@ final class Sender {
         Math.clamp((long) bench.batch * (payloadBytes + ITEM_BYTES), 0, CAPACITY_BYTES_MAX));
   }
 
-  /** Blocks until the answer; true when the server took the whole batch. */
+  /** Blocks until the response; true when the server accepted the whole batch. */
   boolean send(QueenClient client, Push push, long readyNanos, int retries) {
     stamp.confirmed = bench.tracker.confirmedThrough(push.tenant(), push.partition());
     push.leave(readyNanos, stamp);
@@ -91,7 +91,7 @@ final class Sender {
     boolean all = true;
     for (int i = 0; i < result.size(); i++) {
       var status = result.status(i);
-      // A retried push whose first attempt was stored after all is answered as a duplicate.
+      // A retried push whose first attempt was stored after all is reported as a duplicate.
       if (status.accepted() || (status == PushStatus.DUPLICATE && retrying)) {
         push.accepted(push.base() + i, status, now);
       } else {

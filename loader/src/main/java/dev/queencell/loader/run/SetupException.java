@@ -2,7 +2,10 @@ package dev.queencell.loader.run;
 
 import java.io.Serial;
 
-/** A run that could not start: no numbers exist. The message says why. */
+/**
+ * Thrown when a run could not start, so that there are no measurements. The message gives the
+ * reason.
+ */
 public final class SetupException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 

@@ -30,7 +30,7 @@ final class WarmUp {
 
   private WarmUp() {}
 
-  /** Pushes, pops and acks in the way that the options say; returns the warm-up's counts. */
+  /** Pushes, pops and acks as the options specify; returns the warm-up's counts. */
   static Meter run(Options real, int secondsMax) throws IOException, InterruptedException {
     var options =
         real.with(RunOptions.PUSH_BATCH, BATCH)

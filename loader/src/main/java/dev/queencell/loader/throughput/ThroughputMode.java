@@ -25,9 +25,10 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 
 /**
- * The modes that load one queue: {@code max}, whose producers wait for their answers, {@code
- * openloop}, whose schedule waits for nothing, and {@code order}, whose one producer has one push
- * underway, so that every message has a known predecessor and any reordering shows.
+ * The modes that load one queue. In {@code max}, producers push again after each response. In
+ * {@code openloop}, pushes follow a fixed schedule regardless of responses. In {@code order}, one
+ * producer has one push in flight, so that every message has a known predecessor and any reordering
+ * shows.
  */
 public final class ThroughputMode {
   public static final OptionSet MAX_OPTIONS = ThroughputOptions.MAX;

@@ -1,5 +1,5 @@
 /**
- * Owns the modes {@code max}, {@code openloop} and {@code order}: one queue, loaded with as much as
- * it takes, at a fixed rate, or by one producer that waits for every answer. Never touches tenants.
+ * The single-queue load modes: {@code max} (as fast as the broker accepts), {@code openloop} (at a
+ * fixed rate) and {@code order} (one producer that waits for every response). They use no tenants.
  */
 package dev.queencell.loader.throughput;

@@ -1,2 +1,5 @@
-/** The part of the load program of {@code tests/bench/peers} that needs a JVM. */
+/**
+ * The Java part of the load program in {@code tests/bench/peers}, which compares the cell with
+ * other queue systems.
+ */
 package dev.queencell.peers;

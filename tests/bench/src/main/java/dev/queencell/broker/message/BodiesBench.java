@@ -23,7 +23,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** The broker's two hot bodies: reading that of a push, writing that of a pop. */
+/**
+ * JMH benchmarks of the broker's two hottest JSON bodies: parsing a push request, and writing a pop
+ * response.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)

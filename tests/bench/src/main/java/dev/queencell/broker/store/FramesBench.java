@@ -16,7 +16,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** A segment's way to the database and back: frames written and packed, unpacked and walked. */
+/**
+ * JMH benchmarks of encoding and compressing a segment (a stored batch of messages), and of
+ * decompressing and iterating over it.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
@@ -26,7 +29,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class FramesBench {
   private static final int PAYLOAD_BYTES = 256;
 
-  /** Letters of a payload: so many pack about as well as text. */
+  /** The alphabet size of a payload: this many letters compress about as well as text. */
   private static final int LETTERS = 6;
 
   @Param({"1", "100"})

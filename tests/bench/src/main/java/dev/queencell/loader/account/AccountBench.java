@@ -14,7 +14,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** All that the loader's account does for one message, from its number to its acknowledgement. */
+/**
+ * A JMH benchmark of the loader's verification work for one message, from issuing its sequence
+ * number to its acknowledgement.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
