@@ -21,7 +21,7 @@ public final class PushBatch extends Batch {
   }
 
   /** Reserves capacity for this many more bytes of items; a batch otherwise grows by doubling. */
-  public PushBatch withCapacityFor(int bytes) {
+  public PushBatch withRoomFor(int bytes) {
     reserve(bytes);
     return this;
   }

@@ -32,7 +32,7 @@ final class Sender {
     this.bench = bench;
     int payloadBytes = bench.options.get(RunOptions.PAYLOAD, 1);
     writer = new PayloadWriter(bench.filler, payloadBytes);
-    body.withCapacityFor(
+    body.withRoomFor(
         Math.clamp((long) bench.batch * (payloadBytes + ITEM_BYTES), 0, CAPACITY_BYTES_MAX));
   }
 
