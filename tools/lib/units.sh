@@ -286,7 +286,7 @@ warm_up_ms() {
 # await_warm_up: broker and proxy serve while they warm up, so one that takes too long fails nothing.
 await_warm_up() { wait_until "$((UNIT_READY_DEADLINE_MS + WARM_UP_MS_TLS))" is_warm || STEP_NOTE='still running'; }
 
-# await_warm_cell: for the measuring tools, whose load would interrupt the warm-up.
+# await_warm_cell: for the measuring tools, whose load would end the warm-up.
 await_warm_cell() { is_warm || step "wait for the cell's warm-up" await_warm_up >&2; }
 
 is_warm() {

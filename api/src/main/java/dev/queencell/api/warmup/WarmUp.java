@@ -13,20 +13,18 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Runs a service's rehearsal beside the service. Clients are served meanwhile, and their traffic
- * interrupts the rehearsal; it gets the rest of its time when they have been quiet for a while. A
- * rehearsal that fails costs only speed. Thread-safe.
+ * Runs synthetic requests after a service starts, so that the JIT compiles the hot paths before
+ * real load arrives. The service serves clients meanwhile, and their traffic ends the warm-up for
+ * good: one that resumed later would take CPU from clients and measurements without showing in the
+ * health check. A failed warm-up costs only speed. Thread-safe.
  */
 public final class WarmUp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WarmUp.class);
   private static final int LIMIT_MS_MAX = 120_000;
   private static final long CLOSE_MS = 1_000;
 
-  /** So many requests are traffic, and not only consumers that have come back to wait. */
+  /** The number of client requests that ends the warm-up. Fewer may be only idle long polls. */
   private static final int CLIENT_REQUESTS_MAX = 100;
-
-  /** A service is idle when it has had no traffic in so long a time. */
-  private static final Duration QUIET = Duration.ofSeconds(10);
 
   /** Sends {@link SampleTraffic} through a copy of the service that holds no tenant's data. */
   @FunctionalInterface
@@ -36,7 +34,6 @@ public final class WarmUp implements AutoCloseable {
   }
 
   private final int limitMs;
-  private final Duration quiet;
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile boolean over;
   private volatile Thread thread;
@@ -45,11 +42,6 @@ public final class WarmUp implements AutoCloseable {
    * @param limitMs 0 for no warm-up
    */
   public WarmUp(int limitMs) {
-    this(limitMs, QUIET);
-  }
-
-  WarmUp(int limitMs, Duration quiet) {
-    this.quiet = quiet;
     this.limitMs = limitMs;
     this.over = limitMs == 0;
   }
@@ -59,10 +51,10 @@ public final class WarmUp implements AutoCloseable {
   }
 
   /**
-   * Starts the rehearsal on a thread of its own.
+   * Starts the warm-up on a thread of its own.
    *
-   * @param delayMs before it. The rehearsal's set-up can't be interrupted, and would take seconds
-   *     from clients that come meanwhile.
+   * @param delayMs the delay before it starts. Its set-up can't be interrupted, and would delay
+   *     clients that arrive meanwhile by seconds.
    */
   public void start(long delayMs, LongSupplier clientRequests, Workload workload) {
     if (!over) {
@@ -79,18 +71,7 @@ public final class WarmUp implements AutoCloseable {
       if (closed.await(delayMs, TimeUnit.MILLISECONDS)) {
         return;
       }
-      long leftMs = runWorkload(workload, clientRequests, 0, limitMs);
-      over = true;
-      while (leftMs > 0) {
-        long before = clientRequests.getAsLong();
-        if (closed.await(quiet.toMillis(), TimeUnit.MILLISECONDS)) {
-          return;
-        }
-        long after = clientRequests.getAsLong();
-        if (after - before < CLIENT_REQUESTS_MAX) {
-          leftMs = runWorkload(workload, clientRequests, after, leftMs);
-        }
-      }
+      runWorkload(workload, clientRequests);
     } catch (Exception e) {
       LOG.warn(
           "no warm-up, so the first requests will be slow: {} {}",
@@ -101,27 +82,24 @@ public final class WarmUp implements AutoCloseable {
     }
   }
 
-  /** Returns the time that is left if clients have interrupted the rehearsal, and else 0. */
-  private long runWorkload(
-      Workload workload, LongSupplier clientRequests, long requestsBefore, long leftMs)
-      throws Exception {
+  private void runWorkload(Workload workload, LongSupplier clientRequests) throws Exception {
     long startNanos = System.nanoTime();
     LongSupplier passedMs = () -> (System.nanoTime() - startNanos) / 1_000_000;
-    BooleanSupplier hasTraffic =
-        () -> clientRequests.getAsLong() - requestsBefore >= CLIENT_REQUESTS_MAX;
     BooleanSupplier goesOn =
-        () -> closed.getCount() > 0 && passedMs.getAsLong() < leftMs && !hasTraffic.getAsBoolean();
+        () ->
+            closed.getCount() > 0
+                && passedMs.getAsLong() < limitMs
+                && clientRequests.getAsLong() < CLIENT_REQUESTS_MAX;
     int rounds = goesOn.getAsBoolean() ? workload.run(goesOn) : 0;
     LOG.info("warm-up: {} rounds in {} ms", rounds, passedMs.getAsLong());
-    return hasTraffic.getAsBoolean() ? leftMs - passedMs.getAsLong() : 0;
   }
 
-  /** Marks a health answer until the warm-up is over, or is first interrupted. */
+  /** Adds {@code "warming": true} to a health response until the warm-up has ended. */
   public ObjectNode addTo(ObjectNode health) {
     return over ? health : health.put("warming", true);
   }
 
-  /** Ends the rehearsal, and gives it a moment to clear its files away. */
+  /** Ends the warm-up, and waits briefly for it to delete its files. */
   @Override
   public void close() {
     closed.countDown();

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -52,25 +51,22 @@ class WarmUpTest {
   }
 
   @Test
-  void anInterruptedOneGoesOnWhenTheClientsAreQuiet() throws InterruptedException {
-    var requests = new AtomicLong(100);
-    var runs = new LinkedBlockingQueue<Boolean>();
-    try (var resumed = new WarmUp(Integer.MAX_VALUE, Duration.ofMillis(1))) {
-      resumed.start(
-          0,
-          requests::get,
-          goesOn -> {
-            if (requests.get() == 100) {
-              requests.addAndGet(100);
-            }
-            runs.add(goesOn.getAsBoolean());
-            return 0;
-          });
+  void anInterruptedOneEndsForGood() throws InterruptedException {
+    var requests = new AtomicLong();
+    var threads = new LinkedBlockingQueue<Thread>();
+    warmUp.start(
+        0,
+        requests::get,
+        _ -> {
+          requests.addAndGet(100);
+          threads.add(Thread.currentThread());
+          return 0;
+        });
 
-      assertFalse(runs.take(), "the clients come back");
-      assertTrue(runs.take(), "and leave again");
-      assertFalse(resumed.addTo(Json.object()).has("warming"));
-    }
+    threads.take().join();
+
+    assertTrue(threads.isEmpty(), "the workload ran again");
+    assertFalse(isWarming());
   }
 
   @Test
