@@ -11,7 +11,7 @@ Usage: loader.sh [--home DIR] LOADER-OPTIONS…
 Runs loader.jar with the URLs and the admin token of the cell in --home (default $QUEENCELL_HOME,
 else .cell here). `loader.sh -help` lists the modes, `loader.sh -mode MODE -h` a mode's options;
 `loader.sh merge A.json B.json …` joins records. LOADER_JAVA_OPTS adds JVM flags.
-The script first waits until that cell has warmed up.
+Before a load, the script waits until that cell has warmed up.
 
 Example: loader.sh -mode provision -tenants 10
 END
@@ -33,7 +33,7 @@ if [[ " $* " == *-mode[\ =]* && ! " $* " =~ \ --?(url|state-url|broker-url|h|hel
   (
     load_cell_env || exit 0
     refuse_other_cell
-    if [[ -e $QUEENCELL_HOME/up && " $* " != *-list\ * ]]; then await_warm_cell; fi
+    if [[ -e $QUEENCELL_HOME/up && " $* " != *-list\ * && " $* " != *-mode[\ =]provision\ * ]]; then await_warm_cell; fi
   )
 fi
 find_jdk
