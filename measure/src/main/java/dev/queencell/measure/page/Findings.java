@@ -120,6 +120,12 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     if (Doubt.BUSY_MACHINE.appliesTo(point)) {
       notes.add(Doubt.busyText(point));
     }
+    if (Doubt.OTHER_TRAFFIC.appliesTo(point)) {
+      notes.add(Doubt.trafficText(point));
+    }
+    if (Doubt.BUSY_COMPILERS.appliesTo(point)) {
+      notes.add(Doubt.compilersText(point));
+    }
     if (Doubt.OTHER_CAPS.appliesTo(point)) {
       notes.add(Doubt.tuningText(point));
     }

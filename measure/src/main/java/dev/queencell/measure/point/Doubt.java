@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
+import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /**
@@ -13,6 +14,8 @@ import java.util.stream.Stream;
  */
 public enum Doubt {
   BUSY_MACHINE("busy machine"),
+  OTHER_TRAFFIC("other tenants' traffic"),
+  BUSY_COMPILERS("busy JIT compilers"),
   OTHER_CAPS("tuned for other caps"),
   NO_DELIVERIES("no deliveries"),
   LOADER_SATURATED("loader saturated"),
@@ -24,6 +27,12 @@ public enum Doubt {
   private static final double IDLE_PER_SEC = 0.001;
 
   private static final double SAMPLE_COVERAGE_MIN = 0.9;
+
+  /** Other traffic and compilers raise a doubt from this share of the point's own rate or CPU. */
+  private static final double FOREIGN_SHARE_MAX = 0.1;
+
+  /** Lower rates of other traffic may be health checks, or a batch at the edge of the window. */
+  private static final double OTHER_PER_SEC_MIN = 5;
 
   private final String title;
 
@@ -59,6 +68,11 @@ public enum Doubt {
     return switch (this) {
       case BUSY_MACHINE ->
           wasBusyDuring(point) || !point.summary().at("/neighbours/quiet").asBoolean(true);
+      case OTHER_TRAFFIC ->
+          otherPerSec(point)
+              > Math.max(OTHER_PER_SEC_MIN, FOREIGN_SHARE_MAX * point.number("achievedPushPerSec"));
+      case BUSY_COMPILERS ->
+          point.number("compilerCores") > FOREIGN_SHARE_MAX * point.number("cellCores");
       case OTHER_CAPS -> !point.text("tunedForOtherCaps").isEmpty();
       case NO_DELIVERIES ->
           point.number("deliveredPerSec") == 0 && point.number("offeredPerSec") > IDLE_PER_SEC;
@@ -83,6 +97,28 @@ public enum Doubt {
         ? "other programs used %s cores during the run"
             .formatted(Numbers.rounded(point.number("othersCores"), 2))
         : point.summary().at("/neighbours/text").asString("");
+  }
+
+  /** Pushes that are not the loader's or, if the load bypasses the proxy, the proxy's requests. */
+  private static double otherPerSec(Point point) {
+    double proxied =
+        point.text("target").equals("broker") ? point.number("proxyRequestsPerSec") : 0;
+    return DoubleStream.of(point.number("otherPushesPerSec"), proxied)
+        .filter(Double::isFinite)
+        .max()
+        .orElse(0);
+  }
+
+  /** The evidence of {@link #OTHER_TRAFFIC}. */
+  public static String trafficText(Point point) {
+    return "others sent about %s messages or requests a second to the cell, which count as this point's cost"
+        .formatted(Numbers.rounded(otherPerSec(point), 0));
+  }
+
+  /** The evidence of {@link #BUSY_COMPILERS}. */
+  public static String compilersText(Point point) {
+    return "JIT compilers used %s of the cell's CPU; a warm cell needs less for each message"
+        .formatted(Numbers.percent(point.number("compilerCores") / point.number("cellCores")));
   }
 
   /** The evidence of {@link #OTHER_CAPS}. */

@@ -7,27 +7,30 @@ import tools.jackson.databind.JsonNode;
  * The bottleneck of a point. The first rule that holds decides:
  *
  * <ol>
- *   <li>{@code nothing}: at least 97% of the offered messages were delivered.
- *   <li>{@code quota}: refusals by quota (status 429, 403 or 413) are at least half of the
- *       shortfall.
- *   <li>{@code cpu-cap}: the cell was at its cap: at least 20% of the cap's periods were throttled,
- *       or it used at least 90% of it.
- *   <li>{@code loader}: the loader says that it was saturated, and the cell was not at its cap.
+ *   <li>{@code quota}: less than 97% of the offered messages were delivered, and refusals by quota
+ *       (status 429, 403 or 413) are at least half of the shortfall.
+ *   <li>{@code cpu-cap}: at least 20% of the cap's periods were throttled, or the cell used at
+ *       least 90% of its cap. This also holds for a point that delivered everything, since the cap
+ *       sets its latency.
+ *   <li>{@code nothing}: the rate was held.
+ *   <li>{@code loader}: the loader reports that it was saturated.
  *   <li>{@code cpu-cap} again: without a cap, cell and loader used at least 90% of the machine.
- *   <li>{@code commits}: what remains. The cell had CPU to spare and still fell behind, so its
- *       requests were waiting, and what they wait for is the shared commit.
+ *   <li>{@code commits}: the cell had CPU to spare and still fell behind, so its requests were
+ *       waiting for the shared commit.
+ *   <li>{@code unknown}: enough was delivered, but late or with messages shed, and no rule explains
+ *       it.
  * </ol>
  *
- * <p>A saturated loader makes latencies its own, which the record says in any case. Its lateness is
- * no reason for missing throughput when everything arrived, or when the cell was at its cap: on a
- * small machine both come together, and the cap is what to raise.
+ * <p>A saturated loader adds to the latencies, which the record notes in any case. On a small
+ * machine it saturates when the cell reaches its cap, and then the cap is what to raise.
  */
 enum Limit {
   NOTHING,
   CPU_CAP,
   COMMITS,
   LOADER,
-  QUOTA;
+  QUOTA,
+  UNKNOWN;
 
   static final double ENOUGH_DELIVERED = 0.97;
   static final double QUOTA_PART = 0.5;
@@ -37,12 +40,14 @@ enum Limit {
   /**
    * The inputs of the rules; a number that is not known is NaN, and no rule holds by it.
    *
+   * @param rateMissed whether the point failed to hold its rate
    * @param capped whether the cell has a cap
    * @param refusedPerSec messages refused by quota
    * @param cpus the cap, or the machine's CPUs where there is none
    * @param coresUsed against {@code cpus}: the cell's, and without a cap the loader's too
    */
   record Evidence(
+      boolean rateMissed,
       boolean loaderSaturated,
       boolean capped,
       double offeredPerSec,
@@ -53,11 +58,11 @@ enum Limit {
       double cpus) {}
 
   static Limit of(Evidence seen) {
-    if (seen.offeredPerSec() > 0
-        && seen.deliveredPerSec() >= ENOUGH_DELIVERED * seen.offeredPerSec()) {
-      return NOTHING;
-    }
-    if (seen.refusedPerSec() > 0
+    boolean delivered =
+        seen.offeredPerSec() > 0
+            && seen.deliveredPerSec() >= ENOUGH_DELIVERED * seen.offeredPerSec();
+    if (!delivered
+        && seen.refusedPerSec() > 0
         && seen.refusedPerSec() >= QUOTA_PART * (seen.offeredPerSec() - seen.deliveredPerSec())) {
       return QUOTA;
     }
@@ -65,10 +70,16 @@ enum Limit {
     if (seen.throttledShare() >= MUCH_THROTTLED || (seen.capped() && full)) {
       return CPU_CAP;
     }
+    if (delivered && !seen.rateMissed()) {
+      return NOTHING;
+    }
     if (seen.loaderSaturated()) {
       return LOADER;
     }
-    return full ? CPU_CAP : COMMITS;
+    if (full) {
+      return CPU_CAP;
+    }
+    return delivered ? UNKNOWN : COMMITS;
   }
 
   /** As the summary spells it. */

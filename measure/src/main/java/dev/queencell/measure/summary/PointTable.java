@@ -99,20 +99,27 @@ public final class PointTable {
     row("WAL syncs", sync + " µs each", number("walFsyncsPerMessage", 3) + "/msg");
     row(
         "limited by",
-        point.summary().path("limitedBy").asString(UNKNOWN),
+        point.summary().path("limitedBy").asString(UNKNOWN) + capUse(),
         "(cores beside the cell: loader " + number("loaderCores", 2),
         "sampler " + number("samplerCores", 2),
         "others %s; in it: sampling %s)"
             .formatted(number("othersCores", 2), number("samplerSessionCores", 3)));
   }
 
+  private String capUse() {
+    double share = point.number("cellCores") / point.number("capCpus");
+    return Double.isFinite(share) ? ", at %s of the CPU cap".formatted(Numbers.percent(share)) : "";
+  }
+
   private void notes() {
+    noteIf(Doubt.OTHER_TRAFFIC.appliesTo(point), Doubt.trafficText(point));
+    noteIf(Doubt.BUSY_COMPILERS.appliesTo(point), Doubt.compilersText(point));
     noteIf(point.flag("latencyIncludesRamp"), "the latencies include the ramp");
     noteIf(Doubt.OTHER_CAPS.appliesTo(point), Doubt.tuningText(point));
     noteIf(
         point.flag("loaderSaturated"),
         point.text("limitedBy").equals(Limit.CPU_CAP.word())
-            ? "the cell could not keep up at its cap; the loader was late as well"
+            ? "the cell was at its cap; the loader was late as well"
             : "the loader was saturated: this point measures the loader");
     boolean steady = point.text("window").equals("steady");
     noteIf(!steady, "no steady window on record: the numbers span the whole run");

@@ -14,7 +14,7 @@ import java.util.Set;
 /**
  * The counters that broker and proxy keep themselves, as the sampler scraped them once a second: a
  * line whenever a value had changed since the scrape before. To bound the memory of a long run,
- * only the increases of two counters are held.
+ * only the increases of three counters are held.
  *
  * <p>Not thread-safe.
  */
@@ -25,7 +25,10 @@ final class ServiceCounters {
   /** What a service's JVM has allocated since it started. */
   static final String ALLOCATED_BYTES = "queencell_jvm_allocated_bytes_total";
 
-  private static final Set<String> HELD = Set.of(PROXY_REQUESTS, ALLOCATED_BYTES);
+  /** Messages in the pushes that the broker received, from all tenants. */
+  static final String PUSHED_MESSAGES = "queen_process_push_messages_total";
+
+  private static final Set<String> HELD = Set.of(PROXY_REQUESTS, PUSHED_MESSAGES, ALLOCATED_BYTES);
 
   /** How far the scrapes may fall short of an end of the window. */
   private static final long SILENCE_MAX_MS = 2_500;

@@ -2,6 +2,7 @@ package dev.queencell.measure.summary;
 
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Doubt;
+import dev.queencell.measure.point.HeldRate;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.Window;
 import dev.queencell.measure.sample.Sample;
@@ -45,10 +46,12 @@ final class Summary {
     summary.loader();
     summary.cpu();
     summary.stages(threads);
+    summary.compilers(threads);
     summary.services();
     summary.postgres();
     summary.memory();
     summary.waits();
+    summary.otherTraffic();
     summary.limit();
     summary.sampler();
     summary.neighbours();
@@ -150,6 +153,28 @@ final class Summary {
     put("estimatedCeilingPerSec", Math.rint(MICROS_PER_SECOND / perMessage(stages.slowest())));
   }
 
+  /** {@code compilerCores}: the part of {@code cellCores} that the services' JIT compilers used. */
+  private void compilers(List<Sample> threads) {
+    var compilers =
+        threads.stream().filter(line -> line.label("thread").contains("Compiler")).toList();
+    double micros = window.total(compilers, "cpuMicros").amount();
+    put(
+        "compilerCores",
+        threads.isEmpty() ? Double.NaN : micros / MICROS_PER_SECOND / window.seconds());
+  }
+
+  /**
+   * {@code otherPushesPerSec}: messages that reached the broker beyond the loader's own. Null if
+   * the loader's own are not known: a pipeline's stages push too, and a failed request may be
+   * retried.
+   */
+  private void otherTraffic() {
+    double all = counters.perSecond(window, "broker", ServiceCounters.PUSHED_MESSAGES);
+    double own = Math.max(point.number("offeredPerSec"), point.number("achievedPushPerSec"));
+    boolean known = !point.text("mode").equals("cm") && point.record().path("errors").isEmpty();
+    put("otherPushesPerSec", known ? Math.max(0, all - own) : Double.NaN);
+  }
+
   /** What the services count themselves. */
   private void services() {
     double requests = counters.perSecond(window, "proxy", ServiceCounters.PROXY_REQUESTS);
@@ -210,11 +235,14 @@ final class Summary {
   }
 
   private void limit() {
+    var rate = HeldRate.of(Point.of(point.runId(), out));
+    out.put("rateHeld", Double.isFinite(rate.achievedShare()) ? !rate.isMissed() : null);
     boolean capped = point.sampler().path("capCpus").isNumber();
     double cores = cores("slice");
     double loaderCores = cores("loader");
     var evidence =
         new Limit.Evidence(
+            rate.isMissed(),
             point.flag("loaderSaturated"),
             capped,
             point.number("offeredPerSec"),

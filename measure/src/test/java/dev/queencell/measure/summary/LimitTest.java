@@ -10,7 +10,8 @@ class LimitTest {
   private static String limit(
       boolean saturated, double delivered, double refused, double throttled, double cores) {
     return Limit.of(
-            new Limit.Evidence(saturated, true, OFFERED, delivered, refused, throttled, cores, 1))
+            new Limit.Evidence(
+                false, saturated, true, OFFERED, delivered, refused, throttled, cores, 1))
         .word();
   }
 
@@ -24,16 +25,18 @@ class LimitTest {
 
   @Test
   void withoutACapASaturatedLoaderOnAFullMachineIsTheLimit() {
-    var full = new Limit.Evidence(true, false, OFFERED, 500, 0, Double.NaN, 1.9, 2);
+    var full = new Limit.Evidence(false, true, false, OFFERED, 500, 0, Double.NaN, 1.9, 2);
     assertEquals(Limit.LOADER, Limit.of(full));
-    var calm = new Limit.Evidence(false, false, OFFERED, 500, 0, Double.NaN, 1.9, 2);
+    var calm = new Limit.Evidence(false, false, false, OFFERED, 500, 0, Double.NaN, 1.9, 2);
     assertEquals(Limit.CPU_CAP, Limit.of(calm));
   }
 
   @Test
-  void aPointThatDeliversWhatWasOfferedIsLimitedByNothingEvenAtItsCap() {
-    assertEquals("nothing", limit(false, 970, 0, 0.5, 1));
-    assertEquals("cpu-cap", limit(false, 969, 0, 0.5, 1));
+  void aPointThatHoldsItsRateIsLimitedByNothingOnlyBelowItsCap() {
+    assertEquals("nothing", limit(false, 970, 0, 0.19, 0.89));
+    assertEquals("commits", limit(false, 969, 0, 0.19, 0.89));
+    assertEquals("cpu-cap", limit(false, 1_000, 0, 0.92, 0.99));
+    assertEquals("cpu-cap", limit(false, 1_000, 1, 0.92, 0.99));
   }
 
   @Test
@@ -55,14 +58,14 @@ class LimitTest {
 
   @Test
   void withoutAnOfferedRateTheCellAlwaysHasALimit() {
-    var closedLoop = new Limit.Evidence(false, true, Double.NaN, 9_000, 0, 0.0, 0.4, 1);
+    var closedLoop = new Limit.Evidence(false, false, true, Double.NaN, 9_000, 0, 0.0, 0.4, 1);
     assertEquals(Limit.COMMITS, Limit.of(closedLoop));
   }
 
   @Test
   void whatIsNotKnownDecidesNothing() {
     var blind =
-        new Limit.Evidence(false, true, OFFERED, 500, 0, Double.NaN, Double.NaN, Double.NaN);
+        new Limit.Evidence(false, false, true, OFFERED, 500, 0, Double.NaN, Double.NaN, Double.NaN);
     assertEquals(Limit.COMMITS, Limit.of(blind));
   }
 }

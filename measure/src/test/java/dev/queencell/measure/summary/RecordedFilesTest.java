@@ -1,6 +1,7 @@
 package dev.queencell.measure.summary;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.measure.page.Page;
@@ -109,6 +110,16 @@ class RecordedFilesTest {
     assertEquals(25, summary().path("stageMicrosPerMessage").path("journal").doubleValue());
     assertEquals(30, summary().path("slowestStageMicrosPerMessage").doubleValue());
     assertEquals(33_333, summary().path("estimatedCeilingPerSec").doubleValue());
+  }
+
+  @Test
+  void compilersThatUseATenthOfTheCellAreADoubt() throws IOException {
+    threads("broker,writer,90000", "broker,C CompilerThre,40000");
+    assertEquals(0.04, summary().path("compilerCores").doubleValue());
+    assertFalse(summary().path("doubts").toString().contains("busy-compilers"));
+
+    threads("broker,C CompilerThre,40000", "proxy,C CompilerThre,20000");
+    assertTrue(summary().path("doubts").toString().contains("busy-compilers"));
   }
 
   @Test

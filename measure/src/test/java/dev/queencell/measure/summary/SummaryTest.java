@@ -333,6 +333,38 @@ class SummaryTest {
   }
 
   @Test
+  void aPointThatDeliversLateWithCpuToSpareHasAnUnknownLimit() {
+    assertTrue(summary(record(), usage(), database()).path("rateHeld").booleanValue());
+    var late = record();
+    late.putObject("latencyMs").put("p99", 1_500);
+
+    var summary = summary(late, usage(), database());
+
+    assertFalse(summary.path("rateHeld").booleanValue());
+    var table = PointTable.render(Point.of("r1", summary));
+    assertTrue(table.contains("limited by  unknown, at 50.0% of the CPU cap"), table);
+  }
+
+  @Test
+  void trafficThatIsNotTheLoadersIsADoubt() {
+    assertEquals("[]", doubtsAtPushes(record(), 2_100));
+    assertEquals("[\"other-traffic\"]", doubtsAtPushes(record(), 2_300));
+    assertEquals("[]", doubtsAtPushes(record().put("mode", "cm"), 2_300));
+    // The proxy serves requests although the load bypasses it.
+    assertEquals("[\"other-traffic\"]", doubtsAtPushes(record().put("target", "broker"), 2_000));
+  }
+
+  private static String doubtsAtPushes(ObjectNode record, double perSec) {
+    var counters = new ServiceCounters();
+    for (int second = 0; second <= 60; second++) {
+      counters.add("proxy", second * 1_000L, ServiceCounters.PROXY_REQUESTS, 3_000.0 * second);
+      counters.add("broker", second * 1_000L, ServiceCounters.PUSHED_MESSAGES, perSec * second);
+    }
+    var point = point(record, sampler(), usage(), database(), List.of());
+    return Summary.of(point, counters, List.of()).path("doubts").toString();
+  }
+
+  @Test
   void aPointThatWasForcedOnABusyMachineSaysSo() {
     var sampler = sampler();
     sampler.putObject("neighbours").put("quiet", false).put("text", "others use 0.75");

@@ -59,9 +59,12 @@ async function summaryOf(name) {
 
 const doubts = (point) =>
   [
+    point.rateHeld === false && "RATE NOT HELD",
     point.partial && "interrupted",
     point.loaderSaturated && "load generator saturated",
-    point.neighbours?.quiet === false && "busy machine",
+    (point.neighbours?.quiet === false || point.doubts?.includes("busy-machine")) && "busy machine",
+    point.doubts?.includes("other-traffic") && "other tenants' traffic",
+    point.doubts?.includes("busy-compilers") && "busy JIT compilers",
   ].filter(Boolean);
 
 function Verdict({ of }) {
