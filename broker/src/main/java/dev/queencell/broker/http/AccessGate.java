@@ -6,7 +6,10 @@ import dev.queencell.http.selector.AsyncRoutes;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 
-/** Asks {@link AccessControl} before any route is looked for, and remembers who was let in. */
+/**
+ * Request filter that authenticates and authorises every request with {@link AccessControl} before
+ * routing, and records the subject of its token.
+ */
 public record AccessGate(AccessControl access) {
   private static final String SUBJECT = "queencell.subject";
 
@@ -17,8 +20,8 @@ public record AccessGate(AccessControl access) {
   }
 
   /**
-   * Puts the gate before routes without a thread. A request whose token is new, or has to be
-   * refused, takes a thread and is judged there.
+   * Applies the filter to the routes that run on a selector. A request whose token is not cached,
+   * or must be refused, moves to its own thread and is checked there.
    */
   public AsyncRoutes<AsyncExchange> before(AsyncRoutes<AsyncExchange> routes) {
     return access.enabled() ? routes.onlyIf(this::admitCached) : routes;
@@ -40,7 +43,7 @@ public record AccessGate(AccessControl access) {
             request.getMethod(), request.getRequestURI(), request.getHeader("Authorization")));
   }
 
-  /** Notes whose token a request came with; null for none. */
+  /** Records the subject of the request's token; null if it has no token. */
   public static void remember(Context ctx, String subject) {
     ctx.attribute(SUBJECT, subject);
   }

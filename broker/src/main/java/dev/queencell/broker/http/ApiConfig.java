@@ -4,19 +4,20 @@ import dev.queencell.http.selector.ClientProbes;
 import java.util.Set;
 
 /**
- * The settings of the HTTP API.
+ * The settings of the broker's HTTP API.
  *
- * @param port 0 takes a free one
- * @param tenancyHeader whether {@code x-queen-tenant} names the tenant; only behind a trusted proxy
- * @param bodyBytesMax cap of one request body
- * @param bodyBudgetBytes cap of all request bodies in memory at one time
- * @param popDefaultTimeoutMs wait of a long poll that names none
- * @param subscribeFromNew whether a group that says nothing starts behind what is there
+ * @param port 0 picks a free port
+ * @param tenancyHeader whether {@code x-queen-tenant} selects the tenant; only behind a trusted
+ *     proxy
+ * @param bodyBytesMax maximum size of one request body
+ * @param bodyBudgetBytes maximum total size of the request bodies in memory
+ * @param popDefaultTimeoutMs timeout of a long poll that specifies none
+ * @param subscribeFromNew whether a new consumer group skips existing messages by default
  * @param corsOrigin value of {@code Access-Control-Allow-Origin}; null sends no CORS headers
- * @param browserHosts public names under which browsers may use a broker without tokens
- * @param autopilot what pops may leave to the broker
- * @param probes of clients that stay silent
- * @param stopTimeoutMs how long running requests may take when the API closes
+ * @param browserHosts public host names under which browsers may use a broker without tokens
+ * @param autopilot the pop parameters that the broker chooses on request
+ * @param probes TCP keep-alive probes of silent clients
+ * @param stopTimeoutMs how long running requests may take when the API shuts down
  */
 public record ApiConfig(
     String bindAddr,
@@ -32,18 +33,22 @@ public record ApiConfig(
     ClientProbes probes,
     long stopTimeoutMs) {
   /**
-   * The parameters that the broker chooses for a pop with {@code autopilot=true}.
+   * Settings of autopilot, with which the broker chooses the parameters that a pop with {@code
+   * autopilot=true} omits.
    *
-   * @param batch messages of a pop that names none
+   * @param batch the batch size of a pop that specifies none
    */
   public record Autopilot(Mode mode, int batch) {
     public static final Autopilot DEFAULT = new Autopilot(Mode.ON, 100);
 
-    /** Whether autopilot's choices are applied. */
+    /**
+     * Whether the pop parameters that the broker chooses (autopilot) are applied, only reported in
+     * metrics, or not computed.
+     */
     public enum Mode {
       /** Pops use autopilot's choices. */
       ON,
-      /** Pops are served as if they had not asked; the metrics tell what autopilot would choose. */
+      /** Pops are served without autopilot; the metrics show what it would choose. */
       SHADOW,
       /** Autopilot chooses nothing. */
       OFF

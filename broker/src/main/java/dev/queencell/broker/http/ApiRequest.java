@@ -19,20 +19,25 @@ import java.util.function.Supplier;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A request to a route of {@link ApiRoutes}. Each part is read, and may be refused, when a handler
- * first asks for it. Used by one thread.
+ * A management API request, as a handler of {@link ApiRoutes} receives it. The tenant, query and
+ * body are parsed and validated on first access, so an accessor may refuse the request. Used by one
+ * thread.
  */
 public final class ApiRequest {
 
-  /** The most that is reserved for a list without a bound in the table of routes. */
+  /** The largest reservation for a list that has no size limit in the route table. */
   private static final long LIST_BYTES_MAX = 16L * 1024 * 1024;
 
   public final Context ctx;
 
-  /** For who sent the request, and for a {@link LongPoll}; the handler returns the answer. */
+  /**
+   * Only for the caller's identity and for a {@link LongPoll}; the handler returns the response.
+   */
   public final ThreadExchange exchange;
 
-  /** Whose shares and turns the request takes; unlike {@link #tenant} it refuses nothing. */
+  /**
+   * The tenant whose budgets and permits the request uses. Unlike {@link #tenant}, not validated.
+   */
   final UUID payer;
 
   private long pieceBytes;
@@ -58,8 +63,8 @@ public final class ApiRequest {
   }
 
   /**
-   * Whose sums the request may see: null, which is everybody's, for the operator, whose requests
-   * name no tenant; else the tenant.
+   * The tenant whose totals the request may see. Null, meaning all tenants, for the operator, whose
+   * requests carry no tenant.
    */
   public UUID cellWide() {
     return tenant().equals(Tenancy.DEFAULT_TENANT) ? null : tenant();
@@ -82,7 +87,7 @@ public final class ApiRequest {
   }
 
   /**
-   * The queue in the path, counted for one group or, with null, for all; 404 when it is missing.
+   * The queue in the path, with the counts of one group, or of all for null; 404 if it is missing.
    */
   public QueueView queue(String group) {
     return Optional.of(queueName())
@@ -91,18 +96,18 @@ public final class ApiRequest {
         .orElseThrow(() -> Refusals.notFound("Queue"));
   }
 
-  /** Keeps a share of a budget until the answer is sent. */
+  /** Holds a share of a budget until the response is sent. */
   public <T extends AutoCloseable> T hold(T share) {
     held.add(share);
     return share;
   }
 
-  /** Reserves heap for the answer, see {@link Shares#reserve}. */
+  /** Reserves heap for the response, see {@link Shares#reserve}. */
   public Share reserve(long bytesMin, long bytesMax) {
     return hold(api.engine().shares().reserve(payer, bytesMin, bytesMax));
   }
 
-  /** Puts stored items together in one of the few turns that lists take. */
+  /** Runs a task that assembles stored items, while holding one of the permits for lists. */
   public <T> T inListingTurn(Supplier<T> work) {
     var turn = api.engine().shares().listings.take(payer, ApiRoutes.LISTING_WAIT_MS_MAX);
     try {
@@ -112,10 +117,10 @@ public final class ApiRequest {
     }
   }
 
-  /** Whether the route only reads, and the size of its answer follows from what is stored. */
+  /** Whether the route is read-only and the size of its response depends on the stored data. */
   boolean isListing() {
     var route = Routing.of(ctx);
-    // A single key is read often, and its value takes a share of its own.
+    // Single keys are read often, and their values reserve their own share.
     return route.routeClass() == RouteClass.READ
         || (route.routeClass() == RouteClass.GATED_READ && route.feature() != Feature.KV);
   }
@@ -135,17 +140,17 @@ public final class ApiRequest {
     }
   }
 
-  /** The bytes behind which a piece of a {@link StoredPage} ends. */
+  /** The size after which a chunk of a {@link StoredPage} ends. */
   long pieceBytes() {
     return pieceBytes;
   }
 
-  /** The bytes of payloads behind which a page ends, as the table of routes has them. */
+  /** The payload bytes after which a page ends, according to the route table. */
   public long pageBytes() {
     return Routing.of(ctx).responseBytesMax();
   }
 
-  /** Gives back what was reserved for an answer that has been written. */
+  /** Releases the reservations for a response that has been serialised. */
   void releaseReserved() {
     for (var each : held) {
       if (each instanceof Share share && share.isOf(api.engine().shares().responses)) {
@@ -160,7 +165,7 @@ public final class ApiRequest {
     }
   }
 
-  /** The body, which holds its share of the budget until the answer is sent. */
+  /** The body, which holds its share of the budget until the response is sent. */
   public byte[] body() {
     if (heldBody == null) {
       heldBody = hold(api.bodies().read(ctx)).bytes();
@@ -169,8 +174,8 @@ public final class ApiRequest {
   }
 
   /**
-   * Refuses a destructive call that says more than its row in the table of routes lists, and any
-   * call whose query asks for one of the {@link MissingFeatures}.
+   * Refuses a destructive call with inputs that its row in the route table does not list, and any
+   * call whose query uses one of the {@link MissingFeatures}.
    */
   void refuseUnknownInputs() {
     var takes = Routing.of(ctx).takes();
@@ -190,19 +195,21 @@ public final class ApiRequest {
     }
   }
 
-  /** The body's fields. The response names those that the handler never asks for. */
+  /** The body's fields. The response reports those that the handler never reads. */
   public Fields fields() {
     fields = Fields.of(body());
     return fields;
   }
 
-  /** The same for a body with {@code operations}, for which a bare array may stand. */
+  /** Like {@link #fields}, for a body with {@code operations}, which may also be a bare array. */
   public Fields batchFields() {
     fields = Fields.ofBatch(body());
     return fields;
   }
 
-  /** Notes the inputs that the handler has not asked for. A destructive call has refused those. */
+  /**
+   * Records the inputs that the handler did not read. A destructive call has already refused them.
+   */
   void collectIgnored() {
     if (Routing.of(ctx).takes() != null) {
       return;
@@ -236,8 +243,8 @@ public final class ApiRequest {
   }
 
   /**
-   * Returns the tree of a body only if the reader that the proxy checks limits with takes the body
-   * too. Jackson alone would also read UTF-16, and overlong forms of UTF-8.
+   * Returns a body's parsed tree only if the proxy's parser, which enforces the limits, accepts the
+   * body too. Jackson alone would also accept UTF-16 and overlong UTF-8.
    */
   public static ObjectNode agreed(byte[] body, ObjectNode tree) {
     if (body.length > 0) {

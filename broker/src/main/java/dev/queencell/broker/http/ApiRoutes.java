@@ -21,12 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers the routes that run on a thread and answer with JSON. A handler returns its answer: a
- * {@link Document}, a record, a list of them, a {@link StoredPage}, or finished JSON. A handler
- * refuses by throwing an {@code HttpProblem}. Its reads take its tenant's turns, and its answer
- * counts in its tenant's share until the client has taken it.
+ * Registers the management API's handlers, which run on their own thread and respond with JSON. A
+ * handler returns its response: a {@link Document}, a record, a list of them, a {@link StoredPage},
+ * or serialised JSON. It refuses a request by throwing an {@code HttpProblem}. Its database reads
+ * are scheduled fairly among tenants, and its response counts against the tenant's memory budget
+ * until the client has read it.
  *
- * @param server takes the routes that answer in another way
+ * @param server for registering routes that respond in another way
  * @param wrapper runs around each handler
  */
 public record ApiRoutes(
@@ -37,26 +38,28 @@ public record ApiRoutes(
     UnaryOperator<Handler> wrapper) {
   private static final Logger LOG = LoggerFactory.getLogger(ApiRoutes.class);
 
-  /** A little before published clients stop waiting, together with a wait for room. */
+  /** Together with a wait for memory, slightly less than the published clients' timeout. */
   public static final long LISTING_WAIT_MS_MAX = 20_000;
 
-  /** The CPU that a byte of an answer takes in broker, kernel and proxy, roughly. */
+  /** The approximate CPU time per response byte in broker, kernel and proxy. */
   private static final long RESPONSE_BYTE_NANOS = 5;
 
-  /** Room for the names of ignored fields, so that adding them does not double a large buffer. */
+  /** Spare capacity for the names of ignored fields, so that they don't double a large buffer. */
   private static final int IGNORED_BYTES = 8 * 1024;
 
   public ApiRoutes(RoutesConfig server, Engine engine, Tenancy tenancy, BodyBudget bodies) {
     this(server, engine, tenancy, bodies, UnaryOperator.identity());
   }
 
-  /** The same for a family of routes with its own refusals; earlier wrappers stay outside. */
+  /**
+   * Returns a copy that adds a wrapper, such as a feature's error format, inside the earlier ones.
+   */
   public ApiRoutes wrapped(UnaryOperator<Handler> inner) {
     return new ApiRoutes(
         server, engine, tenancy, bodies, handler -> wrapper.apply(inner.apply(handler)));
   }
 
-  /** The same with a check before each handler. */
+  /** Returns a copy that runs a check before each handler. */
   public ApiRoutes guarded(Handler check) {
     return wrapped(
         handler ->
@@ -95,7 +98,10 @@ public record ApiRoutes(
     }
   }
 
-  /** An answer, or a piece of a page; {@code rest} is the page while more pieces follow. */
+  /**
+   * A serialised response, or one chunk of a streamed page. {@code rest} is the page if more chunks
+   * follow, else null.
+   */
   private record Written(
       int status, String contentType, byte[] body, int length, StoredPage rest, boolean isPage) {
     Written(int status, byte[] json, int length, StoredPage rest, boolean isPage) {
@@ -103,10 +109,10 @@ public record ApiRoutes(
     }
   }
 
-  /** What a handler returns for a response that is not JSON. */
+  /** What a management API handler returns for a text response that is not JSON. */
   public record Text(String contentType, String text) {}
 
-  /** Sends a handler's answer, or the first piece of a page; returns the page if more follow. */
+  /** Sends a handler's response, or the first chunk of a page; returns the page if more follow. */
   private StoredPage sendFirst(ApiRequest request, Function<ApiRequest, ?> handler, Share share)
       throws IOException {
     Supplier<Written> work = () -> write(request, handler.apply(request), share);
@@ -114,7 +120,7 @@ public record ApiRoutes(
     if (!request.isListing()) {
       written = Payer.as(request.payer, work);
     } else if (request.ctx.method().equals(HandlerType.POST)) {
-      // A slow sender must hold no turn. The handler reserves the page that the body asks for.
+      // A slow upload must not hold a permit. The handler reserves the page that the body requests.
       var _ = request.body();
       written = list(request, work);
     } else {
@@ -137,10 +143,7 @@ public record ApiRoutes(
     return written.rest;
   }
 
-  /**
-   * Names what a successful call has ignored. Pages and arrays hold rows, so only their header
-   * does.
-   */
+  /** Reports the inputs that a successful call ignored; for pages and arrays only in the header. */
   private static Written withIgnored(ApiRequest request, Written written) {
     request.collectIgnored();
     if (written.status >= 300
@@ -156,8 +159,8 @@ public record ApiRoutes(
   }
 
   /**
-   * Reads each further piece when the client has taken the one before, whose place in the share it
-   * takes. A failure cuts the connection, so that no client takes a part for the whole page.
+   * Reads each further chunk once the client has received the previous one, reusing the share. A
+   * failure closes the connection, so that no client mistakes a part for the whole page.
    */
   private void sendRest(ApiRequest request, StoredPage page, Share share) {
     try {
@@ -175,8 +178,8 @@ public record ApiRoutes(
   }
 
   /**
-   * Puts a list, or a piece of one, together in its tenant's turn. Reads are charged by their own
-   * turns, so this turn costs what sending the bytes will.
+   * Builds a list, or a chunk of one, under a list permit. Database reads are charged by their own
+   * permits, so this one is charged the estimated cost of sending the bytes.
    */
   private Written list(ApiRequest request, Supplier<Written> work) {
     var turn = engine.shares().listings.take(request.payer, LISTING_WAIT_MS_MAX);
@@ -190,7 +193,7 @@ public record ApiRoutes(
     }
   }
 
-  /** Writes an answer; its bytes then take the place of what was reserved for them. */
+  /** Serialises a response, and replaces its reservation with its actual size. */
   private static Written write(ApiRequest request, Object response, Share share) {
     var written =
         switch (response) {

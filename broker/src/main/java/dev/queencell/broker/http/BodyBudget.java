@@ -16,17 +16,17 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
 /**
- * Reads request bodies under one budget of bytes, so that clients can't fill the memory together
- * either. A body's share is taken before it is read and given back when its request is done, since
- * slices of it live until then. A tenant holds half of the budget at most, unless it has only one
- * body, and waits for more. {@link Uploads} that stand still are ended meanwhile; a body of
- * unannounced length takes the share of the largest one until its length is known.
+ * Reads request bodies under a global memory budget, so that concurrent uploads can't exhaust the
+ * heap. A body reserves its share before it is read, and releases it when the request ends, since
+ * parsed slices refer to it until then. A tenant may hold at most half of the budget, unless it has
+ * only one body, and waits for more. While a request waits, {@link Uploads} disconnects stalled
+ * uploads. A body of unknown length reserves the maximum size until it has been read.
  *
- * <p>Until it has arrived, a body counts for just over half of the budget at most. So only one such
- * body is under way at a time, and however slowly it comes, the other half serves other tenants.
+ * <p>While it is arriving, a body counts for at most just over half of the budget. So only one such
+ * body is in flight at a time, and however slow it is, the other half serves other tenants.
  *
- * <p>Small bodies are not counted: connections bound them, and nobody's acknowledgement has to wait
- * behind somebody's slow upload. Thread-safe.
+ * <p>Small bodies are not counted: the connection limit bounds them, and acknowledgements must not
+ * wait behind a slow upload. Thread-safe.
  */
 public final class BodyBudget {
 
@@ -53,7 +53,7 @@ public final class BodyBudget {
     this.uploads = new Uploads(() -> shares.waiting() > 0);
   }
 
-  /** A body and its share of the budget, held until {@link #close()}. */
+  /** A request body and its reservation in the memory budget, which {@link #close()} releases. */
   public record Body(byte[] bytes, Share share) implements AutoCloseable {
     @Override
     public void close() {
@@ -62,10 +62,10 @@ public final class BodyBudget {
   }
 
   /**
-   * The whole body of a request.
+   * Reads the whole body of a request.
    *
-   * @throws HttpProblem 413 above its route's bound or the broker's cap, 503 when the budget stays
-   *     used up, 400 when the client stops in the middle
+   * @throws HttpProblem 413 above the route's or the broker's size limit, 503 when the budget stays
+   *     exhausted, 400 when the body is incomplete
    */
   public Body read(Context ctx) {
     int cap = Math.min(Routing.of(ctx).bodyBytesMax(), bodyBytesMax);
@@ -90,20 +90,20 @@ public final class BodyBudget {
     }
   }
 
-  /** The body under a new share, also when a route has read it and released its share before. */
+  /** Returns the body under a new share, even if a route has already read and released it. */
   Body readAgain(Context ctx) {
     byte[] known = ctx.attribute(BODY);
     return known == null ? read(ctx) : new Body(known, take(ctx, known.length));
   }
 
-  /** Lets go of the body of a request that goes on for long, and is not forwarded any more. */
+  /** Drops the reference to the body of a long-running request that will not be forwarded. */
   static void forget(Context ctx) {
     ctx.req().removeAttribute(BODY);
   }
 
   /**
-   * Takes the share of a body that is yet to be read; null when it would have to wait for one, or
-   * is over the cap. The caller closes the share when the request is done.
+   * Reserves the share of an unread body; null if that would wait, or the body is too large. The
+   * caller closes the share when the request ends.
    */
   Share tryTake(AsyncExchange exchange, long bytes) {
     var tenant = tenancy.named(exchange);
@@ -150,7 +150,7 @@ public final class BodyBudget {
     return HttpProblem.unavailable("too many request bytes in flight", "overloaded", Done.NO);
   }
 
-  /** Whether a body's length is announced, and within the cap. */
+  /** Whether a body's length is known and within the limit. */
   boolean takes(long bytes) {
     return bytes >= 0 && bytes <= bodyBytesMax;
   }

@@ -21,25 +21,26 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * A request and its one answer, on the selector's thread or on a thread of its own. A route is
- * written once for both, as steps: {@link #readBody} and {@link #then} name the next step, and one
- * step answers, by a {@code send} method or by {@link #fail}.
+ * One HTTP request and its response, as a route sees them. It hides whether the request runs on a
+ * selector (event loop) or on its own thread, so a route is written once, as a chain of callbacks
+ * called steps. {@link #readBody} and {@link #then} schedule the next step, and exactly one step
+ * responds, with a {@code send} method or {@link #fail}.
  *
- * <p>The exchange holds one share of a budget: that of its body, and then that of a large answer
- * until the client has taken it. As an executor it is the thread that runs the steps; all other
- * methods are called on that thread.
+ * <p>The object holds one memory reservation: first the body's, then that of a large response until
+ * the client has read it. As an executor it runs tasks on the thread of the steps; all other
+ * methods must be called on that thread.
  */
 public abstract sealed class BrokerExchange implements Executor
     permits SelectorExchange, ThreadExchange {
-  /** Null while the exchange holds none. */
+  /** The memory reservation; null if there is none. */
   Share share;
 
   private Runnable onEnd;
 
-  /** Null until a route has asked for them. */
+  /** Parsed on first use. */
   private QueueCaps caps;
 
-  /** What the request's parsers have skipped. */
+  /** The fields and parameters that the request's parsers have skipped. */
   public final IgnoredFields ignored = new IgnoredFields();
 
   /** The value of a header field; null for none. */
@@ -57,7 +58,7 @@ public abstract sealed class BrokerExchange implements Executor
   /** The subject of the request's token; null without one. */
   public abstract String subject();
 
-  /** The {@link #subject} as the messages of the request store it. */
+  /** The {@link #subject}, as it is stored with the request's messages. */
   public final Slice producer() {
     return subject() == null ? null : Slice.utf8(subject());
   }
@@ -65,7 +66,7 @@ public abstract sealed class BrokerExchange implements Executor
   /** The address of the client; null over a link. */
   abstract String address();
 
-  /** The caller that a proxy or standby names, else the client's address and token subject. */
+  /** The caller that a proxy or standby reports, else the client's address and token subject. */
   public final Caller caller() {
     var origin = header(Caller.HEADER);
     if (origin == null) {
@@ -77,13 +78,13 @@ public abstract sealed class BrokerExchange implements Executor
     return new Caller(origin, header("User-Agent"));
   }
 
-  /** The id that a proxy or standby gives to the lease of a pop; null for none. */
+  /** The lease id that a proxy or standby assigned to a pop; null for none. */
   public final UUID leaseId() {
     var named = header(OwnerForward.LEASE_HEADER);
     return named == null ? null : Uuids.parse(named);
   }
 
-  /** The caps on queues and partitions that a proxy has named for this request. */
+  /** The limits on queues and partitions that a proxy sent with this request. */
   public final QueueCaps caps() {
     if (caps == null) {
       caps = QueueCaps.of(this::header);
@@ -91,7 +92,7 @@ public abstract sealed class BrokerExchange implements Executor
     return caps;
   }
 
-  /** Tells a proxy in shadow mode which of the {@link #caps} the request has exceeded, if any. */
+  /** Reports to a proxy in shadow mode which of the {@link #caps} the request exceeded, if any. */
   public final void nameExceededCap() {
     if (caps != null && caps.exceeded() != null) {
       responseHeader(PlanHeaders.LIMITED, caps.exceeded().column());
@@ -138,7 +139,7 @@ public abstract sealed class BrokerExchange implements Executor
     } catch (RuntimeException e) {
       failed.accept(e);
     } catch (Error e) {
-      // The future would swallow it, and the request would never end.
+      // The future would swallow the error, and the request would never end.
       failed.accept(new CompletionException(e));
     }
   }
@@ -166,12 +167,14 @@ public abstract sealed class BrokerExchange implements Executor
    */
   abstract ClientWatch watch(Runnable onGone);
 
-  /** Whether the client has ended its side, although no {@link #watch} may have reported it yet. */
+  /**
+   * Whether the client has closed or half-closed, even if no {@link #watch} has reported it yet.
+   */
   public abstract boolean hasClientEnded();
 
   public abstract void responseHeader(String name, String value);
 
-  /** States the messages that a proxy bills for the answer; null leaves the counting to it. */
+  /** Reports the messages that a proxy bills for the response; with null the proxy counts them. */
   public void responseCount(MessageCount count) {}
 
   public final void send(int status, JsonOut json) {
@@ -179,7 +182,7 @@ public abstract sealed class BrokerExchange implements Executor
     send(status, named.buffer(), named.size());
   }
 
-  /** Names the {@link #ignored} fields in the response's header; false when there are none. */
+  /** Lists the {@link #ignored} fields in a response header; false when there are none. */
   public final boolean nameIgnored() {
     if (ignored.isEmpty()) {
       return false;
@@ -188,20 +191,20 @@ public abstract sealed class BrokerExchange implements Executor
     return true;
   }
 
-  /** Names them in the header and in a finished body; returns the body to send. */
+  /** Lists the ignored fields in the header and in a serialised body; returns the body to send. */
   public final JsonOut nameIgnored(JsonOut json) {
     return nameIgnored() ? ignored.addTo(json) : json;
   }
 
-  /** Answers with JSON, or in the {@code Content-Type} that was set. */
+  /** Responds with JSON, or with the {@code Content-Type} that was set. */
   public final void send(int status, byte[] body, int length) {
     send(status, body, length, () -> {});
   }
 
   /**
-   * Answers with 200 under another share than the body's.
+   * Responds with 200, replacing the body's share with the given one.
    *
-   * @param onFailed is called when the answer could not be written
+   * @param onFailed is called when the response could not be written
    */
   public final void send(byte[] body, int length, Share responseShare, Runnable onFailed) {
     if (share != null) {
@@ -234,13 +237,13 @@ public abstract sealed class BrokerExchange implements Executor
 
   abstract void write(int status, byte[] body, int length, Runnable onFailed);
 
-  /** Answers 204, without a body. */
+  /** Responds with 204. */
   public abstract void sendNothing();
 
-  /** Answers with the refusal of the native API that stands for a failure, see {@link Refusals}. */
+  /** Responds with the native API's error for a failure, see {@link Refusals}. */
   public abstract void fail(RuntimeException failure);
 
-  /** Names the one action that runs when the answer has left memory, however the request ends. */
+  /** Sets the one action that runs once the response has left memory, however the request ends. */
   public final void onEnd(Runnable action) {
     onEnd = action;
   }

@@ -12,37 +12,37 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Keeps web pages of others away from the broker, whose port any page can reach that is open on a
- * machine near it. Requests of programs pass untouched. Thread-safe.
+ * Request filter against cross-site requests, since any web page that is open on a nearby machine
+ * can reach the broker's port. Requests that don't come from a browser always pass. Thread-safe.
  *
  * <ul>
- *   <li>A page of another origin is refused, unless CORS allows its origin.
- *   <li>A page whose own name was pointed at the broker (DNS rebinding) is of the same origin. So a
- *       broker without tokens serves browsers only under names that no stranger can own.
+ *   <li>A page of another origin is refused, unless CORS allows that origin.
+ *   <li>A page whose host name was pointed at the broker (DNS rebinding) has the same origin. So a
+ *       broker without tokens serves browsers only under host names that no attacker can own.
  * </ul>
  *
- * @param corsOrigin the origin that may call, or {@code *}; null for none
- * @param hosts public names under which browsers may ask, in lower case; {@code *} for all
- * @param checksTokens whether a page needs a token, which no foreign page has
+ * @param corsOrigin the allowed origin, or {@code *}; null for none
+ * @param hosts public host names that browsers may use, in lower case; {@code *} for all
+ * @param checksTokens whether requests need a token, which a foreign page does not have
  */
 public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTokens) {
   private static final String ALL = "*";
   private static final String ALLOW_ORIGIN = "Access-Control-Allow-Origin";
   private static final Pattern PORT = Pattern.compile("\\.?(:\\d*)?$");
 
-  /** Addresses, names of one label, and the domains that the public DNS does not resolve. */
+  /** IP addresses, single-label names, and domains that the public DNS does not resolve. */
   private static final Pattern PRIVATE_HOST =
       Pattern.compile("\\[.*]|[\\d.]+|[^.]*|.*\\.(localhost|local|internal|home\\.arpa)");
 
   public void register(RoutesConfig routes) {
-    // A preflight is always answered; it lets the page in only with the headers of allow().
+    // Every preflight gets a 204; only the headers of allow() permit the page's request.
     routes.options("/*", Responses::nothing);
     routes.before(this::admit);
   }
 
   /**
-   * Puts the gate before routes without a thread. Programs and pages of the CORS origin pass; the
-   * request of any other page takes a thread and is judged there.
+   * Applies the filter to the routes that run on a selector. Non-browser requests and the CORS
+   * origin pass; any other request moves to its own thread and is checked there.
    */
   public AsyncRoutes<AsyncExchange> before(AsyncRoutes<AsyncExchange> routes) {
     return withCors(routes)
@@ -52,7 +52,7 @@ public record BrowserGate(String corsOrigin, Set<String> hosts, boolean checksTo
                     || isAllowed(exchange.header("Origin")));
   }
 
-  /** Only adds the CORS header to answers: for links, whose proxy has judged the page. */
+  /** Only adds the CORS header to responses. For links, where the proxy has checked the origin. */
   public AsyncRoutes<AsyncExchange> withCors(AsyncRoutes<AsyncExchange> routes) {
     if (corsOrigin == null) {
       return routes;

@@ -17,8 +17,9 @@ import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A JSON object in an answer, for shapes that no record has. Fields keep their order. Jackson
- * writes their values: nulls, ids, records, lists, and instants in the form of {@link Times}.
+ * Builder of a JSON object for a response that has no record type. Fields keep their insertion
+ * order. Jackson serialises the values: nulls, ids, records, lists, and instants in the format of
+ * {@link Times}.
  */
 public final class Document {
   private static final JsonFormat.Value TIME =
@@ -29,7 +30,7 @@ public final class Document {
           .withConfigOverride(Instant.class, instants -> instants.setFormat(TIME))
           .build();
 
-  /** A name with a small value. */
+  /** The estimated size of a name with a small value. */
   private static final long FIELD_BYTES = 64;
 
   @JsonValue private final Map<String, Object> fields = new LinkedHashMap<>();
@@ -39,12 +40,12 @@ public final class Document {
     return new Document().put(name, value);
   }
 
-  /** Begins the answer to a change that was made: {@code "success":true}. */
+  /** Starts the response to a successful change: {@code "success":true}. */
   public static Document success() {
     return of("success", true);
   }
 
-  /** Begins the answer to a change that was refused: {@code "success":false}. */
+  /** Starts the response to a refused change: {@code "success":false}. */
   public static Document failure(int status) {
     return of("success", false).withStatus(status);
   }
@@ -74,7 +75,7 @@ public final class Document {
     return rows(name, rows.entrySet(), row -> element.apply(row.getKey(), row.getValue()));
   }
 
-  /** Sets the HTTP status of the answer. */
+  /** Sets the HTTP status of the response. */
   public Document withStatus(int status) {
     this.status = status;
     return this;
@@ -92,15 +93,12 @@ public final class Document {
     return MAPPER.writeValueAsBytes(value);
   }
 
-  /**
-   * Writes the document as a pop's answer is written: a {@link Slice} is a payload, whose JSON text
-   * is copied byte for byte.
-   */
+  /** Serialises the document, copying each {@link Slice} byte for byte as a JSON payload. */
   public JsonOut withPayloads() {
     return write(new JsonOut(Math.toIntExact(expectedBytes(this))), this);
   }
 
-  /** A guess that is rather too large, since a buffer that grows takes three times its size. */
+  /** Errs on the large side, since growing a buffer briefly takes three times its size. */
   static long expectedBytes(Object value) {
     return FIELD_BYTES
         + switch (value) {
@@ -113,7 +111,7 @@ public final class Document {
         };
   }
 
-  /** Writes the fields into an object that has been begun. */
+  /** Writes the fields into an object that is already open. */
   JsonOut writeFields(JsonOut out) {
     fields.forEach((name, field) -> write(out.comma().string(name).raw(':'), field));
     return out;

@@ -19,20 +19,23 @@ import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /**
- * The fields of one JSON object in a request. Values stay slices of the body, so that they are
- * stored byte for byte. A refusal is a 400 that names the place: {@code operations[3].key is
- * missing}. A field that is {@code null} counts as absent, but for {@link #raw}.
+ * Typed, validating access to the fields of one JSON object in a request. Values remain slices of
+ * the body, so that they can be stored byte for byte. An invalid field causes a 400 with its path:
+ * {@code operations[3].key is missing}. A {@code null} field counts as absent, except for {@link
+ * #raw}.
  */
 public final class Fields {
   private static final int FIELDS_MAX = 64;
 
-  /** Digits of a number before and behind its point: room for every double. */
+  /** The most digits before and after a number's decimal point: enough for every double. */
   private static final int DIGITS_MAX = 350;
 
   private final Map<String, Value> values = new LinkedHashMap<>();
   private final String prefix;
 
-  /** A field's JSON, whether it was asked for, and the objects that were read from it. */
+  /**
+   * One field's JSON text, whether a handler has read it, and the nested objects parsed from it.
+   */
   private static final class Value {
     final Slice json;
     boolean read;
@@ -69,7 +72,7 @@ public final class Fields {
     return new Fields(body.length == 0 ? Slice.utf8("{}") : BodyScan.whole(body), "");
   }
 
-  /** Reads a body with the field {@code operations}, for which a bare array may stand. */
+  /** Reads a body with the field {@code operations}; a bare array is taken as that field. */
   public static Fields ofBatch(byte[] body) {
     var whole = BodyScan.whole(body);
     if (new BodyScan(whole).kind() != Kind.ARRAY) {
@@ -85,7 +88,7 @@ public final class Fields {
     return fields;
   }
 
-  /** Adds a text that the path or the query gave; null is absent. */
+  /** Adds a string from the path or the query; null counts as absent. */
   public Fields with(String name, String text) {
     values.put(name, new Value(Slice.of(Json.bytes(text)), true));
     return this;
@@ -142,7 +145,7 @@ public final class Fields {
     return value.json;
   }
 
-  /** The names of the fields that nobody has asked for, except those that are null. */
+  /** The names of the non-null fields that have not been read. */
   public Stream<String> unread() {
     return values.entrySet().stream()
         .filter(field -> !field.getValue().read && !field.getValue().isNull())
@@ -174,7 +177,7 @@ public final class Fields {
         raw("headers"), raw(TraceContext.PARENT), raw(TraceContext.STATE), null);
   }
 
-  /** A text that must be there and not be empty. */
+  /** A required, non-empty string. */
   public String text(String name, int bytesMax) {
     var text = require(name).textOr("", name, bytesMax);
     if (text.isEmpty()) {
@@ -183,12 +186,12 @@ public final class Fields {
     return text;
   }
 
-  /** A text that PostgreSQL can store. */
+  /** An optional string that PostgreSQL can store. */
   public String textOr(String absent, String name, int bytesMax) {
     return has(name) ? asText(raw(name), name, bytesMax) : absent;
   }
 
-  /** The name of a queue or a partition that may come into being. */
+  /** The name of a queue or partition that the request may create. */
   public String name(String name) {
     return Names.checked(text(name, Limits.NAME_BYTES_MAX), place(name));
   }
@@ -220,12 +223,12 @@ public final class Fields {
     return number;
   }
 
-  /** A number, cut to a whole one and clamped. */
+  /** A number, truncated to an integer and clamped. */
   public long clampedOr(long absent, String name, long min, long max) {
     return has(name) ? Math.clamp((long) number(name).doubleValue(), min, max) : absent;
   }
 
-  /** A number that must be whole and not negative, clamped. */
+  /** A non-negative integer, clamped; any other number is refused. */
   public long countOr(long absent, String name, long min, long max) {
     var number = number(name);
     if (number == null) {
@@ -237,7 +240,7 @@ public final class Fields {
     return Math.max(min, number.min(BigDecimal.valueOf(max)).longValue());
   }
 
-  /** The number that a JSON text is; null for another value, or a number too long to count with. */
+  /** Parses JSON text as a number; null for another type, or a number with too many digits. */
   public static BigDecimal numberOf(Slice json) {
     try {
       var number = json.length() > 2 * DIGITS_MAX + 2 ? null : new BigDecimal(json.text());
@@ -262,7 +265,7 @@ public final class Fields {
         name, list(name, countMax, (value, element) -> new Fields(value, place(element))));
   }
 
-  /** An array of texts; empty when the field is absent. */
+  /** An array of strings; empty when the field is absent. */
   public List<String> texts(String name, int countMax, int bytesMax) {
     return list(name, countMax, (value, element) -> asText(value, element, bytesMax));
   }

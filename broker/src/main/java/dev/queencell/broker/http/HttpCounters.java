@@ -2,15 +2,15 @@ package dev.queencell.broker.http;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts of the HTTP layer since the start. Thread-safe. */
+/** Metric counters of the broker's HTTP layer, since the process started. Thread-safe. */
 public final class HttpCounters {
-  /** Bytes of pop answers. */
+  /** Bytes of pop responses. */
   public final LongAdder popResponseBytes = new LongAdder();
 
-  /** Pops whose client went away before its answer was written. */
+  /** Pops whose client disconnected before the response was written. */
   public final LongAdder popsAbandoned = new LongAdder();
 
-  /** Requests that were sent to the owner. */
+  /** Requests that were forwarded to the owner. */
   public final LongAdder redirects = new LongAdder();
 
   /** Requests that were refused with 503, because this broker could not serve them. */

@@ -13,10 +13,10 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The fields and query parameters of one request that had no effect, which its response names. The
- * parsers report what they skip or were never asked for, so no list of known names can go stale. A
- * field is named by its path without indexes, {@code items[].delayMs}, and a parameter as {@code
- * ?group}. Not thread-safe.
+ * Collects the body fields and query parameters of one request that had no effect, so that the
+ * response can list them. The parsers report what they skipped or what was never read, so there is
+ * no list of known names to maintain. A field is listed by its path without indexes, {@code
+ * items[].delayMs}, and a parameter as {@code ?group}. Not thread-safe.
  */
 public final class IgnoredFields {
   public static final String HEADER = InternalHeader.IGNORED.field;
@@ -35,7 +35,7 @@ public final class IgnoredFields {
     return shown.isEmpty() ? response : response.put("ignoredOptions", shown);
   }
 
-  /** Some names as a response shows them: bounded in number and length. */
+  /** Limits the number and length of names for a response. */
   public static List<String> shown(Stream<String> names) {
     return names.limit(NAMES_MAX).map(IgnoredFields::shortened).toList();
   }
@@ -50,7 +50,7 @@ public final class IgnoredFields {
   }
 
   /**
-   * Notes a name.
+   * Records an ignored field.
    *
    * @param prefix the path in front of the name, such as {@code items[3].}
    */
@@ -65,12 +65,12 @@ public final class IgnoredFields {
     }
   }
 
-  /** Notes the fields of an object that are not null. */
+  /** Records the non-null fields of an object. */
   public void addAll(ObjectNode unused) {
     unused.propertyNames().stream().filter(unused::hasNonNull).forEach(name -> add("", name));
   }
 
-  /** Skips the value of an unknown field, and notes the field unless the value is null. */
+  /** Skips the value of an unknown field, and records the field unless the value is null. */
   public void skip(String prefix, BodyScan scan) {
     if (!scan.skipNull()) {
       add(prefix, scan.unknownName());
@@ -78,7 +78,7 @@ public final class IgnoredFields {
     }
   }
 
-  /** Notes all parameters of a route that reads none; null is no query. */
+  /** Records all parameters, for a route that reads none; null means no query. */
   public void addQuery(String rawQuery) {
     if (rawQuery == null) {
       return;
@@ -100,7 +100,7 @@ public final class IgnoredFields {
         .collect(Collectors.joining(", "));
   }
 
-  /** Adds the names to a finished response: to an object, or to an array's first object. */
+  /** Adds the names to a serialised response: to an object, or to an array's first object. */
   JsonOut addTo(JsonOut json) {
     var bytes = json.buffer();
     if (bytes[0] == '{') {

@@ -7,13 +7,13 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Writes a JSON array or object piece by piece. A {@link Stream} in a {@link Document} is an array
- * whose elements are made when their piece is due. Used by one thread.
+ * Serialises a large JSON array or object incrementally, one chunk per call. A {@link Stream} in a
+ * {@link Document} becomes an array whose elements are produced lazily. Used by one thread.
  */
 final class JsonPieces {
   private static final int FIRST_BYTES = 4_096;
 
-  /** The arrays and objects that have been begun, innermost first. */
+  /** The open arrays and objects, innermost first. */
   private final ArrayDeque<Container> open = new ArrayDeque<>();
 
   private static final class Container {
@@ -47,7 +47,7 @@ final class JsonPieces {
     return !open.isEmpty();
   }
 
-  /** The text up to the value that passes {@code bytesMax}. */
+  /** The next chunk, which ends after the value that exceeds {@code bytesMax}. */
   JsonOut next(long bytesMax) {
     var out = new JsonOut(FIRST_BYTES);
     while (hasMore() && (out.size() <= bytesMax || !open.element().members.hasNext())) {

@@ -6,21 +6,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A request that waits for a result while its client is watched: a pop, an SQS receive, a fetch or
- * an ephemeral pop. The result and the client's disconnect race, and {@link #moveTo} decides which
- * was first. What was taken for a client that does not get it is given back.
+ * A long poll: a request that waits for a result while its connection is watched for a disconnect.
+ * Pops, SQS receives, fetches and ephemeral pops use it. The result races with the disconnect, and
+ * {@link #moveTo} decides which came first. Messages that were leased for a client that can't
+ * receive them are released.
  *
- * <p>A client that has closed its connection looks the same as one that has only ended its sending
- * side, so both are answered, with nothing. The wait itself needs no thread.
+ * <p>A closed connection can't be distinguished from a half-closed one, so both get an empty
+ * response. Waiting needs no thread.
  */
 public class LongPoll<T> {
   private enum State {
     WAITING,
     /** The result came first, and goes to the client. */
     RESPONDING,
-    /** The client left first. */
+    /** The client disconnected first. */
     DISCONNECTED,
-    /** The result does not reach the client: the request, or the write of its answer, failed. */
+    /** The result can't reach the client: the request failed, or writing its response did. */
     ABANDONED;
 
     boolean allows(State next) {
@@ -43,14 +44,18 @@ public class LongPoll<T> {
     this.result = result;
   }
 
-  /** A wait whose result is null after a time. It leaves the future itself alone. */
+  /**
+   * A long poll whose result is null after a timeout. Never completes or cancels {@code result}.
+   */
   public static <T> LongPoll<T> of(
       BrokerExchange exchange, CompletableFuture<T> result, long waitNanos) {
     return new LongPoll<>(
         exchange, result.copy().completeOnTimeout(null, waitNanos, TimeUnit.NANOSECONDS));
   }
 
-  /** Blocks a request's thread until it is woken or a time is over; false when its client left. */
+  /**
+   * Blocks the request's thread until a wake-up or the timeout; false if the client disconnected.
+   */
   public static boolean sleep(ThreadExchange exchange, CompletableFuture<?> woken, long waitNanos) {
     LongPoll<?> poll = of(exchange, woken, waitNanos);
     poll.then(_ -> {}, _ -> {});
@@ -59,9 +64,9 @@ public class LongPoll<T> {
   }
 
   /**
-   * Starts to watch the client, and names the steps that end the request. Call it once.
+   * Starts watching the client, and sets the steps that end the request. Call it once.
    *
-   * @param response gets the result, or null when the client has left
+   * @param response gets the result, or null when the client has disconnected
    * @param failed gets the result's failure, or what {@code response} throws
    */
   public final void then(Consumer<T> response, Consumer<RuntimeException> failed) {
@@ -96,14 +101,14 @@ public class LongPoll<T> {
     }
   }
 
-  /** Runs under the connection's lock, so it leaves the answer to the exchange's thread. */
+  /** Runs under the connection's lock, so the response is left to the request's executor. */
   protected void onDisconnect() {
     if (moveTo(State.DISCONNECTED)) {
       exchange.execute(() -> response.accept(null));
     }
   }
 
-  /** Gives the result back, because the client will not get it. Does not answer. */
+  /** Releases the result, because the client will not receive it. Does not respond. */
   public final void abandon() {
     moveTo(State.ABANDONED);
   }
@@ -131,7 +136,7 @@ public class LongPoll<T> {
     return true;
   }
 
-  /** Whether a result hides messages from other consumers until it is given back. */
+  /** Whether a result hides messages from other consumers until it is released. */
   protected boolean isLeased(T value) {
     return false;
   }

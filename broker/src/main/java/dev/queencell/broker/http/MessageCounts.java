@@ -1,9 +1,9 @@
 package dev.queencell.broker.http;
 
 /**
- * The messages of queues or of a partition as answers show them.
+ * Message counts by status, for queues or a partition, as they appear in responses.
  *
- * @param failed always null: nobody counts failures
+ * @param failed always null: failures are not counted
  */
 public record MessageCounts(
     long total, long pending, long processing, long completed, Long failed, long deadLetter) {

@@ -9,10 +9,13 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
-/** Registers meters that read their value at a scrape. Tags are names and values in turn. */
+/**
+ * Shorthand for registering Micrometer counters and gauges that read their value at each scrape.
+ * Tags are given as alternating names and values.
+ */
 public record Meters(MeterRegistry registry) {
   public void counter(String name, String text, DoubleSupplier value, String... tags) {
-    // The registry holds its meters' objects weakly; a supplier in that place would vanish.
+    // The registry holds a meter's object weakly, so a supplier passed there would be collected.
     FunctionCounter.builder(name, registry, _ -> value.getAsDouble())
         .description(text)
         .tags(tags)
@@ -23,7 +26,7 @@ public record Meters(MeterRegistry registry) {
     Gauge.builder(name, value::getAsDouble).description(text).tags(tags).register(registry);
   }
 
-  /** Shows the use and the capacity of something that all tenants share. */
+  /** Registers gauges for the usage and capacity of a budget that all tenants share. */
   public void budget(String name, Supplier<BudgetUse> use) {
     gauge(BudgetUse.USED, BudgetUse.USED_HELP, () -> use.get().used(), "budget", name);
     gauge(BudgetUse.CAPACITY, BudgetUse.CAPACITY_HELP, () -> use.get().capacity(), "budget", name);

@@ -7,15 +7,15 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Refuses the options of Queen MQ 2.x that a cell lacks. They select messages, so a call that
- * ignored them would hand out other messages than its caller meant. A null, false or empty value
- * asks for nothing, and is accepted.
+ * Refuses requests that use the options of Queen MQ 2.x that this broker does not support, {@code
+ * from} and {@code where}. Both select messages, so ignoring them would deliver messages that the
+ * caller did not want. A null, false or empty value has no effect, and is accepted.
  */
 public final class MissingFeatures {
   private static final String WHERE = "where";
   private static final List<String> NAMES = List.of("from", WHERE);
 
-  /** The routes whose parameter {@code from} is the start of a span of time. */
+  /** The routes whose parameter {@code from} is the start of a time range. */
   private static final Pattern WITH_TIMES =
       Pattern.compile("/api/v1/(messages|dlq|status(/.*)?|analytics/.*)");
 

@@ -5,30 +5,30 @@ import dev.queencell.broker.json.Utf8;
 import dev.queencell.platform.HttpProblem;
 
 /**
- * Checks the names of queues, partitions and groups. One rule wherever one comes into being: it
- * must have a place in a path, since that is how it is read and deleted later. Where something is
- * only looked for, or stands in no path, {@link #text} is enough: older versions let in more, and
- * that must still be found.
+ * Validates the names of queues, partitions and consumer groups. A new name must be usable in a URL
+ * path, since it is read and deleted by that path later. A name that is only looked up, or never
+ * appears in a path, gets the weaker check of {@link #text}: older versions accepted more names,
+ * which must stay reachable.
  */
 public final class Names {
 
   private Names() {}
 
   /**
-   * Returns the name of something that may come into being.
+   * Validates and returns a name that the request may create.
    *
-   * @param where how the refusal calls it
-   * @throws HttpProblem 400 when it can't be one
+   * @param where the field's name in the error message
+   * @throws HttpProblem 400 when the name is invalid
    */
   public static String checked(String name, String where) {
     return orRefused(name, where, problemOf(name));
   }
 
   /**
-   * Returns a text that can be stored.
+   * Validates and returns a string that must be storable.
    *
-   * @param where how the refusal calls it
-   * @throws HttpProblem 400 when it is too long or holds what can't be stored
+   * @param where the field's name in the error message
+   * @throws HttpProblem 400 when it is too long or has a character that can't be stored
    */
   public static String text(String text, String where) {
     return orRefused(text, where, textProblemOf(text));
@@ -41,17 +41,17 @@ public final class Names {
     return name;
   }
 
-  /** What is wrong with a name; null when nothing is. */
+  /** Why a name is invalid; null if it is valid. */
   public static String problemOf(String name) {
     return problemOf(name, Limits.NAME_BYTES_MAX);
   }
 
-  /** The same for a name with a length of its own. */
+  /** Why a name with its own length limit is invalid; null if it is valid. */
   public static String problemOf(String name, int bytesMax) {
     if (name.isEmpty()) {
       return "is empty";
     }
-    // From behind a slash or a backslash, or the beginning.
+    // The start of the current segment, after the last slash or backslash.
     int part = 0;
     for (int i = 0; i < name.length(); i++) {
       char c = name.charAt(i);
@@ -70,7 +70,7 @@ public final class Names {
         : textProblemOf(name, bytesMax);
   }
 
-  /** What is wrong with a text that stands in no path; null when nothing is. */
+  /** Why a string that never appears in a path is invalid; null if it is valid. */
   public static String textProblemOf(String text) {
     return textProblemOf(text, Limits.NAME_BYTES_MAX);
   }

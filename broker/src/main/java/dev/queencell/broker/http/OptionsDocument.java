@@ -5,11 +5,11 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.platform.Json;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The options of a queue as answers show them. */
+/** Converts a queue's options to the JSON that responses show. */
 public final class OptionsDocument {
   private OptionsDocument() {}
 
-  /** The options that are the queue's own, without its namespace and task. */
+  /** The queue's options, without its namespace and task. */
   public static ObjectNode of(QueueOptions o) {
     ObjectNode values = Json.mapper().valueToTree(o);
     var document = Json.object();

@@ -39,12 +39,13 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Hands a request that reached a standby to the broker that owns the database and brings its answer
- * back: published client libraries follow no redirect, or lose their credentials on it.
+ * Forwards a request from a standby broker to the broker that owns the database, and relays the
+ * response. A redirect would not work: the published client libraries don't follow one, or drop
+ * their credentials.
  *
- * <p>While nobody owns the database the request waits for who will, which may be this broker: then
- * it hands the request to itself. What an owner may have done before it went away is asked again
- * only where the route's rule for repeating allows it, as in the proxy.
+ * <p>While there is no owner, the request waits for the next one. If that is this broker, it
+ * forwards the request to itself. A request that a failed owner may have executed is retried only
+ * if the route's retry rule allows it, as in the proxy.
  */
 public record OwnerForward(
     Engine engine,
@@ -52,9 +53,9 @@ public record OwnerForward(
     BodyBudget bodies,
     HttpCounters counters) {
   /**
-   * The header in which a proxy names the id of a pop's lease. A retry after a lost answer names
-   * the same id, and the broker first releases the messages that are leased under it. The tries of
-   * a push are named in the same way.
+   * The header in which a proxy sends the lease id of a pop. A retry after a lost response has the
+   * same id, and the broker first releases the messages that are leased under it. The header
+   * identifies the attempts of a push in the same way.
    */
   public static final String LEASE_HEADER = InternalHeader.LEASE.field;
 
@@ -74,15 +75,15 @@ public record OwnerForward(
 
   private static final String MORE_HEADERS = "queencell.forwarded-headers";
 
-  /** A little before published clients stop waiting. */
+  /** Slightly less than the published clients' timeout. */
   private static final long WAIT_MS_MAX = 28_000;
 
   private static final long PAUSE_MS = 100;
 
-  /** An owner's answer to a pop may take this much longer than the pop's own wait. */
+  /** The owner's response to a pop may take this much longer than the pop's timeout. */
   private static final long MARGIN_MS = 2_000;
 
-  /** A fetch names its wait in its body: the owner may take the longest one. */
+  /** A fetch has its timeout in its body, which is not parsed here, so allow the maximum. */
   private static final long FETCH_WAIT_MS_MAX = 30_000;
 
   private static final Pattern TIMEOUT = Pattern.compile("(^|&)timeout=[^&]*");
@@ -91,8 +92,8 @@ public record OwnerForward(
    * The tag of a request's first message.
    *
    * @param name the value of {@link #LEASE_HEADER}; null for none
-   * @param again the request says in another way that it is a repeat
-   * @return null when no proxy has named the request
+   * @param again whether the request is marked as a retry in another way
+   * @return null when no proxy has given the request an id
    */
   public static PushTag tagOf(String name, boolean again) {
     boolean marked = name != null && name.endsWith(Repeat.AGAIN);
@@ -100,20 +101,20 @@ public record OwnerForward(
     return id == null ? null : PushTag.of(id, again || marked);
   }
 
-  /** Names more header fields that the owner needs, should the request be handed to it. */
+  /** Adds headers that the owner needs if the request is forwarded. */
   public static void alsoSend(Context ctx, Supplier<Map<String, String>> headers) {
     ctx.attribute(MORE_HEADERS, headers);
   }
 
-  /** Whether another broker has handed this request on. */
+  /** Whether another broker has forwarded this request. */
   static boolean isForwarded(Context ctx) {
     return ctx.req().getHeader(InternalHeader.FORWARDED.field) != null;
   }
 
   /**
-   * Has the owner answer a request.
+   * Forwards a request to the owner and relays the response.
    *
-   * @throws HttpProblem when there was none in time, or nobody can tell what it did
+   * @throws HttpProblem when there was no owner in time, or the outcome is unknown
    */
   void respond(Context ctx) throws IOException {
     counters.redirects.increment();
@@ -153,11 +154,11 @@ public record OwnerForward(
     for (var name : RESPONSE_HEADERS) {
       answer.headers().firstValue(name).ifPresent(value -> response.setHeader(name, value));
     }
-    // Closing the stream early tells the owner that the client did not get the rest.
+    // Closing the stream early signals to the owner that the client did not get the rest.
     try (var in = answer.body()) {
       in.transferTo(response.getOutputStream());
     } catch (IOException e) {
-      // An answer of unknown length that was ended in order would pass for a whole one.
+      // A chunked response that is ended normally would look complete.
       if (response.isCommitted()) {
         HttpServer.cut(ctx);
       }
@@ -165,7 +166,10 @@ public record OwnerForward(
     }
   }
 
-  /** A forwarded request, with its deadline and the state of its retries. */
+  /**
+   * A request that a standby is forwarding to the active broker, with its deadline and the state of
+   * its retries.
+   */
   private final class ForwardedRequest {
     private final Context ctx;
     private final Route route;
@@ -173,12 +177,12 @@ public record OwnerForward(
     private final String query;
     private final boolean waits;
 
-    /** The lease id that every try of a pop names, so that a lost answer blocks no messages. */
+    /** The lease id of every attempt of a pop, so that a lost response blocks no messages. */
     private final String leaseId;
 
     private boolean isAsked;
 
-    /** Whether an owner may have carried out an earlier try. */
+    /** Whether an owner may have executed an earlier attempt. */
     private boolean inDoubt;
 
     private final long startNanos = System.nanoTime();
@@ -202,12 +206,12 @@ public record OwnerForward(
       return waitMsMax - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     }
 
-    /** True after the deadline, but not before the first try: a timeout of 0 still gets one. */
+    /** True after the deadline, but not before the first attempt: a timeout of 0 still gets one. */
     boolean isLate() {
       return isAsked && leftMs() <= 0;
     }
 
-    /** Answers a long poll as empty, and refuses any other request with 503. */
+    /** Sends an empty response to a long poll, and 503 to any other request. */
     void giveUp() throws IOException {
       if (!waits) {
         var done = inDoubt ? Done.UNKNOWN : Done.NO;
@@ -218,7 +222,7 @@ public record OwnerForward(
 
     void respondWithoutMessages() throws IOException {
       if (route.acksAndPops()) {
-        // An empty answer would pass for a confirmation of the acknowledgements.
+        // An empty response would look like a confirmation of the acknowledgements.
         var done = isAsked ? Done.UNKNOWN : Done.NO;
         throw HttpProblem.unavailable("the active broker did not respond", "standby", done);
       }
@@ -231,7 +235,7 @@ public record OwnerForward(
       }
     }
 
-    /** The answer; null when there is none yet, and it may be asked for again. */
+    /** Makes one attempt. Returns the response, or null if the request may be retried. */
     HttpResponse<InputStream> ask(String ownerUrl) throws IOException {
       isAsked = true;
       if (ownerUrl == null) {
@@ -322,7 +326,7 @@ public record OwnerForward(
       return request.build();
     }
 
-    /** The HTTP client refuses some characters that the server takes in a header. */
+    /** The HTTP client rejects some characters that the server accepts in a header. */
     private static String ascii(String text) {
       return text.replaceAll("[^ -~]", "?");
     }

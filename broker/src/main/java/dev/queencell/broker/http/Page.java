@@ -2,18 +2,18 @@ package dev.queencell.broker.http;
 
 import dev.queencell.platform.HttpProblem;
 
-/** The part of a list that a query asks for with {@code limit} and {@code offset}. */
+/** The pagination parameters {@code limit} and {@code offset} of a list request. */
 public record Page(int limit, int offset) {
-  /** The most rows of one answer; a larger limit is lowered to it. */
+  /** The most rows in one response; a larger limit is lowered to it. */
   static final int LIMIT_MAX = 1_000;
 
   /** The largest offset; a client that needs later rows narrows its query instead. */
   static final int OFFSET_MAX = 100_000;
 
   /**
-   * Reads a query.
+   * Parses the parameters.
    *
-   * @throws HttpProblem 400 when one of them is negative, no number, or the offset too far
+   * @throws HttpProblem 400 when one is negative or not a number, or the offset is too large
    */
   public static Page of(Query query, int limitDefault) {
     int limit = query.integer("limit", limitDefault);

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * The query string of a request, typed: a value that can't be read refuses the request. An empty
- * value counts as absent; of a repeated name the last one counts.
+ * Typed access to a request's query parameters. A value that can't be parsed causes a 400. An empty
+ * value counts as absent, and the last value of a repeated parameter wins.
  */
 public final class Query {
   private final Map<String, Parameter> values = new LinkedHashMap<>();
@@ -62,20 +62,20 @@ public final class Query {
     return query;
   }
 
-  /** A text; null when it is absent or empty. */
+  /** A string; null when it is absent or empty. */
   public String text(String name) {
     var value = textOrEmpty(name);
     return value == null || value.isEmpty() ? null : value;
   }
 
-  /** A text to look for, checked by {@link Names#text}; null when it is absent or empty. */
+  /** A search string, checked by {@link Names#text}; null when it is absent or empty. */
   public String storable(String name) {
     return text(name) == null ? null : Names.text(text(name), name);
   }
 
   /**
-   * A text that narrows a destructive call; null when it is absent. An empty text, as from an unset
-   * variable, is refused: it must not mean everything.
+   * A filter of a destructive call; null when it is absent. An empty value, as from an unset
+   * variable, is refused, so that it never selects everything.
    */
   public String narrowing(String name) {
     if ("".equals(textOrEmpty(name))) {
@@ -85,7 +85,7 @@ public final class Query {
     return storable(name);
   }
 
-  /** A text that may be empty; null when it is absent. */
+  /** A string that may be empty; null when it is absent. */
   public String textOrEmpty(String name) {
     var parameter = values.get(name);
     if (parameter == null || parameter.value == null) {
@@ -95,7 +95,7 @@ public final class Query {
     return parameter.value;
   }
 
-  /** Reports the parameters that nobody has asked for. A proxy adds {@code again} to a retry. */
+  /** Reports the parameters that were never read, except {@code again}, which marks a retry. */
   public void reportUnread(IgnoredFields ignored) {
     values.forEach(
         (name, parameter) -> {
@@ -119,7 +119,7 @@ public final class Query {
     }
   }
 
-  /** A switch, off when absent. */
+  /** A boolean; false when absent. */
   public boolean flag(String name) {
     return switch (text(name)) {
       case null -> false;

@@ -6,24 +6,24 @@ import io.javalin.http.Context;
 import java.util.UUID;
 
 /**
- * The queue that a path names. Browsers' URLs, and with them the JavaScript libraries, make a slash
- * of a backslash: {@code App\\Jobs} is asked for as {@code App/Jobs}. So a name with slashes also
- * stands for the one with backslashes in their place, as long as nothing is under its own.
+ * Resolves the queue name in a URL path. Browsers, and with them the JavaScript libraries, turn a
+ * backslash into a slash, so {@code App\\Jobs} is requested as {@code App/Jobs}. A name with
+ * slashes therefore falls back to the name with backslashes, if only that one is in use.
  */
 public final class QueueInPath {
   private static final String PARAMETER = "queue";
 
   private QueueInPath() {}
 
-  /** The name of the queue that is meant, whether it exists or not. */
+  /** The resolved name, whether the queue exists or not. */
   public static String of(Context ctx, Engine engine, UUID tenant) {
     return meant(ctx.pathParam(PARAMETER), engine, tenant);
   }
 
   /**
-   * The same for a request that may bring the queue into being.
+   * The resolved name, for a request that may create the queue.
    *
-   * @throws HttpProblem 400 when it is not there and never can be
+   * @throws HttpProblem 400 when the queue does not exist and its name is invalid
    */
   public static String toUse(Context ctx, Engine engine, UUID tenant) {
     var name = Names.text(of(ctx, engine, tenant), PARAMETER);

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers to requests that no route answers: unknown paths, and everything that reaches a broker
- * which can't decide now. A standby has the owner answer, see {@link OwnerForward}.
+ * Turns failures into HTTP error responses: 404 for unknown paths, and 503 or 507 while the engine
+ * can't serve a request. A standby broker forwards the request to the active one instead, see
+ * {@link OwnerForward}.
  */
 public record Refusals(Engine engine, OwnerForward forward, HttpCounters counters) {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
@@ -43,13 +44,13 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
     } catch (HttpProblem problem) {
       HttpServer.write(problem, ctx);
     } catch (IOException failure) {
-      // What was announced has not been written: the server ends the connection.
+      // The body is shorter than its Content-Length, so the server closes the connection.
       LOG.debug(
           "the client or the active broker disconnected during a response: {}", failure.toString());
     }
   }
 
-  /** Answers a failed request with its refusal, or with 500 for an unexpected failure. */
+  /** Responds to a failed request with its error, or with 500 for an unexpected failure. */
   void send(AsyncExchange exchange, RuntimeException failure) {
     switch (failure) {
       case HttpProblem problem -> exchange.send(problem);
@@ -72,7 +73,7 @@ public record Refusals(Engine engine, OwnerForward forward, HttpCounters counter
     }
     counters.unavailable.increment();
     if (e.isForLoad()) {
-      // Without the header of an outage, so that a proxy does not take the broker to be away.
+      // Without the outage header, so that a proxy does not consider the broker unavailable.
       return new HttpProblem(503, e.getMessage(), "not_loaded", LOAD_RETRY_SECONDS);
     }
     if (e.isForMove()) {

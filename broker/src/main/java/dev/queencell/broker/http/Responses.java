@@ -12,8 +12,8 @@ import java.io.OutputStream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Sends answers, each in one write of known length, or in pieces. A large one is cut when its
- * client stops reading.
+ * Writes HTTP responses to a Javalin context, either in one write of known length or in chunks. If
+ * a client stops reading a large response, its connection is closed.
  */
 public final class Responses {
   static final String JSON = "application/json";
@@ -36,7 +36,7 @@ public final class Responses {
     response.getOutputStream().write(body, 0, length);
   }
 
-  /** Begins a successful answer of unknown length; returns where its pieces are written. */
+  /** Starts a 200 response of unknown length, and returns the stream for its chunks. */
   static OutputStream inPieces(Context ctx) throws IOException {
     StalledResponse.watch(ctx, Shares.STALL_MS_MAX);
     var response = ctx.res();
@@ -50,7 +50,10 @@ public final class Responses {
     HttpServer.json(ctx, status, Json.bytes(json));
   }
 
-  /** Answers 204 without {@code Content-Length}, for whose body strict clients would wait. */
+  /**
+   * Responds with 204 and no {@code Content-Length}, which would make strict clients wait for a
+   * body.
+   */
   public static void nothing(Context ctx) {
     ctx.res().setStatus(204);
   }

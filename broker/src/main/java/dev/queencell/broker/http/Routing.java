@@ -9,16 +9,16 @@ import io.javalin.http.NotFoundResponse;
 import java.util.List;
 
 /**
- * Ties the broker's router to the {@link RouteTable}: no handler is registered without a row, and
- * no request reaches a handler without one. So the row by which a request was let in and bounded is
- * never missing, however the router reads a path.
+ * Keeps the broker's router consistent with the {@link RouteTable}, whose rows define each route's
+ * access level and size limits. A handler without a row fails the start, and a request without a
+ * row gets 404. So no request bypasses these rules, however the router interprets its path.
  */
 public final class Routing {
   private static final String ROUTE = "queencell.route";
 
   private Routing() {}
 
-  /** The row of a request; null when there is none. */
+  /** The request's row in the route table; null when there is none. */
   public static Route of(Context ctx) {
     Route route = ctx.attribute(ROUTE);
     if (route == null) {
@@ -28,12 +28,12 @@ public final class Routing {
     return route;
   }
 
-  /** Gives a request the row that follows from its action, where its path does not tell. */
+  /** Sets the row of a request whose route depends on its action rather than its path. */
   public static void assign(Context ctx, Route route) {
     ctx.attribute(ROUTE, route);
   }
 
-  /** Answers 404 to every request without a row, but for a browser's preflight. */
+  /** Responds with 404 to every request without a row, except a CORS preflight. */
   public static void refuseUnlisted(RoutesConfig routes) {
     routes.before(
         ctx -> {
@@ -44,9 +44,9 @@ public final class Routing {
   }
 
   /**
-   * Checks what was registered.
+   * Checks that every registered handler has a row.
    *
-   * @throws IllegalArgumentException when a route has no row
+   * @throws IllegalArgumentException when one has none
    */
   public static void requireRows(List<HttpServer.Route> registered) {
     registered.forEach(route -> RouteTable.row(route.method(), route.path()));

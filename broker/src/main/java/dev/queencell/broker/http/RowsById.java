@@ -4,12 +4,15 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
 
-/** The rows of a page whose ids and sizes are known before they are read. Used by one thread. */
+/**
+ * Loads the rows of a {@link StoredPage} by id, in batches of bounded size. The ids and sizes of
+ * all rows are known in advance. Used by one thread.
+ */
 public final class RowsById implements StoredPage.Rows {
-  /** A key with its id and its place in the list. */
+  /** The heap of a key, with its id and its list slot. */
   private static final long KEY_BYTES = 64;
 
-  /** A row's id and its stored size. */
+  /** The id and stored size of a row that a list response will read later. */
   public record Key(UUID id, long bytes) {}
 
   private final List<Key> keys;
@@ -18,9 +21,9 @@ public final class RowsById implements StoredPage.Rows {
   private boolean complete = true;
 
   /**
-   * Begins before the first key.
+   * Starts at the first key.
    *
-   * @param reader reads the rows that still exist of some ids, in the order of the page
+   * @param reader reads the rows with the given ids that still exist, in the page's order
    */
   public RowsById(List<Key> keys, Function<List<UUID>, List<Document>> reader) {
     this.keys = keys;

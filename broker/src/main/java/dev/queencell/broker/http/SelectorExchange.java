@@ -12,7 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** An {@link BrokerExchange} on the selector's thread, over HTTP or over a proxy's link. */
+/**
+ * A {@link BrokerExchange} for a request that is served on a selector (event loop) thread and must
+ * never block. The request arrives over HTTP or over the proxy's multiplexed link.
+ */
 public final class SelectorExchange extends BrokerExchange {
   /** The most bytes that a request parses or writes here; more would stall other connections. */
   public static final long BODY_BYTES_MAX = 256 * 1024;
@@ -29,7 +32,7 @@ public final class SelectorExchange extends BrokerExchange {
     this.refusals = refusals;
   }
 
-  /** Whether the body's length is announced, and small enough for the selector. */
+  /** Whether the body's length is known, and small enough for the selector. */
   public boolean bodyFits(long routeBytesMax) {
     long bytes = request.bodyBytes();
     return bodies.takes(bytes) && bytes <= Math.min(routeBytesMax, BODY_BYTES_MAX);
@@ -41,7 +44,7 @@ public final class SelectorExchange extends BrokerExchange {
     return share != null;
   }
 
-  /** Serves a request with a body; false, and nothing taken, when the body needs a thread. */
+  /** Serves a request with a body; returns false, reserving nothing, if the body needs a thread. */
   public boolean tryServe(Route row, Consumer<BrokerExchange> route) {
     boolean begins = bodyFits(row.bodyBytesMax()) && tryReserveBody();
     if (begins) {
@@ -130,7 +133,7 @@ public final class SelectorExchange extends BrokerExchange {
     return request.watch(onGone);
   }
 
-  /** The selector tells the watch of a disconnect as soon as it reads one. */
+  /** The selector notifies the watch as soon as it reads a disconnect. */
   @Override
   public boolean hasClientEnded() {
     return false;

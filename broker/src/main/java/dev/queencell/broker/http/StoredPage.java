@@ -5,31 +5,31 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An answer that lists stored items, which together may be larger than its tenant's share of
- * memory. The page's rows are chosen first, and then read and sent piece by piece. Nothing of the
- * database is held between two pieces. Used by one thread.
+ * A list response that is streamed, because the stored items in it may exceed the tenant's memory
+ * budget. The page's rows are selected first, and then read and sent in chunks. No database session
+ * is held between two chunks. Used by one thread.
  */
 public final class StoredPage {
-  /** The chosen rows of a page that have not been read yet. */
+  /** Source of the rows of a streamed list response, which are read batch by batch. */
   public interface Rows {
     boolean hasMore();
 
-    /** Reads the rows up to the one that passes {@code bytesMax}, without those that are gone. */
+    /** Reads rows up to the one that exceeds {@code bytesMax}, skipping deleted rows. */
     List<Document> next(long bytesMax);
 
-    /** The heap that remembering the rows takes, roughly. */
+    /** The approximate heap that this object holds between reads. */
     long heldBytes();
 
-    /** False when a bound has left a row out, or a row was deleted before it was read. */
+    /** False when a limit has left a row out, or a row was deleted before it was read. */
     boolean isComplete();
   }
 
-  /** Makes the fields that follow the rows. */
+  /** Produces the JSON fields that follow the rows in a streamed list response. */
   public interface Ending {
     Document of(int rows, boolean complete);
   }
 
-  /** What a stream of rows is taken to hold between two pieces. */
+  /** The heap that a stream of rows is assumed to hold between two chunks. */
   private static final long MADE_AHEAD_BYTES = 1024 * 1024;
 
   /** Null for a page of {@link Rows}. */
@@ -42,9 +42,9 @@ public final class StoredPage {
   private int rowsWritten;
 
   /**
-   * Describes a page.
+   * Creates a page.
    *
-   * @param field the name of the rows' array, which is the first field of the answer
+   * @param field the name of the rows' array, which is the first field of the response
    */
   public StoredPage(String field, Rows rows, Ending ending) {
     this(null, field, rows, ending);
@@ -57,17 +57,17 @@ public final class StoredPage {
     this.ending = ending;
   }
 
-  /** An answer that is an array; its elements are made when their piece is due. */
+  /** A response that is an array, whose elements are produced lazily. */
   public static StoredPage array(Stream<Document> elements) {
     return new StoredPage(JsonPieces.array(elements), null, null, null);
   }
 
-  /** The same for an object with the fields of all parts. */
+  /** A response that is one object with the fields of all parts, which are produced lazily. */
   public static StoredPage object(Stream<Document> parts) {
     return new StoredPage(JsonPieces.object(parts), null, null, null);
   }
 
-  /** Whether a piece follows the one that was made last. */
+  /** Whether another chunk follows. */
   boolean hasMore() {
     return made == null ? rows.hasMore() : made.hasMore();
   }
@@ -76,7 +76,7 @@ public final class StoredPage {
     return made == null ? rows.heldBytes() : MADE_AHEAD_BYTES;
   }
 
-  /** Reads the next piece of the answer's text; a small page has only one. */
+  /** Reads and serialises the next chunk; a small page has only one. */
   JsonOut nextPiece(long bytesMax) {
     if (made != null) {
       return made.next(bytesMax);

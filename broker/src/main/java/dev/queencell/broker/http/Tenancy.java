@@ -11,28 +11,28 @@ import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Finds the tenant of a request. Without tenancy the header is never read, so that nobody can name
- * a tenant; with it, the proxy in front is trusted to set it.
+ * Determines a request's tenant from the header {@code x-queen-tenant}, which a trusted proxy sets.
+ * With multi-tenancy off the header is ignored, and every request belongs to the default tenant.
  */
 public final class Tenancy {
   static final String HEADER = InternalHeader.TENANT.field;
 
-  /** The tenant of requests that name none. */
+  /** The tenant of requests without a tenant header. */
   public static final UUID DEFAULT_TENANT = new UUID(0, 1);
 
   private final boolean enabled;
   private final BiConsumer<UUID, TenantLimits> admit;
 
   /**
-   * @param admit is given the tenant of each request, and the terms that the request names or null;
-   *     throws for a tenant that this cell does not serve now
+   * @param admit receives each request's tenant, and the plan limits sent with it or null; throws
+   *     for a tenant that this cell does not serve now
    */
   public Tenancy(boolean enabled, BiConsumer<UUID, TenantLimits> admit) {
     this.admit = admit;
     this.enabled = enabled;
   }
 
-  /** Whether requests say whose they are. */
+  /** Whether the tenant header is read. */
   public boolean isEnabled() {
     return enabled;
   }
@@ -40,13 +40,13 @@ public final class Tenancy {
   /**
    * The tenant of a request.
    *
-   * @throws HttpProblem 400 when the header is there and names none
+   * @throws HttpProblem 400 when the header is repeated or not a UUID
    */
   public UUID of(BrokerExchange exchange) {
     return enabled ? of(exchange::header, exchange.repeats(HEADER)) : DEFAULT_TENANT;
   }
 
-  /** The same for a route that is not written on an {@link BrokerExchange}. */
+  /** The tenant of a request whose route does not use a {@link BrokerExchange}. */
   public UUID of(Context ctx) {
     return enabled
         ? of(ctx::header, Collections.list(ctx.req().getHeaders(HEADER)).size() > 1)
@@ -64,7 +64,7 @@ public final class Tenancy {
   }
 
   private UUID of(UnaryOperator<String> headers, boolean repeated) {
-    // Of two headers one may be the client's own.
+    // One of two headers may come from the client.
     if (repeated) {
       throw invalid();
     }

@@ -13,9 +13,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * An {@link BrokerExchange} on the request's own thread, which runs the steps until one has
- * answered. The answer is written after that step has returned, so a slow client keeps nothing else
- * in memory. A failure is thrown to the server, where a standby forwards the request to the owner.
+ * A {@link BrokerExchange} for a request that has its own thread and may block. The thread runs the
+ * route's steps until one responds. The response is written after that step has returned, so a slow
+ * client keeps nothing else in memory. A failure is thrown to the server's exception handler, where
+ * a standby broker forwards the request to the active one.
  */
 public final class ThreadExchange extends BrokerExchange {
   private final Context ctx;
@@ -23,7 +24,7 @@ public final class ThreadExchange extends BrokerExchange {
   private final BlockingQueue<Runnable> steps = new LinkedBlockingQueue<>();
   private String contentType = Responses.JSON;
 
-  /** Writes the answer, or throws the failure; null until a step has answered. */
+  /** Writes the response, or throws the failure; null until a step has responded. */
   private Runnable response;
 
   public ThreadExchange(Context ctx, BodyBudget bodies) {

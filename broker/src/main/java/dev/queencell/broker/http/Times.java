@@ -10,7 +10,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 
-/** Points in time on the wire: ISO-8601, UTC, six digits of a second. */
+/** Formats and parses the API's timestamps: ISO-8601 in UTC, with microseconds. */
 public final class Times {
   static final String PATTERN = "uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'";
   private static final DateTimeFormatter MICROS =
@@ -41,15 +41,15 @@ public final class Times {
   }
 
   /**
-   * Reads ISO-8601: a time with or without an offset, UTC if without, or a date, whose midnight it
-   * is; null when it is something else.
+   * Parses an ISO-8601 time (UTC if it has no offset) or a date (as its midnight); null for any
+   * other text.
    */
   public static Instant parse(String text) {
     try {
       if (text.length() == DATE_CHARS) {
         return LocalDate.parse(text).atStartOfDay(ZoneOffset.UTC).toInstant();
       }
-      // A plus sign that nobody encoded arrives as a space.
+      // An unencoded plus sign arrives as a space.
       var parsed =
           DateTimeFormatter.ISO_DATE_TIME.parseBest(
               text.replace(' ', '+'), OffsetDateTime::from, LocalDateTime::from);

@@ -11,13 +11,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Bodies that are being read under a budget. One that comes to a stand, or nearly, holds its share
- * only as long as nobody waits for one: then its connection is ended. Thread-safe.
+ * Tracks the request bodies that are being uploaded, and disconnects clients whose upload has
+ * stalled or is very slow. It does so only while another request waits for the memory that such
+ * uploads have reserved. Thread-safe.
  */
 final class Uploads {
   private static final long CHECK_INTERVAL_MS = 3_000;
 
-  /** The least progress between two checks; a bad mobile network brings as much in a second. */
+  /** The least progress between two checks; a bad mobile network transfers this in a second. */
   private static final long BYTES_MIN = 16 * 1024;
 
   private final BooleanSupplier somebodyWaits;
@@ -28,7 +29,7 @@ final class Uploads {
     this.somebodyWaits = somebodyWaits;
   }
 
-  /** The body of a request while it is read; closed by its one reader. */
+  /** Opens and tracks the body of a request; its only reader closes it. */
   Upload open(Context ctx) throws IOException {
     var upload = new Upload(ctx);
     underWay.add(upload);

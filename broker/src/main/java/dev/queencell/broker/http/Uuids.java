@@ -2,13 +2,13 @@ package dev.queencell.broker.http;
 
 import java.util.UUID;
 
-/** Reads UUIDs of clients: the canonical 36 characters, in either case, and nothing else. */
+/** Strict parser for UUIDs from clients: only the canonical 36 characters, in either case. */
 public final class Uuids {
   private static final int CHARS = 36;
 
   private Uuids() {}
 
-  /** The UUID; null when the text is none. */
+  /** The UUID; null when the text is not one. */
   public static UUID parse(String text) {
     if (text.length() != CHARS) {
       return null;

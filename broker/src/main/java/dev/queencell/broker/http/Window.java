@@ -6,20 +6,20 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * The span of time that a query asks for with {@code from} and {@code to}, and the width of the
- * buckets that answers to it are made of.
+ * The time range that a statistics request selects with {@code from} and {@code to}, and the width
+ * of the time buckets in its response.
  */
 public record Window(Instant from, Instant to, int bucketMinutes) {
-  /** The years that microseconds and minutes since the epoch are safely counted in. */
+  /** The range in which microseconds and minutes since the epoch are safe to compute. */
   private static final Instant EARLIEST = Instant.EPOCH;
 
   private static final Instant LATEST = Instant.parse("9999-12-31T23:59:59Z");
 
   /**
-   * Reads a query.
+   * Parses the parameters.
    *
-   * @param back where the span begins when the query does not say, counted from now
-   * @throws HttpProblem 400 when one of them is no point in time
+   * @param back how long before now the range starts by default
+   * @throws HttpProblem 400 when a parameter is not a valid time
    */
   public static Window of(Query query, Duration back) {
     var now = Instant.now();
@@ -28,7 +28,7 @@ public record Window(Instant from, Instant to, int bucketMinutes) {
     return new Window(from, to, bucketMinutesFor(Duration.between(from, to).toMinutes()));
   }
 
-  /** The same, with the last hour as the default. */
+  /** Parses the parameters, with the last hour as the default. */
   public static Window of(Query query) {
     return of(query, Duration.ofHours(1));
   }
@@ -59,12 +59,12 @@ public record Window(Instant from, Instant to, int bucketMinutes) {
     return minute(toMinuteEnd());
   }
 
-  /** Minutes are counted in an int, which ends in the year 6053: nothing is stored behind that. */
+  /** Minutes are counted in an int, which ends in the year 6053: nothing later is stored. */
   private static int minute(Instant instant) {
     return Math.clamp(instant.getEpochSecond() / 60, 0, Integer.MAX_VALUE);
   }
 
-  /** How wide a bucket is: few enough of them for a chart, whatever the span. */
+  /** The bucket width that keeps the number of buckets small enough for a chart. */
   private static int bucketMinutesFor(long minutes) {
     if (minutes <= 60) {
       return 1;
@@ -79,9 +79,9 @@ public record Window(Instant from, Instant to, int bucketMinutes) {
   }
 
   /**
-   * The window that has no bucket shorter than a unit, and begins and ends on whole units.
+   * Aligns the range to whole units, with buckets of at least one unit.
    *
-   * @param exactFrom an end at or after this time stays where it is
+   * @param exactFrom an end at or after this time is not moved
    */
   public Window widened(int unitMinutes, Instant exactFrom) {
     var start = Times.ofMinute(fromMinute() / unitMinutes * unitMinutes);
@@ -106,7 +106,7 @@ public record Window(Instant from, Instant to, int bucketMinutes) {
     return minute / bucketMinutes * bucketMinutes;
   }
 
-  /** Begins an answer about this span. */
+  /** Starts a response about this range. */
   public Document document() {
     return Document.of("timeRange", Document.of("from", from).put("to", to))
         .put("bucketMinutes", bucketMinutes);

@@ -1,9 +1,10 @@
 /**
- * Holds the code that all routes share: a request's tenant, query and body, the budget of bodies,
- * names, refusals, and forwarding to the owner.
+ * HTTP infrastructure that all of the broker's routes share: parsing a request's tenant, query and
+ * body, the memory budget of bodies, name validation, error responses, and forwarding from a
+ * standby to the active broker.
  *
- * <p>The routes of messages are written on an {@code Exchange}, and wait in a {@code LongPoll}.
+ * <p>Message routes are written against a {@code BrokerExchange}, and wait in a {@code LongPoll}.
  * {@code ApiRoutes} registers the management routes: a handler reads an {@code ApiRequest} and
- * returns its answer. This package defines no route.
+ * returns its response. This package defines no route.
  */
 package dev.queencell.broker.http;

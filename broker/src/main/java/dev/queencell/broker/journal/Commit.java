@@ -23,8 +23,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The rows that one transaction will write, gathered from many requests. At most one row per cursor
- * and one segment per partition. Filled by the writer's thread, and then the journal's alone.
+ * The rows that one database transaction will write, collected from many requests (group commit).
+ * Holds at most one row per cursor and one segment per partition. The writer thread fills it, and
+ * then hands it over to the {@link Journal}.
  */
 public final class Commit {
   public final EntryRows entries = new EntryRows();
@@ -38,44 +39,44 @@ public final class Commit {
   public final List<DeadLetterRow> deadLetters = new ArrayList<>();
   public final List<TraceRow> traces = new ArrayList<>();
 
-  // New or changed rows: other options, a registration, progress.
+  // New or changed rows, such as for new options, a group's registration or a job's progress.
   public final List<QueueRow> queues = new ArrayList<>();
   public final List<GroupRow> groups = new ArrayList<>();
   public final List<ReplayJob> replayJobs = new ArrayList<>();
   public final List<LimitsRow> limits = new ArrayList<>();
 
-  // Rows to remove, which were there before this commit. The partitions are empty; retention later
-  // deletes the rows under a queue or a group.
+  // Existing rows to delete. Deleted partitions are empty; retention later deletes the rows that
+  // belong to a deleted queue or group.
   public final List<UUID> deadLettersGone = new ArrayList<>();
   public final List<Long> deletedQueues = new ArrayList<>();
   public final List<Long> deletedGroups = new ArrayList<>();
   public final List<Long> deletedPartitions = new ArrayList<>();
 
-  /** The summaries of the tenants that leave memory. */
+  /** The summaries of the tenants that are being unloaded. */
   public final List<SummaryRow> summaries = new ArrayList<>();
 
-  /** The tenants whose summaries stop being true. */
+  /** The tenants whose stored summaries become stale. */
   public final List<UUID> summariesGone = new ArrayList<>();
 
-  /** The states of the queues that leave memory, and the queues whose states stop being true. */
+  /** The states of the queues that are being unloaded, and the queues whose states become stale. */
   public final List<SavedQueueRow> savedQueues = new ArrayList<>();
 
   public final List<Long> savedQueuesGone = new ArrayList<>();
 
-  /** Counts of queues, added to those that are stored. */
+  /** Per-minute counters of queues, added to the stored ones. */
   public final List<MinuteRow> minutes = new ArrayList<>();
 
-  /** The resources that the process used, beside the counts of a minute; null for none. */
+  /** The process's resource usage in a minute; null for none. */
   public CellMinuteRow cellMinute;
 
-  /** With this commit the checkpoint holds all segments created before this instant; or 0. */
+  /** After this commit the checkpoint covers all segments created before this instant; or 0. */
   public long checkpointMicros;
 
   /** The row of the clock, if it has changed; else null. */
   public ClockRow clock;
 
   /**
-   * The last term's logged cursors. Each is written unless its row has changed since, or is gone.
+   * The previous term's logged cursors. Each is written unless its row has changed or is deleted.
    */
   public final List<CursorRow> restoredCursors = new ArrayList<>();
 
@@ -90,15 +91,20 @@ public final class Commit {
   long cursorLogStamp;
   long segmentBytes;
 
-  /** A rare statement of a subject on a table of its own. Running it twice does no harm. */
+  /**
+   * An infrequent write that a feature adds to a commit, to a table of its own. Must be idempotent.
+   */
   public interface Change {
     void write(Connection session) throws SQLException;
   }
 
-  /** A tenant's summary, with the size of each of its queues as JSON. */
+  /**
+   * The totals that are stored for a tenant when it is unloaded from memory. {@code inventory} is
+   * the size of each of its queues, as JSON.
+   */
   public record SummaryRow(UUID tenant, TenantSummary summary, String inventory) {}
 
-  /** One partition's row of the checkpoint. */
+  /** A partition's offsets and size, as a checkpoint writes them to the partition's row. */
   record PartitionContents(long partitionId, Contents contents) {}
 
   public void segment(SegmentRow row) {
@@ -110,22 +116,23 @@ public final class Commit {
     return segments.size();
   }
 
-  /** A cursor's row; revision 1 is its first. */
+  /** Adds a cursor's row, which is inserted at revision 1 and updated after that. */
   public void cursor(CursorRow row) {
     (row.revision() == 1 ? newCursors : changedCursors).add(row);
   }
 
   /**
-   * A cursor for the commit's row of the cursor log, under the revision of its own row.
+   * Adds a cursor to this commit's row in the cursor log, with the revision of the cursor's own
+   * row.
    *
-   * @param stamp names that row of the log, and is above the stamps of all its other rows
+   * @param stamp the key of the log row, which is greater than all earlier stamps
    */
   public void logCursor(long stamp, CursorRow row) {
     cursorLogStamp = stamp;
     loggedCursors.add(row);
   }
 
-  /** The contents of a partition once this commit has happened. */
+  /** Adds a partition's offsets and size, as they are after this commit, to the checkpoint. */
   public void contents(long partitionId, Contents row) {
     contents.add(new PartitionContents(partitionId, row));
   }
@@ -141,7 +148,9 @@ public final class Commit {
         && isPlain();
   }
 
-  /** Whether the commit deletes a queue, a group or a partition, whose rows go later. */
+  /**
+   * Whether the commit deletes a queue, group or partition, whose dependent rows are deleted later.
+   */
   public boolean leavesRows() {
     return !(deletedQueues.isEmpty() && deletedGroups.isEmpty() && deletedPartitions.isEmpty());
   }

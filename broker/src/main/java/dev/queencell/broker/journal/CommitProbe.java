@@ -3,9 +3,9 @@ package dev.queencell.broker.journal;
 import java.sql.SQLException;
 
 /**
- * Finds out whether a commit happened whose session was lost before it answered. A transaction is
- * atomic, so one of its rows decides. The fence ensures that the transaction has ended before the
- * next epoch looks.
+ * Determines whether a commit succeeded after its database connection was lost before the result
+ * arrived. A transaction is atomic, so checking for one of its rows is enough. Fencing guarantees
+ * that the old transaction has ended before the check runs.
  */
 public final class CommitProbe {
   private CommitProbe() {}

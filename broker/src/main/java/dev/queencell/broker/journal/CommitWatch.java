@@ -1,8 +1,8 @@
 package dev.queencell.broker.journal;
 
 /**
- * Observes the writer's commits, on the thread that writes them, for tests that end the process
- * just before or after a commit.
+ * Test hook that is called before and after each database commit, on the committing thread. Crash
+ * tests use it to end the process at those points.
  */
 public interface CommitWatch {
   /** Observes nothing. */
@@ -11,6 +11,6 @@ public interface CommitWatch {
   /** The commit is complete, and has not been sent to the database. */
   default void beforeSend(Commit commit) {}
 
-  /** The commit is durable, and nobody has been answered. */
+  /** The commit is durable, and no response has been sent yet. */
   default void afterCommit(Commit commit) {}
 }

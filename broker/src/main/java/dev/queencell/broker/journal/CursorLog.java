@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The bytes of a row of {@code cursor_log}: for each cursor the components of its {@link
- * CursorRow}, in their order and big-endian. The revision is that of the cursor's row in {@code
- * cursors}, so any later write of that row outdates the logged cursor. A lease is stored as the
- * milliseconds that it has left at the row's stamp.
+ * Encodes and decodes a row of the table {@code cursor_log}, which stores many cursor updates of
+ * one commit as a single append. Each cursor is the components of its {@link CursorRow}, in order
+ * and big-endian. The revision is that of the cursor's row in {@code cursors}, so any later write
+ * of that row supersedes the logged cursor. A lease is stored as its remaining milliseconds at the
+ * log row's timestamp.
  */
 final class CursorLog {
   private static final int CURSOR_BYTES = 8 * Long.BYTES + 3 * Integer.BYTES;
@@ -27,7 +28,7 @@ final class CursorLog {
     return out.array();
   }
 
-  /** Gives each cursor as the next write of its row. */
+  /** Decodes each cursor with its next revision, ready to be written to its row. */
   static void decode(byte[] bytes, long stamp, Consumer<CursorRow> each) {
     var in = ByteBuffer.wrap(bytes);
     while (in.hasRemaining()) {

@@ -9,7 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The entries that a commit writes and removes, with the change of their spaces' sums. */
+/**
+ * The entries (key-value pairs, timers and the like) that a commit writes or deletes, and the
+ * resulting change in the count and size of each space (namespace, queue or partition) that holds
+ * them.
+ */
 public final class EntryRows {
   /** The last state of each key; an entry without a value is removed. */
   final Map<EntryKey, Entry> entries = new LinkedHashMap<>();
@@ -47,7 +51,7 @@ public final class EntryRows {
     }
   }
 
-  /** Names the commit by a version that no other commit has. */
+  /** Marks the commit with a unique version, by which {@link CommitProbe} finds it. */
   public void mark(long epoch, long version) {
     this.epoch = epoch;
     this.version = version;
@@ -57,7 +61,6 @@ public final class EntryRows {
     return entries.isEmpty();
   }
 
-  /** Adds the statements. */
   void addTo(List<Part> parts, SpaceGenerations generations) {
     if (!entries.isEmpty()) {
       parts.add(entriesPart());

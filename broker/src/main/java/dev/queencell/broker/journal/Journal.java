@@ -3,7 +3,10 @@ package dev.queencell.broker.journal;
 import dev.queencell.broker.store.Database;
 import java.sql.SQLException;
 
-/** Makes the commits of one term durable, one at a time and each atomically. Not thread-safe. */
+/**
+ * Writes the broker's commits to the database, one at a time and each atomically. An instance
+ * serves one term, a period in which this broker owns the database. Not thread-safe.
+ */
 public interface Journal extends AutoCloseable {
   /**
    * Returns once the commit is durable.
@@ -13,10 +16,10 @@ public interface Journal extends AutoCloseable {
    */
   void write(Commit commit) throws SQLException;
 
-  /** The number of the commit that is being written now; 0 for none. For any thread. */
+  /** The sequence number of the commit in flight; 0 for none. Any thread may call it. */
   long commitUnderWay();
 
-  /** Cuts the session; a commit under way on another thread fails as lost, at once. */
+  /** Aborts the session. A commit in flight on another thread fails at once, as in doubt. */
   @Override
   void close();
 }

@@ -12,9 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a commit changes of open messages and of the rare columns of cursors, in the order of
- * writing. Each of these rows comes with its cursor, whose row or entry in the log settles a commit
- * in doubt.
+ * A commit's changes to open messages (delivered or deferred, but not completed) and to the retry
+ * and rate-limit columns of cursors, in the order in which they are written. Each change is
+ * committed with its cursor, so checking the cursor resolves a commit whose outcome is unknown.
  */
 public final class OpenRows {
   /** Before the new rows: a seek and a pop may close and open one offset in the same commit. */
@@ -22,7 +22,7 @@ public final class OpenRows {
 
   public final List<OpenRow> opened = new ArrayList<>();
 
-  /** A change leaves the row's copy as it is. */
+  /** An update leaves the row's copy of the message unchanged. */
   public final List<OpenRow> changed = new ArrayList<>();
 
   public final List<CopyRow> copies = new ArrayList<>();

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** A commit's part for the partitions that return to memory, and then for those that leave it. */
+/**
+ * The rows that a commit writes when partitions are paged into the broker's memory or out of it.
+ * Page-ins are written first.
+ */
 public final class PagingRows {
   public final List<Long> pagedIn = new ArrayList<>();
   public final List<PagedRow> pagedOut = new ArrayList<>();

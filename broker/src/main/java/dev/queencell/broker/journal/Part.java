@@ -13,8 +13,8 @@ import java.util.function.ToIntFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * A statement of a commit with its parameters. Many rows go as one array per column, so that one
- * statement text serves any number of rows. The arrays travel in binary.
+ * One SQL statement of a commit, by name, with its parameters. Multiple rows are passed as one
+ * binary array per column, so that one prepared statement serves any number of rows.
  */
 record Part(String statement, List<Object> parameters) {
   static Part of(String statement, Object... parameters) {
@@ -50,7 +50,9 @@ record Part(String statement, List<Object> parameters) {
     return new Part("insert_cursors", cursorColumns(rows));
   }
 
-  /** Updates the rows that have the revision before theirs; fewer than required fail the commit. */
+  /**
+   * Updates the rows whose stored revision is the previous one; too few updates fail the commit.
+   */
   static Part changedCursors(List<CursorRow> rows, int requiredRows) {
     var parameters = new ArrayList<>(cursorColumns(rows));
     parameters.add(requiredRows);

@@ -16,17 +16,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes commits through one fenced session, one at a time.
+ * The {@link Journal} on PostgreSQL: writes commits one at a time through one fenced session.
  *
- * <p>The hot path is a single round trip: segments, partitions, entries, transaction keys and
- * cursors go as one compound statement, which PostgreSQL runs as one implicit transaction and
- * commits at its end. Every combination of parts is prepared once. Large commits go by binary COPY
- * in an explicit transaction, as does everything rare.
+ * <p>The common case is a single round trip: segments, partitions, entries, deduplication keys and
+ * cursors are sent as one compound statement, which PostgreSQL runs as an implicit transaction.
+ * Each combination of statements is prepared once. Large commits, and those with infrequent kinds
+ * of rows, use an explicit transaction and binary COPY.
  */
 final class PostgresJournal implements Journal {
   private static final Statements SQL = Statements.beside(PostgresJournal.class);
 
-  /** Up to so many segment rows go in the compound statement; for more, COPY is as cheap. */
+  /** Up to this many segment rows go in the compound statement; for more, COPY is as cheap. */
   private static final int COMPOUND_ROWS_MAX = 512;
 
   private static final long COMPOUND_BYTES_MAX = 1024 * 1024;
@@ -173,7 +173,7 @@ final class PostgresJournal implements Journal {
       change.write(connection);
     }
     var tx = new Tx(connection, statements);
-    // A name may pass to a new row in the same commit, so the old row goes first.
+    // A name may be reused in the same commit, so the old row is deleted first.
     delete(tx, "delete_queues", commit.deletedQueues);
     delete(tx, "delete_groups", commit.deletedGroups);
     RareRows.write(tx, commit);

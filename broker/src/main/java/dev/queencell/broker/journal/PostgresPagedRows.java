@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Reads paged-out partitions, each call in one statement. */
+/**
+ * Reads partitions that are paged out of the broker's memory from PostgreSQL, with one statement
+ * per call.
+ */
 record PostgresPagedRows(Tx tx) implements PagedRows {
   @Override
   public List<PagedRows.Row> named(long[] queueIds, List<String> names) throws SQLException {

@@ -23,7 +23,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads tenants' rows in one transaction, so that the driver fetches them in pieces. */
+/**
+ * Reads the rows for loading tenants from PostgreSQL. The reads share one transaction, because the
+ * JDBC driver fetches results in batches only inside a transaction.
+ */
 final class PostgresQueues implements StoredQueues {
 
   private final Connection session;

@@ -24,7 +24,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** A snapshot as one repeatable-read transaction on a session of its own. */
+/**
+ * A {@link Snapshot} of the database, implemented as one repeatable-read transaction on a dedicated
+ * connection.
+ */
 final class PostgresSnapshot implements Snapshot {
   private static final Statements SQL = Statements.beside(PostgresSnapshot.class);
 
@@ -82,7 +85,9 @@ final class PostgresSnapshot implements Snapshot {
     tx.visit("load/tenants", row -> each.accept(row.getObject(1, UUID.class), summary(row)));
   }
 
-  /** Takes the columns by number: a start waits for this, in a JVM that has compiled nothing. */
+  /**
+   * Reads columns by index, because start-up waits for this while the JVM is still interpreting.
+   */
   private static TenantSummary summary(ResultSet row) throws SQLException {
     long wakeAtMicros = row.getLong(2);
     if (row.wasNull()) {

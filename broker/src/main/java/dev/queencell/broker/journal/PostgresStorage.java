@@ -22,9 +22,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The writer's storage in PostgreSQL. Journal and reader are sessions inside the fence.
+ * The writer's {@link Storage} on PostgreSQL. The journal and the reader use fenced sessions, which
+ * are terminated when another broker takes over the database.
  *
- * @param watch sees every commit
+ * @param watch is notified of every commit
  */
 public record PostgresStorage(Database database, CommitWatch watch) implements Storage {
   static final Statements SQL = Statements.beside(PostgresStorage.class);
@@ -55,8 +56,8 @@ public record PostgresStorage(Database database, CommitWatch watch) implements S
   }
 
   /**
-   * Runs the statements of this package through {@code tx}, and those of the store through {@code
-   * storeTx}.
+   * Reads stored data for the writer through one database session. {@code tx} runs this package's
+   * statements, and {@code storeTx} those of the package {@code store}.
    */
   record SessionReader(Connection session, Tx tx, Tx storeTx, Disk disk, SegmentReader segments)
       implements Reader {

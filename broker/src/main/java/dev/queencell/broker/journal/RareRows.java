@@ -13,8 +13,8 @@ import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 
 /**
- * Writes the rows outside the hot path: queues, groups, dead letters, traces, counts, summaries,
- * the checkpoint mark.
+ * Writes the infrequent kinds of rows in a commit: queues, groups, dead letters, traces, per-minute
+ * counters, tenant summaries and the checkpoint's timestamp.
  */
 final class RareRows {
   private RareRows() {}

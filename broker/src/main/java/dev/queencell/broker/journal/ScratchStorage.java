@@ -10,9 +10,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The storage of a warm-up: temporary copies of the tables, in a session that can write no others.
- * Only that session sees the copies, so the journal and all readers share it under a lock.
- * Thread-safe, if reads run on {@link #newReadExecutor}.
+ * Throwaway storage for the JIT warm-up: temporary copies of the tables, in a database session that
+ * can't write the real ones. Only that session sees the copies, so the journal and all readers
+ * share it under a lock. Thread-safe, if reads run on {@link #newReadExecutor}.
  */
 public final class ScratchStorage implements Storage, Journal {
   private final Journal journal;
@@ -30,7 +30,7 @@ public final class ScratchStorage implements Storage, Journal {
             session, new Tx(session, statements), storeTx, database.disk());
   }
 
-  /** A thread whose tasks have the session to themselves. Tasks after its shutdown are dropped. */
+  /** An executor whose tasks hold the session's lock. Tasks after its shutdown are dropped. */
   public ExecutorService newReadExecutor() {
     return new ThreadPoolExecutor(
         1,

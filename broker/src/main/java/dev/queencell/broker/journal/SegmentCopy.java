@@ -10,8 +10,9 @@ import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyIn;
 
 /**
- * Writes many segments by binary COPY: the cheapest way into PostgreSQL from some hundred rows on.
- * The format is that of the PostgreSQL manual, "COPY, Binary Format".
+ * Inserts segments (rows of batched messages) with PostgreSQL's binary COPY, which is the cheapest
+ * way for several hundred rows or more. The format is that of the PostgreSQL manual, "COPY, Binary
+ * Format".
  */
 final class SegmentCopy {
   private static final byte[] SIGNATURE =
@@ -22,7 +23,7 @@ final class SegmentCopy {
   /** Field count, seven field lengths, and the six fixed fields. */
   private static final int ROW_BYTES = 2 + 7 * 4 + 8 + 8 + 4 + 2 + 2 + 8;
 
-  /** Rows cross in pieces of this size, so that neither side holds a large commit twice. */
+  /** Rows are sent in chunks of this size, so that neither side holds a large commit twice. */
   private static final int PIECE_BYTES = 64 * 1024;
 
   private SegmentCopy() {}

@@ -14,28 +14,30 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The durable state at one instant: what a term starts from, and the rows by which {@link
- * CommitProbe} settles a commit in doubt. Rows come in no order. Not thread-safe.
+ * A consistent, read-only view of the database. A broker that takes over the database loads its
+ * initial state from it, and {@link CommitProbe} uses it to resolve a commit whose outcome is
+ * unknown. Rows are returned in no particular order. Not thread-safe.
  */
 public interface Snapshot extends AutoCloseable {
-  /** What a tenant's traces count towards its storage. */
+  /** The bytes that a tenant's message traces count towards its storage quota. */
   record TraceSum(UUID tenant, long bytes) {}
 
-  /** A tenant's entries of one kind. */
+  /** The number and size of a tenant's stored entries of one kind, such as key-value pairs. */
   record EntrySum(UUID tenant, String kind, long entries, long bytes) {}
 
-  /** A tenant that moves to another cell, or is {@code gone} there. */
+  /** A tenant that is being moved to another cell; {@code gone} if the move has completed. */
   record MovingTenant(UUID tenant, boolean gone) {}
 
   /**
-   * What a term needs to continue broker time.
+   * The stored clock state, from which a new owner of the database resumes the broker's monotonic
+   * time.
    *
-   * @param newestMicros the newest time that was given out; 0 for none
-   * @param databaseMicros the database's wall clock now
+   * @param newestMicros the newest timestamp that was issued; 0 for none
+   * @param databaseMicros the database's current wall clock
    * @param versionLead how far the versions of entries are ahead of broker time
    */
   record StoredTime(ClockRow clock, long newestMicros, long databaseMicros, long versionLead) {
-    /** Of an empty database. */
+    /** The state of an empty database. */
     public static final StoredTime NONE = new StoredTime(ClockRow.NONE, 0, 0, 0);
   }
 
@@ -46,11 +48,13 @@ public interface Snapshot extends AutoCloseable {
   /** Visits each tenant that has queues, with its summary or {@link TenantSummary#UNKNOWN}. */
   void tenants(BiConsumer<UUID, TenantSummary> each) throws SQLException;
 
-  /** Visits the partitions that have segments behind their checkpoint, with those counted in. */
+  /**
+   * Visits the partitions with segments newer than their checkpoint, with those segments included.
+   */
   void rolledForward(BiConsumer<Long, Contents> each) throws SQLException;
 
   /**
-   * Visits the cursors of the cursor log, oldest first, each as the next write of its row.
+   * Visits the cursors of the cursor log, oldest first, each with its next revision.
    *
    * @return the stamp of the log's first row; 0 for none
    */
@@ -70,7 +74,7 @@ public interface Snapshot extends AutoCloseable {
   /** Whether an epoch's last commit of entries was marked with this version. */
   boolean hasEntryMark(long epoch, long version) throws SQLException;
 
-  /** Whether the segment is stored at its place, with the same bytes. */
+  /** Whether the segment is stored at its offset, with the same bytes. */
   boolean hasSegment(SegmentRow row) throws SQLException;
 
   /** Whether the cursor is stored with the same revision, offset and lease id. */

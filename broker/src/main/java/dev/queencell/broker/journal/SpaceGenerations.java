@@ -5,13 +5,15 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * The generations in which one journal has last written the sums of spaces.
+ * LRU cache that bounds the index lookups in {@code entry_spaces}, the table of totals for each
+ * space (namespace, queue or partition) of entries. It holds the generation, a time-based part of
+ * the index key, in which this journal last wrote each space's row.
  *
- * <p>A space's row is deleted with its last entry, and the writer does not know whether the row
- * exists. To find that it does not, a look-up would visit all deleted versions that an old snapshot
- * keeps. So it ends at the generation that is remembered here. A forgotten space costs one whole
- * look-up. Only a move writes such rows beside the journal. Generations follow the time, and a move
- * waits for the later clock, so a row that comes back is not below the one that left.
+ * <p>The row is deleted with the space's last entry, and the writer does not track whether it
+ * exists. A lookup of a missing row would visit all deleted versions that an old snapshot keeps, so
+ * the lookup stops at the cached generation. A cache miss costs one full lookup. Only a tenant's
+ * move writes these rows outside the journal. A move waits for the later of the two cells' clocks,
+ * so a row that moves back never has a lower generation than before.
  */
 final class SpaceGenerations {
   private static final int SPACES_MAX = 4_096;

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * All that a term's writer needs of its database: a journal to write, a reader for what is not in
+ * The writer's interface to its database: a journal for commits, a reader for data that is not in
  * memory, and a snapshot to start from. A broker uses {@link PostgresStorage}; the simulation uses
- * a twin in memory, and one test suite holds both to the same behaviour.
+ * an in-memory implementation, and one test suite checks that both behave alike.
  */
 public interface Storage {
   /** Opens the writer's journal, which fails once the epoch is over. */
@@ -27,36 +27,36 @@ public interface Storage {
   /** Opens a consistent view of all that is durable now. */
   Snapshot snapshot() throws SQLException;
 
-  /** A session that reads what is durable at the time of each call. Not thread-safe. */
+  /**
+   * A database session for reading data that is not in the writer's memory. Each call sees what is
+   * committed at that time. Not thread-safe.
+   */
   interface Reader extends AutoCloseable {
     StoredSegments segments() throws SQLException;
 
-    /** The rows of absent tenants; the caller closes the result before any other read. */
+    /** Reads the rows of unloaded tenants; the caller closes the result before any other read. */
     StoredQueues queues() throws SQLException;
 
     PagedRows paged() throws SQLException;
 
-    /** The transaction keys of one partition. */
+    /** The deduplication keys of one partition. */
     StoredKeys keys(Source partition) throws SQLException;
 
-    /**
-     * Visits the keys of some tails, each in order. Returns the partitions whose tails are too
-     * short.
-     */
+    /** Visits the keys of each tail in order. Returns the partitions whose tails are too short. */
     Set<Long> keyTails(List<StoredKeys.Tail> tails) throws SQLException;
 
-    /** The deferred and shelved messages of one cursor. */
+    /** The deferred and offloaded messages of one cursor. */
     DeferredRows deferred(long partitionId, long groupId) throws SQLException;
 
     /**
-     * Those of the entries that exist, in any order. Only entries of the key-value state carry
-     * their value: the smallest first, up to the one that brings their bytes to the bound.
+     * Reads the entries that exist, in any order. Only key-value entries include their value: the
+     * smallest first, until their total size reaches {@code bytesMax}.
      */
     List<Entry> entries(List<EntryKey> keys, long bytesMax) throws SQLException;
 
     /**
-     * The partition of each timer of a queue, by the timers' keys; for a null queue, the queues
-     * that have timers, by name.
+     * The partition of each timer of a queue, in key order; for a null queue, the queues that have
+     * timers, in name order.
      */
     List<TimerName> timerNames(UUID tenant, String queue, String afterKey, int rowsMax)
         throws SQLException;
@@ -65,6 +65,8 @@ public interface Storage {
     void close();
   }
 
-  /** A queue or partition that a timer names, and the key after which the next page begins. */
+  /**
+   * The name of a queue or partition that a timer pushes to, with the key for paging through them.
+   */
   record TimerName(String key, String name) {}
 }

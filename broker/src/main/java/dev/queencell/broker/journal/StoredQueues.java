@@ -17,24 +17,25 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads the rows that loading a tenant needs. Only the writer changes those rows, and it changes
- * none of an absent tenant, so the reads need no common snapshot. Cursors and open messages include
- * those of deleted groups until retention has reclaimed them. Not thread-safe.
+ * Reads the rows that are needed to load a tenant into memory: its queues, groups, partitions,
+ * cursors and open messages. Only the writer changes those rows, and never for an unloaded tenant,
+ * so the reads need no common snapshot. Cursors and open messages include those of deleted groups
+ * until retention has removed them. Not thread-safe.
  */
 public interface StoredQueues extends AutoCloseable {
   /**
-   * A partition as of its last checkpoint.
+   * A partition's stored state as of its last checkpoint.
    *
-   * @param idleOffset the partition has no work if this is its next offset
-   * @param lastDueMicros no message with a long delay falls due later
+   * @param idleOffset the partition is idle if this is its next offset
+   * @param lastDueMicros no message with a long delay falls due after this time
    */
   record StoredPartition(
       PartitionRow row, Contents contents, long idleOffset, long lastDueMicros) {}
 
-  /** The dead letters of a partition, and what they count towards their tenant's storage. */
+  /** The number of a partition's dead letters, and their bytes towards the storage quota. */
   record DeadLetterSum(long queueId, long partitionId, long count, long bytes) {}
 
-  /** The id that a partition had in its tenant's former cell. */
+  /** Maps the id that a partition had before its tenant moved to this cell to its current id. */
   record FormerId(UUID tenant, UUID formerId, UUID partitionId) {}
 
   /** Visits the queues of some tenants, oldest first, each with its saved state or null. */
@@ -42,7 +43,7 @@ public interface StoredQueues extends AutoCloseable {
     queues(tenants, each, _ -> {});
   }
 
-  /** The same with the row of each queue that has paged out partitions. */
+  /** Visits the queues, and the paging row of each queue that has paged-out partitions. */
   void queues(List<UUID> tenants, BiConsumer<QueueRow, byte[]> each, Consumer<PagingRow> paging)
       throws SQLException;
 
@@ -54,7 +55,7 @@ public interface StoredQueues extends AutoCloseable {
   /**
    * Visits cursors.
    *
-   * @param rates gets the log of each cursor that has one
+   * @param rates gets the rate-limit log of each cursor that has one
    * @param retries gets the retry state of each span that has had one
    */
   void cursors(
@@ -69,7 +70,7 @@ public interface StoredQueues extends AutoCloseable {
   /** The paged-out partitions of a queue count together, as partition 0. */
   List<DeadLetterSum> deadLetterSums(long[] queueIds) throws SQLException;
 
-  /** Visits the former ids that have not expired; each tenant's ascend. */
+  /** Visits the former ids that have not expired, in ascending order for each tenant. */
   void formerIds(List<UUID> tenants, Consumer<FormerId> each) throws SQLException;
 
   /** For each partition, when the message at its offset, or the next one left, was written. */

@@ -1,8 +1,8 @@
 /**
- * Makes decisions durable: one transaction carries the work of all waiting requests, in as few
- * round trips as PostgreSQL allows.
+ * Persists the writer's changes: one database transaction carries the changes of all waiting
+ * requests (group commit), in as few round trips as PostgreSQL allows.
  *
- * <p>Owns the shape of a commit, and the {@link dev.queencell.broker.journal.Storage} through which
- * the writer commits, loads and reads. Decides nothing about consumers, leases or time.
+ * <p>Defines the contents of a commit, and the {@link dev.queencell.broker.journal.Storage} through
+ * which the writer commits, loads and reads. Has no logic for consumers, leases or time.
  */
 package dev.queencell.broker.journal;

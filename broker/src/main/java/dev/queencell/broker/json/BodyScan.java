@@ -4,8 +4,9 @@ import dev.queencell.api.json.JsonScan;
 import dev.queencell.broker.store.Slice;
 
 /**
- * A {@link JsonScan} for values that are stored: the body must be well-formed UTF-8, and values
- * come back as slices of it, byte for byte. Not thread-safe.
+ * A streaming JSON scanner ({@link JsonScan}) for request bodies whose values will be stored. It
+ * requires well-formed UTF-8, and returns values as slices of the body, byte for byte. Not
+ * thread-safe.
  */
 public final class BodyScan extends JsonScan {
   public BodyScan(byte[] body) {
@@ -21,7 +22,9 @@ public final class BodyScan extends JsonScan {
     super(value.array(), value.offset());
   }
 
-  /** The one JSON value that some bytes are, without white space around it. */
+  /**
+   * Validates that some bytes are one JSON value, and returns it without surrounding white space.
+   */
   public static Slice whole(byte[] body) {
     var scan = new BodyScan(body);
     var value = scan.raw();
@@ -29,16 +32,14 @@ public final class BodyScan extends JsonScan {
     return value;
   }
 
-  /** Moves over a value and returns its text. */
+  /** Consumes a value and returns its JSON text. */
   public Slice raw() {
     int start = mark();
     skip();
     return new Slice(body, start, mark() - start);
   }
 
-  /**
-   * Moves over a string; its UTF-8 without escapes, or null when it holds half a surrogate pair.
-   */
+  /** Consumes a string; returns its unescaped UTF-8, or null when it holds a lone surrogate. */
   public Slice utf8() {
     int start = mark();
     if (!skipString()) {

@@ -13,8 +13,8 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * A growing buffer of JSON text. Writes bytes, never strings, so that an answer of a thousand
- * messages costs one array. Not thread-safe.
+ * Writes JSON directly into a growing byte array. It creates no strings, so a response with a
+ * thousand messages costs one array. Not thread-safe.
  */
 public final class JsonOut {
   /** What a Java array can hold at most, on every virtual machine. */
@@ -33,7 +33,7 @@ public final class JsonOut {
   private byte[] buffer;
   private int size;
 
-  /** The offsets that {@link #mark} has noted; null before the first. */
+  /** The offsets that {@link #mark} has recorded; null before the first. */
   private int[] marks;
 
   private int markCount;
@@ -42,7 +42,7 @@ public final class JsonOut {
     buffer = new byte[Math.max(capacityBytes, 64)];
   }
 
-  /** Takes over finished JSON without copying it. */
+  /** Wraps serialised JSON without copying it. */
   public JsonOut(byte[] json) {
     buffer = json;
     size = json.length;
@@ -70,7 +70,7 @@ public final class JsonOut {
     markCount = 0;
   }
 
-  /** Notes that a delivered message begins here. */
+  /** Records that a delivered message begins here. */
   public JsonOut mark() {
     if (marks == null) {
       marks = new int[MARKS_AT_FIRST];
@@ -86,12 +86,12 @@ public final class JsonOut {
     return markCount == 0 ? null : MessageCount.delivered(marks, markCount);
   }
 
-  /** A copy of finished JSON. */
+  /** A copy of serialised JSON. */
   public static JsonOut of(byte[] json) {
     return new JsonOut(json.length).raw(json);
   }
 
-  /** Takes back the closing brace of an object, so that more fields can follow. */
+  /** Removes the closing brace of an object, so that more fields can follow. */
   public JsonOut reopen() {
     size--;
     return this;
@@ -116,7 +116,7 @@ public final class JsonOut {
     return raw(other.buffer, 0, other.size);
   }
 
-  /** Bytes that were written to this buffer before, once more. */
+  /** Appends a copy of bytes that were written to this buffer before. */
   public JsonOut again(int offset, int length) {
     return raw(buffer, offset, length);
   }
@@ -192,7 +192,7 @@ public final class JsonOut {
     return this;
   }
 
-  /** A quoted UTC time with six digits of a second. */
+  /** A quoted UTC time with microseconds. */
   public JsonOut time(long epochMicros) {
     long second = Math.floorDiv(epochMicros, MICROS_PER_SECOND);
     int micros = (int) Math.floorMod(epochMicros, MICROS_PER_SECOND);

@@ -9,17 +9,17 @@ import java.util.SequencedMap;
 import java.util.Set;
 
 /**
- * Turns the headers that a producer sent into those that are stored: the text of one JSON object
- * whose values are strings, which every reader copies as it is.
+ * Normalises the headers that a producer sent with a message into their stored form: the text of
+ * one JSON object with string values, which every reader copies unchanged.
  *
- * <p>Headers never refuse a message, since clients put all sorts of values under that name. A value
- * that is no string is kept as its JSON text. Headers beyond the bounds are left out, and the
- * header {@value #DROPPED} says how many.
+ * <p>Headers never cause a message to be refused, since clients put all sorts of values into that
+ * field. A non-string value is kept as its JSON text. Headers beyond the limits are dropped, and
+ * the header {@value #DROPPED} says how many.
  */
 public final class MessageHeaders {
   public static final int COUNT_MAX = 32;
 
-  /** Of the stored JSON text, without {@link #DROPPED}. */
+  /** The limit of the stored JSON text, without {@link #DROPPED}. */
   public static final int BYTES_MAX = 4_096;
 
   private static final String DROPPED = "queen-headers-dropped";
@@ -62,7 +62,7 @@ public final class MessageHeaders {
     return result.text();
   }
 
-  /** The broker's own headers, and behind them as many of some stored headers as fit. */
+  /** The broker's own headers, followed by as many of some stored headers as fit. */
   public static Slice prepended(SequencedMap<String, String> own, Slice stored) {
     var result = new MessageHeaders();
     own.forEach(result::addText);
@@ -100,7 +100,7 @@ public final class MessageHeaders {
     return scan.kind() == Kind.STRING ? scan.text(null) : json.text();
   }
 
-  /** Whether some of the headers that were sent are missing in these, which may be null. */
+  /** Whether some of the sent headers were dropped from these stored ones, which may be null. */
   public static boolean areIncomplete(Slice stored) {
     int length = DROPPED_FIRST.length;
     return stored != null

@@ -5,7 +5,9 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.regex.Pattern;
 
-/** Checks bytes for well-formed UTF-8 (RFC 3629), many ASCII bytes at a step. */
+/**
+ * Validates and measures UTF-8 (RFC 3629), with a fast path that checks many ASCII bytes at once.
+ */
 public final class Utf8 {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
@@ -71,8 +73,8 @@ public final class Utf8 {
   }
 
   /**
-   * A text for people as PostgreSQL can keep it: without U+0000, without halves of characters, and
-   * no longer than given. Null stays null.
+   * Sanitises a text for display so that PostgreSQL can store it: replaces U+0000 and lone
+   * surrogates, and truncates it. Null stays null.
    */
   public static String storable(String text, int charsMax) {
     if (text == null) {

@@ -1,6 +1,6 @@
 /**
- * Validates, slices and writes JSON as bytes, without trees, and brings a message's headers into
- * their stored JSON form.
+ * Validates, slices and writes JSON as bytes, without building trees, and converts a message's
+ * headers to their stored JSON form.
  *
  * <p>Payload bytes pass through unchanged.
  */

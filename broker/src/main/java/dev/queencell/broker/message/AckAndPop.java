@@ -18,12 +18,13 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Acknowledgements and the next pop in one request. Both enter the writer together, and so share a
- * commit. They stay two independent works: the acknowledgements commit while the pop waits, and
- * whatever happens to the pop, the answer tells their outcome.
+ * Handles a request that acknowledges messages and pops the next ones. Both are submitted to the
+ * writer together, so they share a commit. They remain independent commands: the acknowledgements
+ * commit while the pop waits, and the response reports their outcome whatever happens to the pop.
  *
- * <p>The pop waits only while every acknowledgement has succeeded, so a client hears of a refusal
- * at once. A waiting request keeps neither its body nor a row for each acknowledgement.
+ * <p>The pop waits for messages only if every acknowledgement has succeeded, so a client learns of
+ * a rejection at once. A waiting request keeps neither its body nor a result for each
+ * acknowledgement in memory.
  */
 final class AckAndPop {
   private static final int SUMMARY_BYTES = 64;
@@ -32,10 +33,13 @@ final class AckAndPop {
   private final PopRoute pops;
   private final PopQuery query;
 
-  /** The code of the proxy's refusal of the pop; null for none. */
+  /** The error code with which the proxy refused the pop; null for none. */
   private final String refusedByProxy;
 
-  /** An earlier try may have settled the leases, which would explain any refusal. */
+  /**
+   * Whether this is a retry: an earlier attempt may have ended the leases, which explains
+   * rejections.
+   */
   private final boolean repeated;
 
   /** Null when the request pops nothing: the proxy has refused its pop, or pops are paused. */
@@ -56,7 +60,7 @@ final class AckAndPop {
   /**
    * Starts the acknowledgements and the pop.
    *
-   * @throws HttpProblem 400 when the body or the query is wrong; then nothing is started
+   * @throws HttpProblem 400 when the body or the query is invalid; then nothing is started
    */
   void start(Engine engine, byte[] body) {
     var acks = AckBody.parseBatch(body, exchange.ignored);
@@ -74,7 +78,7 @@ final class AckAndPop {
     exchange.then(outcomes, this::onAcknowledged, this::fail);
   }
 
-  /** With their leases the acknowledgements can be sent twice, as the route's row promises. */
+  /** Lease ids make the acknowledgements safe to retry, which the route table promises. */
   private void check(List<AckItem> items) {
     query.checkNames();
     if (query.request().autoAck()) {
@@ -143,7 +147,7 @@ final class AckAndPop {
   }
 
   /**
-   * @param refusal the code of the pop's refusal; null for none
+   * @param refusal the error code of a refused pop; null for none
    */
   private void respondWithoutMessages(String refusal) {
     var out = new JsonOut(2 * SUMMARY_BYTES).raw('{').field("messages").raw('[').raw(']');
@@ -153,12 +157,12 @@ final class AckAndPop {
     exchange.send(200, finished(out));
   }
 
-  /** Closes the pop's part of the answer with the acknowledgements' outcome. */
+  /** Appends the acknowledgements' outcome to the pop's response, and closes the object. */
   private JsonOut finished(JsonOut out) {
     return out.field("acknowledged").raw(acknowledged).raw('}');
   }
 
-  /** Refuses the request because its acknowledgements failed, and takes the pop back. */
+  /** Fails the request because its acknowledgements failed, and cancels the pop. */
   private void fail(RuntimeException failure) {
     if (pop != null) {
       pop.abandon();

@@ -11,7 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The body of an acknowledgement: one item with its group beside it, or a list under one group.
+ * The parsed body of a single or batch acknowledgement request: the consumer group, and the
+ * messages that it acknowledges.
  *
  * @param group never empty
  */

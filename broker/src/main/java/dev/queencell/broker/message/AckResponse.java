@@ -6,8 +6,9 @@ import dev.queencell.broker.json.JsonOut;
 import java.util.List;
 
 /**
- * Writes the answer of an acknowledgement, always an array, as Queen MQ 1.x does. Older clients
- * would prefer an object for a single acknowledgement, but no document is both.
+ * Serialises the response to an acknowledgement request as a JSON array with one result per item,
+ * as Queen MQ 1.x does. Older clients expect an object for a single acknowledgement, but no
+ * response can be both.
  */
 final class AckResponse {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");
@@ -40,7 +41,9 @@ final class AckResponse {
     return out.raw(']');
   }
 
-  /** Writes the field {@code error}, and a {@code code} for the refusal that programs act on. */
+  /**
+   * Writes the field {@code error}, and a {@code code} for an expired lease, which clients handle.
+   */
   static void writeError(AckOutcome outcome, JsonOut out) {
     out.raw(ERROR).string(outcome.error());
     if (AckOutcome.LEASE_INVALID.equals(outcome.error())) {

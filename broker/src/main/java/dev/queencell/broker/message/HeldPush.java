@@ -12,9 +12,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A stored push whose answer waits for its turn in {@link PushHolds}. Thousands may wait, so each
- * keeps only what its answer shows: no slice of the body, and not the written answer, which is
- * about as large.
+ * A committed push whose response is delayed by {@link PushHolds} to throttle its producer.
+ * Thousands may wait, so each keeps only the fields that the response needs: no reference to the
+ * request body, and not the serialised response, which is about as large.
  *
  * @param items without payloads
  */
@@ -24,9 +24,7 @@ record HeldPush(List<PushItem> items, Pushes.Result result, CompletableFuture<Vo
 
   private static final int PART_BYTES = 96;
 
-  /**
-   * Holds the answer for the first slowed queue that the push added to; null when it need not wait.
-   */
+  /** Holds the response for the first throttled queue in the push; null when it need not wait. */
   static HeldPush of(PushHolds holds, UUID tenant, List<PushItem> items, Pushes.Result result) {
     if (!holds.slowsAny()) {
       return null;

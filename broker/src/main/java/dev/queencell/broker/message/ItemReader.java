@@ -23,8 +23,9 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Reads the items of pushes, acknowledgements and transactions from one body. Payloads and ids are
- * slices of the body. A refusal names the item and its field: {@code items[3].queue is missing}.
+ * Streaming parser for the push and acknowledgement items in a request body, including those of a
+ * transaction. Payloads and ids are slices of the body, not copies. An invalid item causes a 400
+ * with its path: {@code items[3].queue is missing}.
  */
 final class ItemReader {
   private static final String[] PUSH_FIELDS = {
@@ -89,22 +90,22 @@ final class ItemReader {
   private String lastPartitionId;
   private String lastLeaseId;
 
-  /** Where the last push has its queue and partition; the end is 0 unless both came first. */
+  /** The byte range of the last item's queue and partition; the end is 0 unless both came first. */
   private int lastNamesFrom;
 
   private int lastNamesTo;
 
-  /** The last acknowledgement if its id came first, and where the text behind that id stands. */
+  /** The last acknowledgement if its id came first, and the byte range of its other fields. */
   private Ack lastAck;
 
   private int lastAckRestFrom;
   private int lastAckRestTo;
 
   /**
-   * A reader at the start of a body, which must be a JSON object.
+   * Creates a reader at the start of a body, which must be a JSON object.
    *
-   * @param mainField is named when the body is no object
-   * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.
+   * @param mainField the field that the error names when the body is not an object
+   * @param producer the authenticated producer, as UTF-8, or null; never taken from the body
    */
   ItemReader(byte[] body, String mainField, Slice producer, IgnoredFields ignored) {
     this.ignored = ignored;
@@ -146,7 +147,7 @@ final class ItemReader {
     return items;
   }
 
-  /** Skips a field that nobody asked for, and has the response name it. */
+  /** Skips an unknown field, and records it as ignored. */
   void skipUnknown() {
     if (list != null && list.equals(typedList) && scan.unknownName().equals("type")) {
       scan.skip();
@@ -248,7 +249,7 @@ final class ItemReader {
     return payload;
   }
 
-  /** Reads an acknowledgement with the group that stands beside it. */
+  /** Reads an acknowledgement together with its consumer group. */
   Ack ack() {
     var transactionId = NO_ID;
     var status = AckStatus.COMPLETED;
@@ -312,7 +313,10 @@ final class ItemReader {
     return ack;
   }
 
-  /** An acknowledgement may carry any field, so any other value counts as none: -1. */
+  /**
+   * Acknowledgements tolerate any field, so a value that is not a whole number counts as absent:
+   * -1.
+   */
   private long wholeNumber() {
     var text = scan.raw();
     long number = text.length() > NUMBER_DIGITS_MAX ? -1 : 0;
@@ -339,8 +343,8 @@ final class ItemReader {
   }
 
   /**
-   * Reads why a consumer failed. The reason is for people, so it never refuses a call: a value that
-   * is no text is taken as written, and a long one is cut.
+   * Reads a consumer's error message. It is only informational, so it never fails the request: a
+   * non-string value is kept as its JSON text, and a long one is truncated.
    */
   private String reason() {
     if (scan.skipNull()) {
@@ -350,7 +354,7 @@ final class ItemReader {
       return Utf8.storable(scan.text(null), REASON_CHARS_MAX);
     }
     var json = scan.raw();
-    // No character takes more than four bytes, so one that is cut in half is not kept.
+    // A character has at most four bytes, so one that is split here lies beyond the limit.
     int length = Math.min(json.length(), 4 * REASON_CHARS_MAX);
     return Utf8.storable(new Slice(json.array(), json.offset(), length).text(), REASON_CHARS_MAX);
   }
@@ -448,7 +452,7 @@ final class ItemReader {
     }
   }
 
-  /** The refusal of a field of the item that is being read. */
+  /** The 400 for an invalid field of the current item. */
   HttpProblem wrong(String field, String problem) {
     return BodyScan.bad(path(field) + " " + problem);
   }

@@ -37,10 +37,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The routes of pushes, pops, acknowledgements and lease renewals. Each is written once, on an
- * {@link BrokerExchange}. {@link #begin} serves a request on the selector's thread. It leaves one
- * that may block before it starts (for a share of the body budget, for the meaning of a name) to
- * the routes of {@link #register}, which have a thread.
+ * The HTTP routes for pushes, pops, acknowledgements and lease renewals. Each route is written
+ * once, against a {@link BrokerExchange}. {@link #begin} serves a request on the selector (event
+ * loop) thread. It declines a request that may block before it starts, for body memory or to
+ * resolve a queue name; the handlers of {@link #register} then serve it on its own thread.
  */
 public record MessageRoutes(
     Engine engine,
@@ -204,7 +204,7 @@ public record MessageRoutes(
   }
 
   /**
-   * Reads a push when its turn has come, so that a waiting push holds no share of the body budget.
+   * Reads a push only once it is admitted, so that a waiting push holds no body memory.
    *
    * @param ticket null for a push that need not wait
    */
@@ -219,7 +219,7 @@ public record MessageRoutes(
   }
 
   private void pop(BrokerExchange exchange, String queue, String partition) {
-    // A pop's answer must not be served again from an HTTP cache.
+    // A pop's response must not be served again from an HTTP cache.
     exchange.responseHeader("Cache-Control", "no-store");
     pops.serve(exchange, tenancy.of(exchange), queue, partition);
   }
@@ -256,7 +256,7 @@ public record MessageRoutes(
                 outcome -> respondToRenewal(exchange, leaseId, outcome)));
   }
 
-  /** The seconds of a lease renewal; 0 for the default, which an unreadable body gets too. */
+  /** The seconds of a lease renewal; 0 for the default, also if the body can't be parsed. */
   private static int extendSeconds(byte[] body, IgnoredFields ignored) {
     var fields = Json.readObjectOrEmpty(body);
     var seconds = fields.path("seconds");
@@ -279,7 +279,7 @@ public record MessageRoutes(
     exchange.send(200, JsonOut.of(json));
   }
 
-  /** Takes the pushes from a standby's spool into the engine, never into this spool. */
+  /** Passes the pushes from a standby's spool to the engine, never to this broker's spool. */
   private void takeSpooled(Context ctx) throws IOException {
     var tenant = tenancy.of(ctx);
     try (var body = bodies.read(ctx)) {

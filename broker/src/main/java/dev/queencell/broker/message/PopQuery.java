@@ -18,17 +18,17 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * The path and the query parameters of a pop, with their defaults.
+ * A pop request parsed from its path and query parameters, with defaults applied.
  *
- * @param timeoutMs from 0 up to the limit; counts only for a long poll
+ * @param timeoutMs clamped to the limit; applies only to a long poll
  */
 record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopResponse.Chosen chosen) {
   private static final int BATCH_DEFAULT = 200;
 
-  /** The engine is asked to end a wait this much before the client's deadline. */
+  /** The engine ends a wait this long before the client's deadline. */
   private static final long ENGINE_MARGIN_MS = 25;
 
-  /** A pop that the engine has not answered this much before the client's deadline is overdue. */
+  /** A pop without a result this long before the client's deadline is overdue. */
   private static final long DEADLINE_MARGIN_MS = 10;
 
   /**
@@ -38,11 +38,11 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
   private static final long DEADLINE_MS_MIN = 1000;
 
   /**
-   * Reads the parameters and the header fields, but leaves the path to {@link #checkNames}.
+   * Parses the parameters and headers, but leaves the path to {@link #checkNames}.
    *
    * @param queue null for a discovery pop
    * @param partition null for any
-   * @throws HttpProblem 400 when one can't be read, or when they contradict each other
+   * @throws HttpProblem 400 when a value is invalid, or values contradict each other
    */
   static PopQuery of(
       BrokerExchange exchange,
@@ -116,7 +116,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
     return timeoutMs - Math.min(ENGINE_MARGIN_MS, timeoutMs / 10);
   }
 
-  /** When a pop is given up whose engine does not answer. */
+  /** The time after which a pop ends although the engine has not responded. */
   static long deadlineMs(long timeoutMs) {
     return Math.max(DEADLINE_MS_MIN, timeoutMs - DEADLINE_MARGIN_MS);
   }
@@ -131,12 +131,12 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
     }
   }
 
-  /** The queue that the answer names; empty for a discovery pop. */
+  /** The queue name in the response; empty for a discovery pop. */
   String queueShown() {
     return request.queue() == null ? "" : request.queue();
   }
 
-  /** Who chooses the number of partitions when the client has not. */
+  /** How the number of partitions is chosen when the client has not sent it. */
   private static PopRequest.Width width(Mode autopilot) {
     return switch (autopilot) {
       case ON -> PopRequest.Width.AUTOPILOT;
@@ -153,9 +153,9 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
       return fallback;
     }
     return switch (mode.toLowerCase(Locale.ROOT)) {
-      // Older clients' and Kafka's words for the same.
+      // Synonyms from older clients and from Kafka.
       case "new", "new-only", "new_only", "latest" -> true;
-      // "all", and whatever else clients say: none of them means to skip what is there.
+      // "all", and any other value that clients send: none of them means to skip existing messages.
       default -> false;
     };
   }

@@ -8,8 +8,9 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.platform.Json;
 
 /**
- * Writes the answer of a pop from the frames of its segments. What all messages of a claim share is
- * written once and copied; payloads are copied from their segment, byte for byte.
+ * Serialises the JSON response of a pop directly from the stored, encoded messages. The fields that
+ * all messages of a partition share are rendered once and copied; payloads are copied byte for
+ * byte.
  */
 final class PopResponse {
   private static final byte[] HEAD = JsonOut.ascii("{\"success\":true,\"queue\":");
@@ -33,13 +34,14 @@ final class PopResponse {
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
 
-  /** An estimate of an answer's size without its messages. */
+  /** The estimated size of a response without its messages. */
   private static final int HEAD_BYTES = 512;
 
   /**
-   * The values that autopilot chose without the engine; 0: it did not choose that.
+   * The pop parameters that the broker chose for a client that sent {@code autopilot=true}; 0 for a
+   * parameter that it did not choose.
    *
-   * @param batch messages wanted
+   * @param batch the most messages to return
    * @param waitMs how long the pop may wait
    */
   record Chosen(int batch, long waitMs) {}
@@ -59,11 +61,11 @@ final class PopResponse {
   }
 
   /**
-   * Writes an answer.
+   * Serialises a response with messages.
    *
    * @param result with at least one claim
    * @param queue as in the path; empty for a discovery pop
-   * @param chosen by autopilot, beside the partitions
+   * @param chosen autopilot's choices, other than the number of partitions
    */
   static JsonOut write(
       PopResult result,
@@ -75,7 +77,7 @@ final class PopResponse {
     return new PopResponse(result, group, cipher, timeline).document(queue, chosen);
   }
 
-  /** The empty answer for a group that conflates, or whose pop conflicts with its conflation. */
+  /** The empty response for a conflating group, or for a pop that conflicts with that setting. */
   static byte[] empty(PopResult.Policy policy, String queue, String group) {
     var response =
         Json.object()
@@ -93,7 +95,7 @@ final class PopResponse {
     return Json.bytes(policy.conflict() ? response.put("conflationConflict", true) : response);
   }
 
-  /** The answer to a consumer that asked for conflation while pops are paused. */
+  /** The response to a conflating consumer while pops are paused. */
   static byte[] paused() {
     var response = Json.object();
     response.putArray("messages");

@@ -13,7 +13,10 @@ import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.platform.Json;
 import java.util.UUID;
 
-/** A pop of the native API, from its query to its answer. Thread-safe. */
+/**
+ * Handles a pop request of the native (non-SQS) API: parses the query, starts the pop, and sends
+ * its messages or an empty response. Thread-safe.
+ */
 public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCounters counters) {
 
   /**
@@ -35,7 +38,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
       exchange.sendNothing();
     } else {
       var pop = start(exchange, query);
-      // A held pop would block a thread, or one of the calls of the proxy that names its lease.
+      // A held pop would block a thread, or a slot of the proxy, whose pops carry a lease id.
       if (!query.longPoll() && !exchange.hasThread() && request.leaseId() == null) {
         pop.allowHold();
       }
@@ -68,7 +71,7 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     }
   }
 
-  /** Writes the answer for a result that has messages. */
+  /** Serialises the response for a result that has messages. */
   JsonOut write(PopQuery query, PopResult result) {
     var json =
         PopResponse.write(
@@ -88,7 +91,9 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
     pop.send(named.buffer(), named.size());
   }
 
-  /** Answers 204. Only conflating consumers get a body, which tells of a pause or their policy. */
+  /**
+   * Responds with 204. Only conflating consumers get a body, which reports a pause or their policy.
+   */
   private void respondEmpty(BrokerExchange exchange, PopQuery query, PopResult.Policy policy) {
     exchange.nameIgnored();
     byte[] json = null;

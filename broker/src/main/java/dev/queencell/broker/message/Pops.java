@@ -14,11 +14,11 @@ import dev.queencell.platform.Waits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The engine's pops as {@link LongPoll}s, for the native API and for SQS. The first of four things
- * ends a pop: messages, its deadline, an operator who pauses pops, or its client's disconnect.
+ * Runs pops on the engine as {@link LongPoll}s, for the native API and for SQS. A pop ends when
+ * messages arrive, its deadline passes, an operator pauses pops, or its client disconnects.
  *
- * <p>The engine ends a wait on time. While it can't, as between terms, one thread ends the overdue
- * waits at its next periodic check. Thread-safe.
+ * <p>The engine normally enforces the timeout. While it can't, such as during a reload of its
+ * state, a background thread ends overdue pops at its next periodic check. Thread-safe.
  */
 public final class Pops implements AutoCloseable {
   private final Engine engine;
@@ -49,7 +49,10 @@ public final class Pops implements AutoCloseable {
     return pop;
   }
 
-  /** A pop under way. */
+  /**
+   * A pop in progress. Releases its leased messages if the client disconnects or the response can't
+   * be written.
+   */
   public final class Pop extends LongPoll<PopResult> {
     private final BrokerExchange exchange;
     private final PopTicket ticket;
@@ -58,7 +61,7 @@ public final class Pops implements AutoCloseable {
     /** As {@link PopTicket#endWait}. */
     final Runnable endWait;
 
-    /** The heap of the answer, from the engine's result until the client has taken it. */
+    /** The response's heap, from the engine's result until the client has read it. */
     private final Share share;
 
     private Pop(BrokerExchange exchange, PopRequest request, PopTicket ticket) {
@@ -72,8 +75,8 @@ public final class Pops implements AutoCloseable {
     }
 
     /**
-     * Runs on the engine's thread, which gives up its own share right afterwards. The answer may
-     * have sized the share by then, so a result without one leaves it alone.
+     * Runs on the engine's thread, which releases its own share right afterwards. The response may
+     * have resized this share by then, so a result without a share leaves it unchanged.
      */
     private void takeOverShare(PopResult result) {
       if (result.sharedBytes() > 0) {
@@ -81,7 +84,7 @@ public final class Pops implements AutoCloseable {
       }
     }
 
-    /** Ends the wait after a time, and again at each check: a commit may be in doubt later. */
+    /** Ends the wait at the deadline, and again at each check: a commit may be in doubt later. */
     public void endWaitAfter(long deadlineMs) {
       if (ticket.result().isDone()) {
         return;
@@ -96,12 +99,12 @@ public final class Pops implements AutoCloseable {
           });
     }
 
-    /** Lets the engine hold a pop without a wait briefly, for the next messages. */
+    /** Lets the engine briefly hold a pop without {@code wait}, for the next messages. */
     void allowHold() {
       ticket.allowHold();
     }
 
-    /** Sends the answer into which the result was copied; if that fails, its messages go back. */
+    /** Sends the serialised result; if the write fails, the messages are released. */
     public void send(byte[] body, int length) {
       if (ticket.result().join().sharedBytes() > 0) {
         ticket.copied();
@@ -109,7 +112,7 @@ public final class Pops implements AutoCloseable {
       exchange.send(body, length, share, this::abandon);
     }
 
-    /** Auto-acknowledged messages can't be given back, so the client is sent what was taken. */
+    /** Auto-acknowledged messages can't be released, so they are still sent to the client. */
     @Override
     protected void onDisconnect() {
       if (autoAck) {
@@ -138,7 +141,7 @@ public final class Pops implements AutoCloseable {
     }
   }
 
-  /** Stops the periodic check; the engine answers the parked pops when it closes. */
+  /** Stops the periodic check; the engine ends the parked pops when it closes. */
   @Override
   public void close() {
     deadlines.close();

@@ -9,16 +9,19 @@ import dev.queencell.http.TraceContext;
 import dev.queencell.platform.HttpProblem;
 import java.util.List;
 
-/** Reads the body of a push. Everything is checked before anything is returned. */
+/**
+ * Parses the JSON body of a push request into its messages. One invalid item refuses the whole
+ * request.
+ */
 final class PushBody {
   private static final String ITEMS = "items";
 
   private PushBody() {}
 
   /**
-   * Returns the items, their payloads and ids as slices of {@code body}.
+   * Returns the items, with their payloads and ids as slices of {@code body}.
    *
-   * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.
+   * @param producer the authenticated producer, as UTF-8, or null; never taken from the body
    * @param trace the request's trace context; null for none
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */

@@ -7,8 +7,9 @@ import dev.queencell.broker.json.MessageHeaders;
 import java.util.List;
 
 /**
- * Writes the answer of a push: an element per item, in request order. The names in snake case are
- * Queen MQ's; the camel-case ones repeat them for clients that expect those.
+ * Serialises the response to a push: a JSON array with one result per item, in request order. The
+ * snake-case field names are Queen MQ's; camel-case aliases repeat them for clients that expect
+ * those.
  */
 public final class PushResponse {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");
@@ -32,7 +33,9 @@ public final class PushResponse {
     return write(items, outcomes, false);
   }
 
-  /** The answer to another broker's spooled items: each failure has its {@code cause} too. */
+  /**
+   * The response to another broker's spooled items, which includes each failure's {@code cause}.
+   */
   public static JsonOut writeForBroker(List<PushItem> items, List<PushOutcome> outcomes) {
     return write(items, outcomes, true);
   }

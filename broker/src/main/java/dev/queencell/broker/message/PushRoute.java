@@ -22,7 +22,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** A push from its body to its answer, and the repeat of one that may be stored. Thread-safe. */
+/**
+ * Handles a push request: parses the body, stores the messages, and responds with each item's
+ * outcome. For a retry whose first attempt may have been stored, it stores only the missing
+ * messages. Thread-safe.
+ */
 public record PushRoute(Engine engine, Pushes pushes) {
   private static final int RETRY_AFTER_SECONDS = 1;
 
@@ -51,14 +55,14 @@ public record PushRoute(Engine engine, Pushes pushes) {
     }
   }
 
-  /** Answers at once, or holds the answer if the push added to a slowed queue. */
+  /** Responds at once, or delays the response if the push added to a throttled queue. */
   private void respondInTurn(
       BrokerExchange exchange, UUID tenant, List<PushItem> items, Pushes.Result result) {
     var held = HeldPush.of(engine.shares().pushHolds, tenant, items, result);
     if (held == null) {
       respond(exchange, items, result);
     } else {
-      // Acknowledgements need the tenant's budget of bodies meanwhile.
+      // Meanwhile the tenant's acknowledgements need the body budget.
       exchange.releaseBody();
       exchange.then(held.turn(), _ -> respond(exchange, held.items(), held.result()));
     }
@@ -93,7 +97,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
     return tagged;
   }
 
-  /** The items that deduplication can't tell from those of an earlier try. */
+  /** The items whose earlier attempt deduplication would not detect. */
   private List<PushItem> notDeduplicated(UUID tenant, List<PushItem> items) {
     var windows = new HashMap<String, Boolean>();
     return items.stream()
@@ -105,9 +109,10 @@ public record PushRoute(Engine engine, Pushes pushes) {
   }
 
   /**
-   * Stores the items that no earlier try has stored. Spools none, since a replay does not search.
+   * Stores the items that no earlier attempt has stored. Never spools, since a replay does not
+   * search for earlier attempts.
    *
-   * @throws HttpProblem 503 when the broker can't tell which those are
+   * @throws HttpProblem 503 when the broker can't determine those items
    */
   private Pushes.Result repeat(
       UUID tenant, List<PushItem> items, List<PushItem> uncovered, QueueCaps caps) {
@@ -119,7 +124,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
     }
     var stored = engine.findStored(tenant, uncovered);
     var earlier = earlierOutcomes(items, stored);
-    // Another broker may have spooled the first try, under the same transaction ids.
+    // Another broker may have spooled the first attempt, under the same transaction ids.
     var missing =
         items.stream()
             .filter(item -> !earlier.containsKey(item.tag()))
@@ -161,7 +166,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
     return outcomes;
   }
 
-  /** Whether a queue would detect a retried push. A missing queue holds no first try. */
+  /** Whether a queue would detect a retried push. A missing queue holds no first attempt. */
   private boolean deduplicates(UUID tenant, String queue) {
     return engine
         .queue(tenant, queue, null)
@@ -170,10 +175,10 @@ public record PushRoute(Engine engine, Pushes pushes) {
   }
 
   /**
-   * The status of a push's answer.
+   * The HTTP status of a push.
    *
    * @throws HttpProblem 429 when queues with {@code backPressure} refused every item
-   * @throws EngineUnavailableException when the ledger had room for no item
+   * @throws EngineUnavailableException when every item was refused for lack of memory
    */
   private static int status(Pushes.Result result) {
     if (allFailedWith(result.outcomes(), PushOutcome.MEMORY_FULL)) {

@@ -17,17 +17,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The body of a transaction, its nested pushes spread out. Everything is checked before anything is
- * returned; payloads and ids are slices of the body.
+ * The parsed body of a transaction request: its pushes and acknowledgements as one flat list, the
+ * leases that it requires, and its key-value and timer operations. One invalid part refuses the
+ * whole request. Payloads and ids are slices of the body.
  */
 record TransactionBody(
     List<Operation> operations, List<String> requiredLeases, List<Fields> kv, List<Fields> timers) {
   private static final int REQUIRED_LEASES_MAX = Limits.TRANSACTION_OPERATIONS_MAX;
 
   /**
-   * Reads a body.
+   * Parses a body.
    *
-   * @param producer who pushes, as UTF-8; null for nobody. A body that names one is not believed.
+   * @param producer the authenticated producer, as UTF-8, or null; never taken from the body
    * @param trace the request's trace context; null for none
    * @throws HttpProblem 400 naming the field that is missing or wrong
    */
@@ -36,7 +37,7 @@ record TransactionBody(
     return new Parser(new ItemReader(body, "operations", producer, ignored).tracedBy(trace)).read();
   }
 
-  /** The operations, with tags on their messages from this one on; for null, as they are. */
+  /** The operations, with their messages tagged from {@code first} on; untagged if it is null. */
   List<Operation> tagged(PushTag first) {
     var tagged = new ArrayList<>(operations);
     for (int i = 0; first != null && i < tagged.size(); i++) {
@@ -145,7 +146,7 @@ record TransactionBody(
       scan.open();
       for (var field = scan.nextField("items"); field != null; field = scan.nextField("items")) {
         if (field.equals("items")) {
-          // Of a repeated field the last one counts.
+          // The last value of a repeated field wins.
           count -= pushes.size();
           pushes = reader.list(field, Integer.MAX_VALUE, () -> counted(reader.transactionPush()));
         } else {

@@ -14,8 +14,9 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The arrays {@code kv} and {@code timers} of a transaction. Their results follow those of the
- * pushes and acknowledgements.
+ * The key-value and timer operations of a transaction request (its arrays {@code kv} and {@code
+ * timers}), which commit atomically with its messages. In the response, their results follow those
+ * of the pushes and acknowledgements.
  */
 final class TransactionParticipants implements AutoCloseable {
   final KvBatch kv;
@@ -60,8 +61,8 @@ final class TransactionParticipants implements AutoCloseable {
   }
 
   /**
-   * The fields of a transaction that a {@code required} operation has undone. Throws any other
-   * refusal of a rider.
+   * The response fields of a transaction that a failed {@code required} operation rolled back.
+   * Throws any other refusal of a participant.
    */
   ObjectNode lost() {
     if (timers.refusal() != null) {

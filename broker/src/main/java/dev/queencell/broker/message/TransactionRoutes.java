@@ -34,13 +34,13 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code POST /api/v1/transaction}: messages, acknowledgements, keys and timers, all or nothing.
- * What was processed is 200, also when it was rolled back; what can't be read is 400, in the same
- * envelope.
+ * Handles {@code POST /api/v1/transaction}, which atomically applies pushes, acknowledgements,
+ * key-value operations and timers. A processed transaction gets 200, even if it was rolled back; an
+ * invalid one gets 400, in the same JSON envelope.
  *
- * <p>The route is written on an {@link BrokerExchange}. On a selector, only these steps take a
- * thread: timers, whose cron expressions may be costly, the wait for the heap of a {@code getMany},
- * and large results.
+ * <p>The route is written against a {@link BrokerExchange}. On a selector, only these steps move to
+ * a thread: timers, whose cron expressions may be costly, the wait for the memory of a {@code
+ * getMany}, and large results.
  */
 public record TransactionRoutes(
     TransactionCalls transactions,
@@ -65,7 +65,7 @@ public record TransactionRoutes(
     if (!request.method().equals("POST") || !request.path().equals(ROUTE.path())) {
       return false;
     }
-    // A retry searches the stored messages for its earlier tries.
+    // A retry searches the stored messages for its earlier attempts.
     var name = request.header(OwnerForward.LEASE_HEADER);
     return (name == null || !name.endsWith(Repeat.AGAIN))
         && new SelectorExchange(request, bodies, refusals).tryServe(ROUTE, this::serve);
@@ -76,7 +76,9 @@ public record TransactionRoutes(
     exchange.readBody(call::read, call::refuse);
   }
 
-  /** One transaction, from its body to its response. */
+  /**
+   * The state and steps of one transaction request, from parsing its body to sending its response.
+   */
   private final class Call {
     private final BrokerExchange exchange;
     private final UUID tenant;
@@ -100,7 +102,7 @@ public record TransactionRoutes(
               tenant, parsed.tagged(tag), parsed.requiredLeases(), exchange.caps());
       var earlier = PushTag.isRepeat(tag) ? transactions.earlierOutcome(request) : null;
       if (earlier != null) {
-        // The results of keys and timers are kept nowhere.
+        // The results of key-value and timer operations are not stored.
         if (!parsed.kv().isEmpty() || hasTimers()) {
           throw PushTag.inDoubt();
         }
@@ -170,7 +172,7 @@ public record TransactionRoutes(
   private static JsonOut document(
       TransactionBody body, Outcome outcome, List<ObjectNode> participants) {
     var out = new JsonOut(body.operations().size() * RESULT_BYTES + RESULT_BYTES);
-    // The call's own id; it names nothing else.
+    // A random id for this call; nothing else refers to it.
     out.raw('{').field("transactionId").uuid(UUID.randomUUID());
     out.field("success").bool(true).field("results").raw('[');
     for (int i = 0; i < body.operations().size(); i++) {

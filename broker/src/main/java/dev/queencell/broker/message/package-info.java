@@ -1,8 +1,7 @@
 /**
- * Messages on the wire: push, pop, acknowledgement, lease extension and transaction, from a request
- * to the engine and back.
+ * The HTTP routes and JSON formats of the message API: push, pop, acknowledgement, lease extension
+ * and transaction.
  *
- * <p>Decides nothing about messages: it turns bytes into calls of the engine and outcomes into
- * bytes.
+ * <p>Parses requests into engine calls, and serialises the engine's results. Has no delivery logic.
  */
 package dev.queencell.broker.message;

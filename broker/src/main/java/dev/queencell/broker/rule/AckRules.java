@@ -4,23 +4,25 @@ import dev.queencell.broker.engine.AckStatus;
 import java.util.List;
 
 /**
- * The rule of one group of acknowledgements (same partition, same lease): the lowest offset with a
- * status other than completed, the <em>signal</em>, wins. Below it, messages that the call does not
- * name are completed up to the highest completed offset; above it, messages are redelivered. Each
- * acknowledgement is answered with the outcome for its message. Pure.
+ * Computes how a batch of acknowledgements for one partition and lease moves the consumer group's
+ * cursor. The lowest offset with a status other than completed, the <em>signal</em>, is decisive.
+ * Below it, the cursor advances to the highest completed offset, which also completes the messages
+ * that the batch omits. Messages above it are redelivered. Each acknowledgement gets the outcome
+ * for its message. A pure function.
  */
 public final class AckRules {
-  /** In place of an offset: not found, beyond the leased span, at or below the cursor. */
+  /** Sentinel offsets: not found, at or below the cursor, and beyond the leased span. */
   public static final long UNKNOWN = -1;
 
   public static final long BELOW_CURSOR = -2;
   public static final long BEYOND_LEASE = -3;
 
   /**
-   * The cursor and its queue's options before the acknowledgements.
+   * The input of an acknowledgement decision: the cursor's offset, lease and retry count, and the
+   * queue's retry options.
    *
-   * @param countsDeliveries a {@code retry} counts like a failure, and what was counted is of the
-   *     message at the cursor alone: completing any begins anew
+   * @param countsDeliveries a {@code retry} counts as a failure, and the count applies only to the
+   *     message at the cursor, so completing any message resets it
    */
   public record Before(
       long committed,
@@ -32,14 +34,15 @@ public final class AckRules {
       boolean countsDeliveries) {}
 
   /**
-   * The cursor after the acknowledgements.
+   * The cursor's new state after a batch of acknowledgements.
    *
-   * @param committed the new cursor
-   * @param release the batch ends here: the rest, if any, is free again
-   * @param batchCompleted attempt and retry counters start anew
-   * @param retries the new counter
-   * @param deadLetter the offset to file as a dead letter; -1 for none
-   * @param signalAt the offset of the signal that won; {@link Long#MAX_VALUE} for none
+   * @param committed the new committed offset
+   * @param release the lease ends, and its remaining messages can be popped again
+   * @param batchCompleted the attempt and retry counters are reset
+   * @param retries the new retry count
+   * @param deadLetter the offset that becomes a dead letter; -1 for none
+   * @param signalAt the lowest offset that was not acknowledged as completed; {@link
+   *     Long#MAX_VALUE} for none
    */
   public record Decision(
       long committed,
@@ -49,7 +52,7 @@ public final class AckRules {
       long deadLetter,
       long signalAt) {
 
-    /** What became of one acknowledgement of the group. */
+    /** The outcome of one acknowledgement of the batch. */
     public Verdict verdict(long offset, AckStatus status) {
       if (offset == UNKNOWN) {
         return Verdict.UNKNOWN;
@@ -73,7 +76,7 @@ public final class AckRules {
     }
   }
 
-  /** Whether an acknowledgement was carried out, and if not, why. */
+  /** The outcome of one acknowledgement: applied, or the reason why it was not. */
   public enum Verdict {
     DONE,
     /** Completes a message that is completed already. */
@@ -84,7 +87,7 @@ public final class AckRules {
     TOO_LATE,
     /** Its message is redelivered, since an earlier message failed. */
     BEHIND_FAILURE,
-    /** The same call names its message as failed. */
+    /** The same call also reports its message as failed. */
     CONTRADICTED,
     /** Its message is open, or its lease is over, but the lease does not hold the message. */
     NOT_HELD,
@@ -101,9 +104,9 @@ public final class AckRules {
   private AckRules() {}
 
   /**
-   * Pairs the acknowledgements of one id in a call with the messages that have this id, in order. A
-   * call that names the id more often than messages are open begins with the completed messages;
-   * what is still left over is for the last message.
+   * Matches a call's acknowledgements of one id to the messages with that id, in order. If the call
+   * has more of them than there are open messages, matching starts at completed messages; any that
+   * are still left over go to the last message.
    *
    * @param messages their offsets, in order; at least one
    * @return for each acknowledgement its offset, or {@link #BELOW_CURSOR}
@@ -120,9 +123,9 @@ public final class AckRules {
   }
 
   /**
-   * Decides the cursor after a group of acknowledgements.
+   * Computes the cursor after a batch of acknowledgements.
    *
-   * @param offsets in the ackable span; negative ones don't take part
+   * @param offsets within the span that can be acknowledged; negative ones are ignored
    */
   public static Decision decide(Before before, long[] offsets, AckStatus[] statuses) {
     long signalAt = Long.MAX_VALUE;

@@ -4,26 +4,26 @@ import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
 
 /**
- * The in-memory part of the transaction keys that a partition got within its deduplication window:
- * the recent keys one by one, and a summary of those that were forgotten for lack of room. It never
- * guesses: what it does not know is {@link #UNREAD}. Used by one thread at a time.
+ * The in-memory cache of a partition's deduplication window: the recent transaction keys, and a
+ * summary of the keys that were evicted to save memory. A lookup is exact, or returns {@link
+ * #UNREAD} when only the database can decide. Used by one thread at a time.
  */
 public final class DedupWindow {
   public static final long ABSENT = -1;
   public static final long UNREAD = -2;
 
-  /** Heap of the room for one key, whatever the length of its transaction id. */
+  /** The heap of one key's slot, whatever the length of its transaction id. */
   public static final int ENTRY_BYTES = RecentKeys.SLOT_BYTES;
 
-  /** Heap of a window's objects and of its place among all windows; see {@code DedupMemoryIT}. */
+  /** The heap of a window's objects and its entry among all windows; see {@code DedupMemoryIT}. */
   private static final int OVERHEAD_BYTES = 160;
 
   private static final int SUMMARY_BYTES = 56;
 
-  /** A window that may not grow keeps this part of its room free for the next commit. */
+  /** A window that may not grow keeps its capacity divided by this free for the next commit. */
   private static final int FREE_PART = 8;
 
-  /** Where a key was seen. */
+  /** The offset and time of the message that has a given deduplication key. */
   public record Seen(long offset, long createdAtMicros) {}
 
   private final RecentKeys recent = new RecentKeys();
@@ -31,15 +31,15 @@ public final class DedupWindow {
   private KeySummary forgotten;
   private long forgottenBelow;
 
-  /** Searches among the forgotten keys, counted by whoever reads them. */
+  /** The number of database searches for evicted keys; the caller counts them. */
   public int searches;
 
-  /** A window that is about to be given every key since an instant, in the order of offsets. */
+  /** Creates an empty window, to which every key since an instant will be added in offset order. */
   public DedupWindow(long sinceMicros) {
     this.knownSinceMicros = sinceMicros;
   }
 
-  /** A window that knows the keys since an instant and below an offset by their summary alone. */
+  /** Creates a window that has only a summary of the keys since an instant and below an offset. */
   public DedupWindow(long sinceMicros, KeySummary forgotten, long forgottenBelow) {
     this(sinceMicros);
     this.forgotten = forgotten;
@@ -55,7 +55,7 @@ public final class DedupWindow {
     if (seen != null && seen.createdAtMicros() >= sinceMicros) {
       return seen.offset();
     }
-    // Ids of the broker's own are not among the stored keys.
+    // Ids that the broker generated are not among the stored keys.
     return !covers(sinceMicros) || mayHaveForgotten(key, sinceMicros) || IdMint.isMinted(key)
         ? UNREAD
         : ABSENT;
@@ -76,7 +76,7 @@ public final class DedupWindow {
     return forgotten != null && forgotten.mayHold(key, sinceMicros);
   }
 
-  /** The offset after the last key that was dropped from memory. */
+  /** The offset after the last evicted key. */
   public long forgottenBelow() {
     return forgottenBelow;
   }
@@ -86,7 +86,7 @@ public final class DedupWindow {
     recent.add(key.high(), key.low(), offset, createdAtMicros);
   }
 
-  /** Removes the keys from before an instant, and gives room back that is mostly empty. */
+  /** Removes the keys from before an instant, and shrinks a mostly empty window. */
   public void expire(long sinceMicros) {
     while (recent.size() > 0 && recent.createdAtMicros(0) < sinceMicros) {
       knownSinceMicros = Math.max(knownSinceMicros, sinceMicros);
@@ -102,12 +102,12 @@ public final class DedupWindow {
     return recent.size() > keysKept();
   }
 
-  /** Evicts the oldest keys, to make room for new ones. */
+  /** Evicts the oldest keys, to free capacity for new ones. */
   public void makeRoom() {
     forgetAllBut(keysKept());
   }
 
-  /** Halves the window's capacity, and drops its oldest keys for that. */
+  /** Halves the window's capacity, evicting its oldest keys. */
   public void halve() {
     forgetAllBut(keysKept() / 2 - 1);
     recent.shrinkFor(recent.size());

@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The recent deliveries of one partition to one group, for {@code partitionRate}: no window of the
- * given length holds more deliveries than the limit, wherever the window begins. A token bucket
- * would let twice the limit into one window.
+ * Sliding-window log of one partition's recent deliveries to one consumer group, which enforces the
+ * queue option {@code partitionRate}: no window of the given length holds more deliveries than the
+ * limit, wherever the window begins. A token bucket would let twice the limit into one window.
  *
  * <p>Deliveries within a sixteenth of a window share an entry, which counts from the last of them.
  * The log therefore has about seventeen entries at any rate, and a partition reaches at least 16/17
@@ -25,7 +25,7 @@ public final class DeliveryLog {
     this.entries = entries;
   }
 
-  /** Reads a stored log. After a wall clock that went back, later entries count from now. */
+  /** Reads a stored log. Entries in the future, after the clock went back, count from now. */
   public static DeliveryLog of(byte[] stored, long nowMicros) {
     var entries = new long[stored.length / Long.BYTES];
     ByteBuffer.wrap(stored).asLongBuffer().get(entries);
@@ -55,7 +55,7 @@ public final class DeliveryLog {
     return (int) Math.max(0, available);
   }
 
-  /** From when on the limit allows a delivery. */
+  /** The earliest time at which the limit allows a delivery. */
   public long nextCapacityMicros(int limit, long windowMicros) {
     long counted = 0;
     for (int at = entries.length - 2; at >= 0; at -= 2) {

@@ -7,12 +7,15 @@ import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.store.QueueOptions;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Options that can't go with a queue's mode of delivery, or with each other. Pure. */
+/**
+ * Validates that a queue's options are compatible with its delivery mode and with each other.
+ * Stateless.
+ */
 public final class DeliveryOptions {
   private DeliveryOptions() {}
 
   /**
-   * Checks what a configure call makes of a queue's options.
+   * Validates the options that result from a configure call.
    *
    * @throws OptionRefusedException naming both options and the reason
    */
@@ -41,10 +44,9 @@ public final class DeliveryOptions {
   }
 
   /**
-   * Refuses options that together let nothing ever be delivered: messages would be gone, or too
-   * old, before they may be seen. A long {@code windowBuffer} is no such option, since enough
-   * waiting messages end a window at once. A stored conflict is accepted until a call sends one of
-   * its two options again.
+   * Refuses options under which messages would expire before they are due. A long {@code
+   * windowBuffer} is no conflict, since enough waiting messages end a window at once. A stored
+   * conflict is accepted until a call sends one of its two options again.
    */
   private static void checkDeliverable(QueueOptions options, ObjectNode changes) {
     checkAtMostAYear("delayedProcessing", options.delayedProcessing(), changes);

@@ -7,21 +7,24 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * A {@link KeySummary} for each range of a partition's stored keys, from the beginning of its
- * window on. The ranges say where an old key may be. They are stored, so that a new term knows a
- * large window without reading it. Used by one thread at a time.
+ * A sparse index of a partition's stored deduplication keys: a {@link KeySummary} for each offset
+ * range of the deduplication window. A lookup of an old key reads only the ranges that may hold it.
+ * The index is persisted, so that after a restart a large window need not be read. Used by one
+ * thread at a time.
  */
 public final class KeyRanges {
-  /** The newest range grows until it is this part of all, which keeps ranges to a few hundred. */
+  /** The newest range grows to the total divided by this, which keeps ranges to a few hundred. */
   private static final int PARTS = 64;
 
-  /** The keys of the rows that begin at offsets of {@code [from, to)}. */
+  /**
+   * The summary of the deduplication keys in the rows that begin at offsets of {@code [from, to)}.
+   */
   public record Range(long from, long to, KeySummary keys) {}
 
   private final List<Range> ranges = new ArrayList<>();
   private final long sinceMicros;
 
-  /** The stored ranges that reach an instant; none if they were made for a shorter window. */
+  /** Loads the stored ranges with keys since an instant; none if they cover a shorter window. */
   public KeyRanges(byte[] stored, long sinceMicros) {
     this.sinceMicros = sinceMicros;
     var in = ByteBuffer.wrap(stored);
@@ -46,7 +49,7 @@ public final class KeyRanges {
     return ranges.isEmpty();
   }
 
-  /** The offset behind the newest range. */
+  /** The offset after the newest range. */
   public long end() {
     return ranges.getLast().to();
   }

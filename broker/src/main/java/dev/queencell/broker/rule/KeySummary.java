@@ -4,12 +4,13 @@ import dev.queencell.broker.engine.TransactionKey;
 import java.nio.ByteBuffer;
 
 /**
- * Bounds of a set of transaction keys, which rule a key out without a look at the set. A UUIDv7
- * begins with a time, so a new one lies beyond the bounds of older ones. The bounds are those of
- * the keys' own bits: a client's wrong clock costs reads and changes no verdict.
+ * The minimum and maximum timestamp embedded in a set of deduplication keys, which can rule out a
+ * key without reading the set. A UUIDv7 begins with a timestamp, so a new one lies outside the
+ * bounds of older ones. The bounds come from the keys' own bits, so a client's wrong clock causes
+ * extra reads but no wrong result.
  *
- * <p>Outliers, the keys without a time or with one far ahead, have a bound of their own, so that
- * they don't widen the bounds of the others. Used by one thread at a time.
+ * <p>Outliers, the keys without a timestamp or with one far in the future, have a separate bound,
+ * so that they don't widen the bounds of the others. Used by one thread at a time.
  */
 public final class KeySummary {
   static final int STORED_BYTES = 5 * Long.BYTES;

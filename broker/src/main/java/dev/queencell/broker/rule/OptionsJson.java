@@ -12,16 +12,17 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Queue options as JSON: how they are stored, and how a configure call changes them. In a merge an
- * absent option keeps its value; in both modes {@code null} resets one, and a value sets it.
+ * Converts queue options to and from their stored JSON, and applies the changes of a configure
+ * call. A value sets an option, and {@code null} resets it to its default. An omitted option is
+ * kept when the call merges, and reset when it replaces.
  */
 public final class OptionsJson {
   private static final String PAUSED = "paused";
 
-  /** Stays unless a call names it, since clients that don't know the option replace the rest. */
+  /** Kept unless a call sends it, since clients that lack this option replace all the others. */
   private static final String DELIVERY = "delivery";
 
-  /** No option: the configure route adds the caller to the changes under this name. */
+  /** Not an option: the configure route adds the caller to the changes under this name. */
   private static final String PAUSER = "pauser";
 
   private static final String RETENTION_ENABLED = "retentionEnabled";
@@ -34,7 +35,7 @@ public final class OptionsJson {
     return Json.mapper().writeValueAsString(options);
   }
 
-  /** Reads a stored row; options that it does not know yet take their defaults. */
+  /** Reads stored options; those that the JSON lacks take their defaults. */
   public static QueueOptions read(String json) {
     var defaults = OptionTable.defaults();
     defaults.setAll((ObjectNode) Json.mapper().readTree(json));
@@ -45,7 +46,7 @@ public final class OptionsJson {
    * Applies a configure call.
    *
    * @param current null for a queue that does not exist
-   * @throws OptionRefusedException naming the option that can't be taken
+   * @throws OptionRefusedException naming the invalid option
    */
   public static QueueOptions apply(QueueOptions current, ObjectNode changes, boolean replace) {
     ObjectNode result =
@@ -79,7 +80,9 @@ public final class OptionsJson {
     }
   }
 
-  /** In a queue that was made under a default retention, a reset leads back to that default. */
+  /**
+   * In a queue that was created under a plan's default retention, a reset restores that default.
+   */
   private static void resetToPlan(
       ObjectNode result, QueueOptions current, ObjectNode changes, boolean replace) {
     var enabled = changes.path(RETENTION_ENABLED);
@@ -100,7 +103,7 @@ public final class OptionsJson {
   }
 
   /**
-   * The pauses after a configure call. A pause that the call does not name stays in both modes: an
+   * The pauses after a configure call. A pause that the call omits is kept, even by a replace: an
    * application that sets its options at every start must not end an operator's pause.
    */
   private static ObjectNode paused(QueueOptions current, JsonNode change) {
@@ -123,7 +126,7 @@ public final class OptionsJson {
         "options.paused must be null or an object like {\"pops\":true,\"pushes\":false}");
   }
 
-  /** The caller if this call begins a pause, else the one who began the pause that lasts. */
+  /** The caller if this call begins a pause, else whoever began the current pause. */
   private static JsonNode pauser(QueueOptions current, JsonNode paused, JsonNode caller) {
     var before = current == null ? QueueOptions.Paused.NOTHING : current.paused();
     var after = Json.mapper().treeToValue(paused, QueueOptions.Paused.class);
@@ -135,24 +138,24 @@ public final class OptionsJson {
         : Json.mapper().valueToTree(current.pauser());
   }
 
-  /** The same options of a queue that has got a message with a delay of its own. */
+  /** A copy that records that the queue has received a message with a delay of its own. */
   public static QueueOptions delaying(QueueOptions options) {
     return with(options, Map.of("delaysMessages", true));
   }
 
-  /** The same options with another {@code orphanedAtMicros}. */
+  /** A copy with another {@code orphanedAtMicros}. */
   public static QueueOptions orphaned(QueueOptions options, long atMicros) {
     return with(options, Map.of("orphanedAtMicros", atMicros));
   }
 
-  /** The same options of a new queue under a plan's default retention, where 0 is none. */
+  /** A copy for a new queue, with a plan's default retention; 0 is none. */
   public static QueueOptions retaining(QueueOptions options, int seconds) {
     var values =
         Map.of(RETENTION_ENABLED, true, COMPLETED_RETENTION, seconds, DEFAULT_RETENTION, seconds);
     return seconds == 0 ? options : with(options, values);
   }
 
-  /** The same options of a queue that has outgrown its plan's cap on partitions. */
+  /** A copy for a queue that has outgrown its plan's cap on partitions. */
   public static QueueOptions capped(QueueOptions options, int partitionsMax) {
     return with(options, Map.of("partitionsMax", partitionsMax));
   }
@@ -164,12 +167,12 @@ public final class OptionsJson {
         withSqs(Json.mapper().treeToValue(first, QueueOptions.class), sqs), changes, false);
   }
 
-  /** The same options with other SQS options. */
+  /** A copy with other SQS options. */
   public static QueueOptions withSqs(QueueOptions options, SqsOptions sqs) {
     return with(options, Map.of("sqs", sqs));
   }
 
-  /** The same options with {@code encryptionEnabled}. */
+  /** A copy with {@code encryptionEnabled}. */
   public static QueueOptions encrypting(QueueOptions options) {
     return with(options, Map.of("encryptionEnabled", true));
   }

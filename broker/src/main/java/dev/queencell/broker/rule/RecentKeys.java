@@ -5,12 +5,12 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import java.security.SecureRandom;
 
 /**
- * The newest transaction keys of a partition: a ring in two arrays, without an object for a key.
- * The rank of a key is its distance from the oldest.
+ * A hash-indexed ring buffer of a partition's newest deduplication keys, in two primitive arrays
+ * without an object per key. The rank of a key is its distance from the oldest.
  *
- * <p>Keys are numbered as they come. Each hash chain leads from its newest key to older ones and
- * ends at the first number that has left the ring, so a key leaves without any unlinking. Used by
- * one thread.
+ * <p>Keys are numbered in insertion order. Each hash chain runs from its newest key to older ones,
+ * and ends at the first number that has left the ring, so removing the oldest key needs no
+ * unlinking. Used by one thread.
  */
 final class RecentKeys {
   /** Heap of a slot in the ring. */
@@ -25,7 +25,7 @@ final class RecentKeys {
   /** For each slot: the two halves of a key, its offset and its time. */
   private long[] slots = new long[4 * CAPACITY_MIN];
 
-  /** For each slot the number of the next key in its chain; behind them the chains' heads. */
+  /** For each slot the number of the next key in its chain, followed by the chains' heads. */
   private int[] links = new int[2 * CAPACITY_MIN];
 
   private int oldestSlot;
@@ -88,7 +88,9 @@ final class RecentKeys {
     size--;
   }
 
-  /** Takes the smallest capacity for so many keys, which are no fewer than the ring holds. */
+  /**
+   * Shrinks to the smallest capacity for this many keys, which must be at least the current size.
+   */
   void shrinkFor(int keys) {
     int capacity = CAPACITY_MIN;
     while (capacity < keys) {

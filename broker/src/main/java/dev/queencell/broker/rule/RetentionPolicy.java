@@ -5,13 +5,14 @@ import dev.queencell.broker.store.Ring;
 import dev.queencell.broker.store.StoredSize;
 
 /**
- * How long a queue keeps its messages, from its options. Zero means for ever.
+ * A queue's retention periods, derived from its options. Zero means forever. Retention deletes
+ * whole segments (batches of messages).
  *
- * @param ageSeconds whole segments older than this go, consumed or not
- * @param waitSeconds the same by {@code maxWaitTimeSeconds}, which {@code retentionEnabled} does
- *     not turn off
- * @param completedSeconds whole segments older than this go that every group has completed
- * @param hashSeconds a transaction key stays for this long
+ * @param ageSeconds segments older than this are deleted, consumed or not
+ * @param waitSeconds the same for {@code maxWaitTimeSeconds}, which applies even without {@code
+ *     retentionEnabled}
+ * @param completedSeconds segments older than this are deleted once every group has completed them
+ * @param hashSeconds how long a deduplication key is kept
  */
 public record RetentionPolicy(
     int ageSeconds, int waitSeconds, int completedSeconds, int hashSeconds) {
@@ -24,7 +25,7 @@ public record RetentionPolicy(
     int age = on ? Math.max(0, options.retentionSeconds()) : 0;
     int wait = Math.max(0, options.maxWaitTimeSeconds());
     int completed = Math.max(0, options.completedRetentionSeconds());
-    // A plan's default is there to save space, so it keeps no transaction key longer.
+    // A plan's default retention exists to save space, so it does not prolong the keys' life.
     int chosen = completed == options.defaultRetentionSeconds() ? 0 : completed;
     return new RetentionPolicy(
         age,
@@ -33,12 +34,12 @@ public record RetentionPolicy(
         Math.max(HASH_SECONDS_MIN, Math.max(options.dedupWindowSeconds(), chosen)));
   }
 
-  /** Whole segments older than this go, consumed or not. */
+  /** The age at which segments are deleted, consumed or not. */
   public int allSeconds() {
     return smallestPositive(ageSeconds, waitSeconds);
   }
 
-  /** The age at which a segment may go at the earliest; 0 for never. */
+  /** The lowest age at which a segment may be deleted; 0 for never. */
   public int firstSeconds() {
     return smallestPositive(allSeconds(), completedSeconds);
   }
@@ -62,7 +63,7 @@ public record RetentionPolicy(
     return a == 0 || b == 0 ? Math.max(a, b) : Math.min(a, b);
   }
 
-  /** Why a message with a delay is refused: it would go before it is due. Null when it is not. */
+  /** Why a delay is refused: the message would be deleted before it is due. Null if it is valid. */
   public String delayRefusal(int delaySeconds) {
     int kept = allSeconds();
     return kept == 0 || delaySeconds < kept

@@ -6,15 +6,16 @@ import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
 
 /**
- * Which messages a queue's options allow to be delivered at one moment: none that has been due for
- * longer than {@code ttl}, and none that is younger than {@code delayedProcessing} or than its own
- * delay. A partition is served from its head, so a message that is not due holds back all later
- * ones.
+ * Evaluates which messages are deliverable at one moment under a queue's time options. A message is
+ * hidden until {@code delayedProcessing} and its own delay have elapsed, and expires when it has
+ * been due for longer than {@code ttl}. A partition is delivered in order, so a message that is not
+ * due holds back all later ones.
  *
  * @param nowMicros the moment, in broker time
- * @param ttlMicros what has been due for longer is never delivered; 0 for any age
+ * @param ttlMicros a message that has been due for longer is never delivered; 0 for no limit
  * @param delayMicros how old a message must be
- * @param windowMicros how long a message waits for others behind it
+ * @param windowMicros how long a message waits for later ones to form a batch ({@code
+ *     windowBuffer})
  */
 public record Visibility(
     Timeline timeline, long nowMicros, long ttlMicros, long delayMicros, long windowMicros) {
@@ -64,7 +65,7 @@ public record Visibility(
     return ttlMicros > 0 && due + ttlMicros < nowMicros;
   }
 
-  /** How many messages of a segment, from one on, are too old before the first that is not. */
+  /** The number of consecutive expired messages in a segment, from the index {@code skip} on. */
   public int expiredCount(Segment segment, int skip) {
     int index = skip;
     if (!Frames.someDelayed(segment.frames())) {
@@ -86,7 +87,7 @@ public record Visibility(
     return windowMicros == 0 ? 0 : Math.max(0, head.createdAtMicros() + windowMicros - nowMicros);
   }
 
-  /** How many messages of a segment, from one on, are due before the first that is not. */
+  /** The number of consecutive due messages in a segment, from the index {@code skip} on. */
   public int dueCount(Segment segment, int skip, int count) {
     if (!Frames.someDelayed(segment.frames())) {
       return count;

@@ -1,6 +1,6 @@
 /**
- * Holds the rules that need only their arguments (acknowledgements, visibility, retention and queue
- * options), and the data structures of deduplication and of {@code partitionRate}. Reads no clock
- * and no database.
+ * Queue logic as pure functions: acknowledgements, message visibility, retention and queue options.
+ * Also the data structures for deduplication and for the rate limit {@code partitionRate}. Reads no
+ * clock and no database.
  */
 package dev.queencell.broker.rule;

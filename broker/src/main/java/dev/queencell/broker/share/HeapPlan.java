@@ -8,15 +8,15 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * The plan of a broker's heap, from which every budget of bytes takes its size. The ledger comes
- * first, since the tenants that are in use can't leave memory. Each other {@link Part} has a least
- * size, and what the ledger leaves makes the parts whole, in their order. So all sizes add up to
- * less than the heap, whatever the ledger holds.
+ * Divides the broker's heap among its caches and memory budgets. The ledger, which accounts for the
+ * queues, groups and partitions in memory, has priority, since tenants in use can't be unloaded.
+ * Every other {@link Part} has a minimum size, and grows to its full size, in declaration order,
+ * from the heap that the ledger leaves. So the sizes always add up to less than the heap.
  */
 public record HeapPlan(long heapBytes) {
   /**
-   * The bound of each of the two caches of names that the caps need: those of timers, and those of
-   * spooled pushes. They can't shrink, so the parts give way to what they hold.
+   * The size limit of each of the two name caches that enforce plan limits: for timers, and for
+   * spooled pushes. They can't shrink, so the parts shrink by what they hold.
    */
   public static final long NAME_CACHE_BYTES = 4L << 20;
 
@@ -25,7 +25,7 @@ public record HeapPlan(long heapBytes) {
   /** The old generation of the serial collector is two thirds of the heap. */
   private static final double LEDGER = 0.625;
 
-  /** The objects of a broker without tenants, which the ledger leaves room for. */
+  /** The heap of a broker without tenants, which is deducted from the ledger's capacity. */
   private static final long IDLE_BYTES = 16L << 20;
 
   private static final int OPEN_MESSAGE_PARTS = 8;
@@ -35,7 +35,10 @@ public record HeapPlan(long heapBytes) {
   /** A request that waits for a term: its connection, its thread and a small body. */
   private static final int WAITING_REQUEST_BYTES = 64 * 1024;
 
-  /** A budget with its fractions of the heap. A growing ledger shrinks the last one first. */
+  /**
+   * A cache or memory budget, with its minimum and full size as fractions of the heap. When the
+   * state of queues needs more heap, the last part shrinks first.
+   */
   public enum Part {
     ENDED_LEASES(1 / 64.0, 1 / 64.0),
     FETCH_WAITS(1 / 32.0, 1 / 16.0),
@@ -57,7 +60,7 @@ public record HeapPlan(long heapBytes) {
     }
   }
 
-  /** For each part, the fraction of the heap that is given out before the part grows. */
+  /** For each part, the fraction of the heap that is allocated before the part grows. */
   private static final Map<Part, Double> BEFORE =
       Arrays.stream(Part.values()).collect(toMap(part -> part, HeapPlan::before));
 
@@ -85,20 +88,22 @@ public record HeapPlan(long heapBytes) {
     return Math.min(heapBytes / OPEN_MESSAGE_PARTS, leftBytes);
   }
 
-  /** The requests that may wait for a term. They use the heap of ledger and caches, empty then. */
+  /**
+   * The most requests that may wait for a term. They use the heap of ledger and caches, empty then.
+   */
   public long waitingRequestsMax() {
     return Math.min(WAITING_REQUESTS_MAX, heapBytes / WAITING_REQUEST_BYTES);
   }
 
-  /** A part's size while the ledger is small. */
+  /** A part's full size, which it has while the ledger is small. */
   public long wholeBytes(Part part) {
     return (long) (heapBytes * part.whole);
   }
 
   /**
-   * A part's size while the ledger holds some bytes.
+   * A part's size at a given usage of the ledger.
    *
-   * @param wholeBytes the part's whole size, which a setting may have changed
+   * @param wholeBytes the part's full size, which a setting may have changed
    */
   public long bytes(Part part, long wholeBytes, long ledgerUsedBytes) {
     double spare = PLANNED - BEFORE.get(part) - (double) ledgerUsedBytes / heapBytes;
@@ -106,7 +111,7 @@ public record HeapPlan(long heapBytes) {
     return (long) (wholeBytes * (fraction / part.whole));
   }
 
-  /** One line for the log of a start: each size in MiB, with an empty and with a full ledger. */
+  /** A log line for start-up: each size in MiB, with an empty and with a full ledger. */
   public String describe() {
     var line =
         new StringBuilder(

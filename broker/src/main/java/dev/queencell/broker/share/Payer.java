@@ -4,18 +4,19 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * The tenant for which the current thread works. Every read of the database takes that tenant's
- * turn, however deep in a route it stands, so that no route can forget to name it.
+ * Holds, as a scoped value, the tenant on whose behalf the current thread works. Every database
+ * read takes its permit for that tenant and is charged to it, so no route has to pass the tenant
+ * down.
  */
 public final class Payer {
-  /** Stands for the broker's own work, which is never slowed down. */
+  /** The pseudo-tenant of the broker's own work, which is never throttled. */
   public static final UUID HOUSE = new UUID(0, 0);
 
   private static final ScopedValue<UUID> TENANT = ScopedValue.newInstance();
 
   private Payer() {}
 
-  /** Does work on behalf of a tenant. */
+  /** Runs a task on behalf of a tenant. */
   public static <T> T as(UUID tenant, Supplier<T> work) {
     return ScopedValue.where(TENANT, tenant).call(work::get);
   }

@@ -17,10 +17,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A semaphore whose few places tenants get from a {@link FairQueue}. Tenants that are not heavy
- * come first, round robin. Of the heavy tenants the least loaded is next, when the {@link WorkPace}
- * allows. A heavy tenant holds one place at a time, and never gets the last free one of several.
- * Thread-safe.
+ * A semaphore that shares a few permits fairly among tenants, through a {@link FairQueue}. Light
+ * tenants are served first, round robin. Heavy tenants, which have recently caused much work (see
+ * {@link WorkPace}), follow when their throttle allows, the least loaded first. A heavy tenant
+ * holds one permit at a time, and never gets the last free one of several. Thread-safe.
  */
 public final class Permits {
   private final int placesOfOneMax;
@@ -31,13 +31,13 @@ public final class Permits {
   private long turns;
   private long refusals;
 
-  /** The end of the wait that the pace has set for the next heavy request; empty for none. */
+  /** When the throttle admits the next heavy request; empty if none is waiting for it. */
   private OptionalLong heavyDueNanos = OptionalLong.empty();
 
   private record TurnRequest(UUID tenant, Consumer<Permit> then) {}
 
   /**
-   * @param placesOfOneMax the most places that one tenant holds at a time
+   * @param placesOfOneMax the most permits that one tenant holds at a time
    */
   public Permits(int places, int placesOfOneMax, WorkPace pace) {
     this.places = new Budget<>(places);
@@ -50,7 +50,7 @@ public final class Permits {
     return new Permits(Integer.MAX_VALUE, 1, new WorkPace(1, () -> 0));
   }
 
-  /** A tenant's use of a place. Exactly one of the two methods ends it. */
+  /** A permit that a tenant holds. Release it by exactly one call of an {@code end} method. */
   public final class Permit {
     private final UUID tenant;
     private final long beginNanos = pace.nanoTime();
@@ -59,12 +59,12 @@ public final class Permits {
       this.tenant = tenant;
     }
 
-    /** Frees the place, and charges the time for which it was held. */
+    /** Releases the permit, and charges the time for which it was held. */
     public void end() {
       end(pace.nanoTime() - beginNanos);
     }
 
-    /** Frees the place, and charges a cost that the caller knows better. */
+    /** Releases the permit, and charges the given cost instead. */
     public void end(long costNanos) {
       pace.charge(tenant, costNanos);
       synchronized (Permits.this) {
@@ -75,9 +75,9 @@ public final class Permits {
   }
 
   /**
-   * Asks for a turn, behind the tenant's earlier requests.
+   * Requests a permit asynchronously, behind the tenant's earlier requests.
    *
-   * @param then gets the turn, on any thread; it must neither block nor end the turn itself
+   * @param then gets the permit, on any thread; it must neither block nor release the permit itself
    */
   public synchronized void ask(UUID tenant, Consumer<Permit> then) {
     pace.active(tenant);
@@ -87,16 +87,16 @@ public final class Permits {
   }
 
   /**
-   * Waits for a turn.
+   * Waits for a permit.
    *
-   * @throws HttpProblem 429 when none comes in time
+   * @throws HttpProblem 429 after the timeout
    */
   public Permit take(UUID tenant, long waitMsMax) {
     return await(tenant, waitMsMax)
         .orElseThrow(() -> new HttpProblem(429, "too many reads are in flight", "rate_limited", 1));
   }
 
-  /** Waits for a turn; empty when none comes in time, or after an interrupt. */
+  /** Waits for a permit; empty after the timeout or an interrupt. */
   public Optional<Permit> await(UUID tenant, long waitMsMax) {
     var given = new ArrayDeque<Permit>(1);
     var came = new CountDownLatch(1);
@@ -151,8 +151,8 @@ public final class Permits {
   }
 
   /**
-   * Later work does not prolong a wait. All semaphores share the pace, and one with a steady stream
-   * of requests would otherwise keep it overdrawn for the others.
+   * Later work does not prolong a wait. All semaphores share the throttle, and one with a steady
+   * stream of requests would otherwise keep it overdrawn for the others.
    */
   private long heavyWaitNanos(UUID tenant) {
     long now = pace.nanoTime();
@@ -167,7 +167,7 @@ public final class Permits {
     dispatch();
   }
 
-  /** The tenants that hold a place now. */
+  /** The tenants that hold a permit now. */
   public synchronized List<UUID> holders() {
     return places.holders();
   }
@@ -176,17 +176,17 @@ public final class Permits {
     return places.use();
   }
 
-  /** Requests that wait for a turn. */
+  /** The number of requests that wait for a permit. */
   public synchronized int waiting() {
     return waiting.size();
   }
 
-  /** The turns that were given. */
+  /** The number of permits granted. */
   public synchronized long turns() {
     return turns;
   }
 
-  /** Requests that got no turn in time. */
+  /** The number of requests that timed out waiting for a permit. */
   public synchronized long refusals() {
     return refusals;
   }

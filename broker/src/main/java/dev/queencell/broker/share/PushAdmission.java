@@ -9,23 +9,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Bounds the pushes that a tenant has in the broker while one of its queues is slowed. Further
- * pushes wait unread, oldest first, until an earlier one is answered. A held answer alone does not
- * slow a producer that opens another connection for each push.
+ * Limits the pushes that a tenant has in flight while one of its queues is throttled. Further
+ * pushes wait, with their bodies unread and oldest first, until an earlier one has its response.
+ * Delaying responses alone would not slow a producer that opens a new connection for each push.
  *
- * <p>The bound lasts until the tenant's last waiting push is admitted, so that the end of a slowing
- * does not admit all of them at once. Time passes only by {@link #due}. Thread-safe.
+ * <p>The limit lasts until the tenant's last waiting push is admitted, so that the end of
+ * throttling does not admit them all at once. Only {@link #due} advances the time. Thread-safe.
  */
 public final class PushAdmission {
-  /** The bodies of a tenant's admitted pushes: enough to fill a commit. */
+  /** The total body size of a tenant's admitted pushes: enough to fill a commit. */
   private static final long ADMITTED_BYTES_MAX = 8 * 1024 * 1024;
 
-  /** A small push counts as so large, which admits 512 of them. */
+  /** A smaller push counts as this size, so at most 512 are admitted. */
   private static final long PUSH_BYTES_MIN = 16 * 1024;
 
   private static final long UNANNOUNCED_BYTES = 256 * 1024;
 
-  /** A tenant with a slowed queue, or with pushes that still wait from then. */
+  /**
+   * The admission state of a tenant that has a throttled queue, or pushes that are still waiting.
+   */
   private static final class Tenant {
     final UUID id;
     int slowedQueues;
@@ -38,7 +40,9 @@ public final class PushAdmission {
     }
   }
 
-  /** One push's request to be admitted. */
+  /**
+   * One push's place in the admission queue, and then its share of the tenant's in-flight limit.
+   */
   public final class Ticket implements AutoCloseable {
     private final CompletableFuture<Void> turn = new CompletableFuture<>();
     private final Tenant tenant;
@@ -50,12 +54,12 @@ public final class PushAdmission {
       this.bytes = bytes;
     }
 
-    /** Completes when the body may be read, on a thread that must not be held up. */
+    /** Completes when the body may be read, on a thread that must not block. */
     public CompletableFuture<Void> turn() {
       return turn;
     }
 
-    /** Makes room for the next push; call this once, after the turn, when the push is answered. */
+    /** Frees capacity for the next push. Call it once, when the admitted push has its response. */
     @Override
     public void close() {
       var turns = new ArrayList<CompletableFuture<Void>>(1);
@@ -80,9 +84,9 @@ public final class PushAdmission {
   }
 
   /**
-   * Asks to admit a push; null when the pushes of its tenant are not bounded.
+   * Queues a push for admission; null when its tenant's pushes are not limited.
    *
-   * @param bodyBytes negative for a body of unannounced length
+   * @param bodyBytes negative for a body of unknown length
    */
   public Ticket enter(UUID tenantId, long bodyBytes) {
     if (!tenants.containsKey(tenantId)) {
@@ -109,12 +113,12 @@ public final class PushAdmission {
     return waitingCount;
   }
 
-  /** The longest that a push of a tenant with a slowed queue has waited unread. */
+  /** The longest time that a push of this throttled tenant has waited unread. */
   synchronized long longestWaitNanos(UUID tenantId) {
     return tenants.get(tenantId).longestWaitNanos;
   }
 
-  /** One more queue of a tenant is slowed. */
+  /** Records that one more queue of a tenant is throttled. */
   synchronized void slowed(UUID tenantId, long waitNanosMax, long nanoTime) {
     var tenant = tenants.computeIfAbsent(tenantId, Tenant::new);
     tenant.slowedQueues++;
@@ -122,14 +126,14 @@ public final class PushAdmission {
     nowNanos = nanoTime;
   }
 
-  /** One queue of a tenant is not slowed any more. */
+  /** Records that one queue of a tenant is no longer throttled. */
   synchronized void freed(UUID tenantId) {
     var tenant = tenants.get(tenantId);
     tenant.slowedQueues--;
     forgetIfUnused(tenant);
   }
 
-  /** Advances the time, and admits the pushes that have waited for as long as they may. */
+  /** Advances the time, and admits the pushes that have reached their maximum wait. */
   synchronized void due(long nanoTime, List<CompletableFuture<Void>> turns) {
     nowNanos += Math.max(0, nanoTime - nowNanos);
     admit(turns);

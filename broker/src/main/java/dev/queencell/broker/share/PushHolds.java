@@ -12,28 +12,30 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * Slows the producers of some queues to a rate, by holding the answers to their pushes. A push is
- * durable and its messages can be delivered before its answer is held, so a hold changes no outcome
- * and no order. Each slowed queue has a {@link Throttle}, and its answers leave oldest first.
+ * Throttles the producers of selected queues to a message rate by delaying (holding) the responses
+ * to their pushes. A push is already durable and deliverable when its response is held, so a hold
+ * changes no outcome and no order. Each throttled queue has a {@link Throttle}, and its responses
+ * are released oldest first.
  *
- * <p>Holds are bounded in time and in heap; at either bound the oldest answer leaves early. Nobody
- * waits for that heap or is refused, so it has no shares. Time passes only by {@link #due}, which
- * the caller runs often while a queue is slowed. Thread-safe.
+ * <p>Holds are limited in time and in total heap; at either limit the oldest response is released
+ * early. No request waits or is refused for that heap, so it is not divided among tenants. Only
+ * {@link #due} advances the time, and the caller runs it often while a queue is throttled.
+ * Thread-safe.
  */
 public final class PushHolds {
-  /** What a held answer takes beside its bytes: the request, and its connection or link slot. */
+  /** The heap of a held response beside its data: the request, and its connection or link slot. */
   private static final int REQUEST_BYTES = 2 * 1024;
 
-  /** A bucket saves up for so long, which covers a period in which the cell is throttled. */
+  /** The token bucket's burst, which covers one period in which the cell's CPU is throttled. */
   private static final double BURST_SECONDS = 0.1;
 
-  /** A push waits unread, and then for its answer, for at most so many times the longest hold. */
+  /** A push's wait for admission and its hold together last at most this many maximum holds. */
   private static final int DELAY_HOLDS_MAX = 3;
 
   /** A push that has waited unread for the longest time may still be held for a fifth of a hold. */
   private static final int LAST_HOLD_SHARE = 5;
 
-  /** Both waits together end before published clients give up. */
+  /** Both waits together end before the published clients time out. */
   private static final long DELAY_NANOS_MAX = 28_000_000_000L;
 
   private record Key(UUID tenant, String queue) {}
@@ -43,7 +45,7 @@ public final class PushHolds {
   private static final class SlowedQueue {
     final ArrayDeque<Held> held = new ArrayDeque<>();
 
-    /** Counts answered messages; in debt after a push that was larger than the rest. */
+    /** Counts the messages of released responses; in debt after a push that exceeded its tokens. */
     final Throttle pace;
 
     long holdNanosMax;
@@ -54,7 +56,7 @@ public final class PushHolds {
       nowNanos = nanoTime;
     }
 
-    /** Charges the messages of an answer, unless the queue is ahead of its rate. */
+    /** Charges the messages of a response, unless the queue is ahead of its rate. */
     boolean tryRespond(int messages) {
       boolean isWithinRate = pace.available(nowNanos) > 0;
       if (isWithinRate) {
@@ -65,7 +67,7 @@ public final class PushHolds {
     }
   }
 
-  /** Where the further pushes of a slowed tenant wait. */
+  /** Where the further pushes of a throttled tenant wait. */
   public final PushAdmission unread = new PushAdmission();
 
   private final LongSupplier bytesMax;
@@ -77,13 +79,13 @@ public final class PushHolds {
   private long heldEver;
 
   /**
-   * @param bytesMax the heap that all held answers may take together
+   * @param bytesMax the heap that all held responses may take together
    */
   public PushHolds(LongSupplier bytesMax) {
     this.bytesMax = bytesMax;
   }
 
-  /** Whether any queue is slowed. */
+  /** Whether any queue is throttled. */
   public boolean slowsAny() {
     return !queues.isEmpty();
   }
@@ -92,18 +94,18 @@ public final class PushHolds {
     return slowsAny() && queues.containsKey(new Key(tenant, queue));
   }
 
-  /** Whether an answer to a push to this queue is held now. */
+  /** Whether a response to a push to this queue is held now. */
   public synchronized boolean isHolding(UUID tenant, String queue) {
     var slowed = queues.get(new Key(tenant, queue));
     return slowed != null && !slowed.held.isEmpty();
   }
 
   /**
-   * Holds the answer to a push, if its queue is slowed and ahead of its rate.
+   * Holds the response to a push, if its queue is throttled and ahead of its rate.
    *
-   * @param heapBytes that the request keeps while it is held
-   * @return completes when the answer may be sent, on a thread that must not be held up; null:
-   *     answer now
+   * @param heapBytes the heap that the request keeps while it is held
+   * @return completes when the response may be sent, on a thread that must not block; null to
+   *     respond now
    */
   public CompletableFuture<Void> hold(UUID tenant, String queue, int messages, long heapBytes) {
     var turn = new CompletableFuture<Void>();
@@ -130,7 +132,7 @@ public final class PushHolds {
     return turn;
   }
 
-  /** Slows a queue to a rate from now on, or changes its rate. */
+  /** Starts throttling a queue to a rate, or changes its rate. */
   public synchronized void slow(
       UUID tenant, String queue, double messagesPerSecond, long holdNanosMax, long nanoTime) {
     var slowed = queues.get(new Key(tenant, queue));
@@ -147,7 +149,7 @@ public final class PushHolds {
     return Math.min(DELAY_NANOS_MAX, DELAY_HOLDS_MAX * holdNanosMax);
   }
 
-  /** Ends the slowing of a queue; returns its held answers, to {@link #release}. */
+  /** Stops throttling a queue; returns its held responses, to {@link #release}. */
   public synchronized List<CompletableFuture<Void>> free(UUID tenant, String queue) {
     var turns = new ArrayList<CompletableFuture<Void>>();
     var slowed = queues.remove(new Key(tenant, queue));
@@ -160,14 +162,14 @@ public final class PushHolds {
     return turns;
   }
 
-  /** Ends all slowing, and lets every answer go. */
+  /** Stops all throttling, and releases every response. */
   public void freeAll() {
     for (var key : queues.keySet()) {
       release(free(key.tenant, key.queue));
     }
   }
 
-  /** Refills the buckets, and returns the answers and unread pushes to {@link #release}. */
+  /** Refills the token buckets, and returns the responses and unread pushes to {@link #release}. */
   public synchronized List<CompletableFuture<Void>> due(long nanoTime) {
     var turns = new ArrayList<CompletableFuture<Void>>();
     for (var slowed : queues.values()) {
@@ -182,7 +184,7 @@ public final class PushHolds {
     return turns;
   }
 
-  /** Lets waiting requests go on. Runs their callers' code, so it is called without a lock. */
+  /** Resumes waiting requests. Runs their callbacks, so call it without a lock. */
   public static void release(List<CompletableFuture<Void>> turns) {
     turns.forEach(turn -> turn.complete(null));
   }
@@ -202,12 +204,12 @@ public final class PushHolds {
     return new BudgetUse(bytes, bytesMax.getAsLong());
   }
 
-  /** Answers that are held now. */
+  /** The number of responses that are held now. */
   public synchronized int heldNow() {
     return queues.values().stream().mapToInt(slowed -> slowed.held.size()).sum();
   }
 
-  /** Answers that have been held, since the start of the process. */
+  /** The number of responses that have been held since the process started. */
   public synchronized long heldEver() {
     return heldEver;
   }

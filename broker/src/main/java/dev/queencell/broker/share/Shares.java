@@ -6,12 +6,15 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** What the tenants of one broker share. Outlives terms, as answers under way do. Thread-safe. */
+/**
+ * Holds the memory budgets, semaphores and throttles that all tenants of a broker share. It
+ * survives a reload of the broker's state, as responses in flight do. Thread-safe.
+ */
 public final class Shares {
-  /** The default budget of answers. */
+  /** The default memory budget of responses. */
   public static final long RESPONSE_BYTES = HeapPlan.ofThisProcess().wholeBytes(Part.ANSWERS);
 
-  /** A large answer of which its client takes nothing for so long is cut. */
+  /** A large response is aborted when its client reads nothing for this long. */
   public static final long STALL_MS_MAX = 30_000;
 
   private static final long CAPACITY_WAIT_MS_MAX = 5_000;
@@ -21,21 +24,21 @@ public final class Shares {
 
   public final HeapPlan heap;
 
-  /** Answers from their first read until their client has taken them. */
+  /** The heap of responses, from their first database read until the client has received them. */
   public final TenantShares responses;
 
   public final WorkPace pace;
 
-  /** The answers to pushes that are held in a full cell. */
+  /** The push responses that are delayed in a saturated cell. */
   public final PushHolds pushHolds;
 
-  /** The sessions for reads on the threads of requests. */
+  /** Permits for the database sessions of reads on request threads. */
   public final Permits sessions;
 
-  /** Lists and searches while their answers are put together. */
+  /** Permits for building the responses of lists and searches. */
   public final Permits listings;
 
-  // What the caches of names hold; see HeapPlan.NAME_CACHE_BYTES.
+  // The sizes of the name caches; see HeapPlan.NAME_CACHE_BYTES.
   public final AtomicLong timerNameBytes = new AtomicLong();
   public final AtomicLong spooledNameBytes = new AtomicLong();
 
@@ -45,7 +48,7 @@ public final class Shares {
     this(HeapPlan.ofThisProcess(), responseBytes, System::nanoTime);
   }
 
-  /** Shares of another heap, which measure long work by another clock. */
+  /** Creates the budgets for a given heap, with a given clock for timing long work. */
   public Shares(HeapPlan heap, long responseBytes, LongSupplier nanoTime) {
     this.heap = heap;
     pushHolds = new PushHolds(budget(Part.HELD_PUSHES));
@@ -57,26 +60,26 @@ public final class Shares {
             budget(Part.ANSWERS, responseBytes), "too many large responses are in flight");
   }
 
-  /** Tells the present size of a part of the heap. */
+  /** Supplies the current size of a part of the heap. */
   public LongSupplier budget(Part part) {
     return budget(part, heap.wholeBytes(part));
   }
 
-  /** The same for a part whose whole size is a setting. */
+  /** Supplies the current size of a part whose full size is a setting. */
   public LongSupplier budget(Part part, long wholeBytes) {
     return () ->
         heap.bytes(part, wholeBytes, ledgerBytes + timerNameBytes.get() + spooledNameBytes.get());
   }
 
-  /** Lets all budgets follow the bytes that the ledger holds now. */
+  /** Reports the ledger's current usage, to which all budgets adapt. */
   public void ledgerHolds(long bytes) {
     ledgerBytes = bytes;
   }
 
   /**
-   * Reserves heap for an answer: {@code bytesMax}, or less when the tenant's room gets short.
+   * Reserves heap for a response: {@code bytesMax}, or less when the tenant is short of capacity.
    *
-   * @throws HttpProblem 429 when no room for {@code bytesMin} comes in time
+   * @throws HttpProblem 429 when not even {@code bytesMin} becomes free in time
    */
   public TenantShares.Share reserve(UUID tenant, long bytesMin, long bytesMax) {
     return responses

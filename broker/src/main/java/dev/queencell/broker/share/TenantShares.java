@@ -12,20 +12,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * A {@link Budget} of heap for requests under way. Each request holds a {@link Share} of it, and
- * requests without room wait in a {@link FairQueue}. Thread-safe.
+ * A memory {@link Budget} for requests in flight, divided fairly among tenants. Each request
+ * reserves a {@link Share} of it. Requests whose tenant has no free capacity wait in a {@link
+ * FairQueue}. Thread-safe.
  */
 public final class TenantShares {
-  /** What a connection's own buffers hold anyway; an answer up to this size needs no share. */
+  /**
+   * A response up to this size needs no share, since a connection's buffers hold as much anyway.
+   */
   public static final int SMALL_BYTES = 32 * 1024;
 
-  /**
-   * The least that an answer may take while its tenant has room: less only causes more requests.
-   */
+  /** The smallest allowance while a tenant has capacity: less would only cause more requests. */
   private static final long PART_BYTES_MIN = 256 * 1024;
 
   /**
-   * One request takes this part of its tenant's room, so that others of the tenant run beside it.
+   * One request takes one of this many parts of its tenant's free capacity, so others can run too.
    */
   private static final int PARTS = 4;
 
@@ -42,14 +43,14 @@ public final class TenantShares {
   }
 
   /**
-   * @param refusal tells a client what there is too much of
+   * @param refusal the error message for a request that gets no share
    */
   public TenantShares(LongSupplier budgetBytes, String refusal) {
     this.budget = new Budget<>(budgetBytes);
     this.refusal = refusal;
   }
 
-  /** The bytes of one request, held until {@link #close()}. */
+  /** One request's memory reservation, held until {@link #close()}. */
   public final class Share implements AutoCloseable {
     private final UUID tenant;
     private volatile long bytes;
@@ -77,7 +78,7 @@ public final class TenantShares {
       }
     }
 
-    /** Takes more, if the tenant has room for it; else returns the 429 to answer with. */
+    /** Grows the share if the tenant has the capacity; else returns the 429 to respond with. */
     public synchronized Optional<HttpProblem> growTo(long wantedBytes) {
       synchronized (TenantShares.this) {
         if (wantedBytes - bytes > Math.max(SMALL_BYTES, budget.available(tenant))) {
@@ -101,15 +102,17 @@ public final class TenantShares {
   }
 
   /**
-   * Takes {@code bytesMax}, or less when room gets short.
+   * Reserves {@code bytesMax}, or less when capacity is short.
    *
-   * @throws HttpProblem 429 when the tenant has no room for {@code bytesMin}
+   * @throws HttpProblem 429 when the tenant has no capacity for {@code bytesMin}
    */
   public Share take(UUID tenant, long bytesMin, long bytesMax) {
     return await(tenant, bytesMin, bytesMax, 0).orElseThrow(this::noCapacity);
   }
 
-  /** The same with a wait for room, behind the tenant's earlier requests; empty after the wait. */
+  /**
+   * Like {@link #take}, but waits behind the tenant's earlier requests; empty after the timeout.
+   */
   public Optional<Share> await(UUID tenant, long bytesMin, long bytesMax, long waitMsMax) {
     var waiter = new CapacityRequest(new Share(tenant), bytesMin, bytesMax, new CountDownLatch(1));
     synchronized (this) {
@@ -132,7 +135,7 @@ public final class TenantShares {
     return Optional.empty();
   }
 
-  /** Gives shares to the waiting requests that have room. */
+  /** Gives shares to the waiting requests that fit. */
   private void grant() {
     for (var next = pollWaiter(); next != null; next = pollWaiter()) {
       next.share.bytes =
@@ -160,9 +163,9 @@ public final class TenantShares {
   }
 
   /**
-   * The bytes after which one more answer of a tenant should end; 0 when the tenant has no room for
-   * one. Takes nothing. A tenant that holds nothing gets a small answer even from a budget that
-   * others have used up, until it is overdrawn by half.
+   * The size at which a tenant's next response should end; 0 when the tenant has no capacity.
+   * Reserves nothing. A tenant that holds nothing gets a small response even from a budget that
+   * others have exhausted, until it is overdrawn by half.
    */
   public synchronized long allowance(UUID tenant) {
     long available = budget.available(tenant);
@@ -181,7 +184,7 @@ public final class TenantShares {
     }
   }
 
-  /** The 429 for a tenant without room; counts it. */
+  /** Counts a refusal, and returns the 429 for a tenant without capacity. */
   public synchronized HttpProblem noCapacity() {
     refusals++;
     return new HttpProblem(429, refusal, "rate_limited", 1);
@@ -191,7 +194,7 @@ public final class TenantShares {
     return budget.capacity();
   }
 
-  /** Bytes that nobody holds; below zero while first shares overdraw the budget. */
+  /** The unreserved bytes; negative while tenants' first shares overdraw the budget. */
   public long freeBytes() {
     return budget.free();
   }
@@ -200,7 +203,7 @@ public final class TenantShares {
     return budget.use();
   }
 
-  /** Requests that wait for room. */
+  /** The number of requests that wait for capacity. */
   public synchronized int waiting() {
     return waiting.size();
   }

@@ -7,27 +7,28 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps long work from using up the cell's CPU. A control group that reaches its cap stops all its
- * processes for the rest of the period, so taking turns alone would not protect a quiet tenant.
+ * Throttles tenants whose long reads and background work would use up the cell's CPU. A control
+ * group that reaches its CPU cap stops all its processes for the rest of the period, so fair
+ * queueing alone would not protect a quiet tenant.
  *
- * <p>A tenant's <em>load</em> is the time that its long work took, halved every second. A tenant is
- * <em>heavy</em> when its load is more than a few short reads make, and another tenant has been
- * active lately. All heavy tenants together get a part of the CPUs, and wait while that part is
- * overdrawn. Work counts with its whole duration, because the CPU time of PostgreSQL can't be seen
- * from here. Thread-safe.
+ * <p>A tenant's <em>load</em> is the duration of its long work, with a half-life of one second. A
+ * tenant is <em>heavy</em> when its load exceeds that of a few short reads, and another tenant has
+ * been active recently. All heavy tenants share a fraction of the CPUs, and wait while they have
+ * overdrawn it. Work is charged its elapsed time, because the broker can't see PostgreSQL's CPU
+ * time. Thread-safe.
  */
 public final class WorkPace {
-  /** The part of the CPUs for heavy tenants. */
+  /** The fraction of the CPUs for heavy tenants. */
   private static final double HEAVY_PART = 0.4;
 
   private static final long MS = 1_000_000;
   private static final long LIGHT_NANOS_MAX = 25 * MS;
   private static final double HALF_LIFE_NANOS = 1_000.0 * MS;
 
-  /** For so long after its last request a tenant counts as active. */
+  /** A tenant counts as active for this long after its last request. */
   private static final long ACTIVE_NANOS = 10_000 * MS;
 
-  /** The longest idle time that is saved up; well below a control group's period of 100 ms. */
+  /** The most credit that idle time accumulates; well below a control group's period of 100 ms. */
   private static final long CREDIT_NANOS = 30 * MS;
 
   /** One tenant's slow statement must not hold up the other heavy tenants for long. */
@@ -70,7 +71,7 @@ public final class WorkPace {
     return clock.getAsLong();
   }
 
-  /** Notes that a tenant has asked for something. */
+  /** Records a request of a tenant. */
   public synchronized void active(UUID tenant) {
     if (tenant.equals(Payer.HOUSE)) {
       return;

@@ -1,6 +1,7 @@
 /**
- * Divides what all tenants of a broker share: heap for requests under way, and turns at long work.
+ * Divides a broker's resources fairly among its tenants: heap for requests in flight, and permits
+ * and CPU time for long-running work.
  *
- * <p>Knows tenants by their id alone, and nothing of the work that they do.
+ * <p>Identifies tenants only by their id, and does not depend on what their requests do.
  */
 package dev.queencell.broker.share;

@@ -10,14 +10,17 @@ import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Consecutive records of one file that are replayed together. Used by one thread. */
+/**
+ * Consecutive records of one spool file, which are read into memory and replayed into the database
+ * together. The spool holds pushes on local disk during a database outage. Used by one thread.
+ */
 final class Batch {
   static final int BYTES_MAX = 8 * 1024 * 1024;
 
   private static final Logger LOG = LoggerFactory.getLogger(Batch.class);
 
   /**
-   * One record of a batch.
+   * One spooled message, as its raw bytes and in decoded form.
    *
    * @param record null when the body can't be decoded
    */
@@ -93,7 +96,7 @@ final class Batch {
     return endBytes - file.replayedBytes();
   }
 
-  /** Takes the records out of their file, once each is durable elsewhere. Idempotent. */
+  /** Marks the records as replayed, once each is durable elsewhere. Idempotent. */
   void finish() throws IOException {
     if (bytes() > 0) {
       file.mark(endBytes);

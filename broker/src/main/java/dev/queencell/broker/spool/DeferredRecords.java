@@ -11,9 +11,10 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The records of tenants whose replay is slow or failing, in a directory for each tenant under
- * {@code deferred/}. They are older than that tenant's records in the shared files. Changed by the
- * replay's thread, read by any.
+ * The spooled pushes of tenants whose replay into the database is slow or failing. They are set
+ * aside in one directory per tenant under {@code deferred/}, so that they don't block other
+ * tenants. They are older than that tenant's records in the shared spool files. Only the replay
+ * thread modifies them; any thread may read.
  */
 final class DeferredRecords implements AutoCloseable {
   private static final int PARTITION_BUCKETS = 1 << 10;

@@ -3,7 +3,11 @@ package dev.queencell.broker.spool;
 import java.io.IOException;
 import java.util.List;
 
-/** Replays the directory of one deferred tenant, a batch at a time. Used by the replay's thread. */
+/**
+ * Replays the spooled pushes of one deferred tenant, a batch at a time. A tenant is deferred when
+ * its replay stalls or fails, and its records then have their own directory. Used by the replay
+ * thread.
+ */
 final class DeferredReplay {
   private static final int BATCH_BYTES_MAX = 256 * 1024;
 
@@ -29,7 +33,7 @@ final class DeferredReplay {
     return batch == null ? 0 : batch.bytes();
   }
 
-  /** Takes the result of an attempt that has ended; true when the tenant has caught up. */
+  /** Collects the result of a finished attempt; true when the tenant has caught up. */
   boolean collect() throws IOException {
     if (batch != null && replay.collect()) {
       batch.finish();

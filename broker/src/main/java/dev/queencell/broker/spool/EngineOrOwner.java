@@ -10,8 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Replays into this broker's engine while it owns the database, and over HTTP into the owner's
- * while this broker stands by: a deposed broker loses nothing that it has answered for.
+ * The destination of the spool's replay: this broker's engine while it owns the database, or the
+ * owning broker over HTTP while this one is a standby. So a broker that loses ownership still
+ * delivers the pushes that it has confirmed.
  */
 record EngineOrOwner(Engine engine, OwnerClient owner, BooleanSupplier paused)
     implements Replay.Destination {

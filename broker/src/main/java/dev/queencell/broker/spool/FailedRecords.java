@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory {@code failed/}: a file for each record that the replay has given up, and the
- * unread ends of corrupt files. Operators may add and delete files at any time. Thread-safe.
+ * The spool's directory {@code failed/}. It holds a file for each spooled push that the replay gave
+ * up on, and the unread remainders of corrupt spool files. Operators may add and delete files at
+ * any time. Thread-safe.
  */
 final class FailedRecords {
   static final String RECORD_SUFFIX = ".record";
@@ -48,7 +49,7 @@ final class FailedRecords {
     count();
   }
 
-  /** Keeps the bodies of records; durable on return. */
+  /** Writes each record's body to its own file; durable on return. */
   void keep(List<byte[]> bodies) throws IOException {
     for (var body : bodies) {
       write(SpoolRecord.tenantOf(body) + RECORD_SUFFIX, new ByteArrayInputStream(body));
@@ -56,7 +57,7 @@ final class FailedRecords {
     Permissions.force(directory);
   }
 
-  /** Keeps a corrupt file from a position on; durable on return. */
+  /** Copies a corrupt file from a position on; durable on return. */
   void keepEnd(Path file, long fromBytes) throws IOException {
     try (var in = Files.newInputStream(file)) {
       in.skipNBytes(Math.min(fromBytes, Files.size(file)));

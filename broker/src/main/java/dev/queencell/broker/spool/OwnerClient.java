@@ -28,10 +28,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The HTTP client for the broker that owns the database. Spooled messages go to its internal route
- * {@value #PATH}: records as they stand in a spool file, with tenant, ids and producer, payloads
- * opened. That route is for administrators; where tokens are asked for, this client needs one.
- * Thread-safe.
+ * The HTTP client with which a standby broker calls the broker that owns the database. It sends
+ * spooled messages to the internal route {@value #PATH}, in the spool's record format, with tenant,
+ * ids and producer, and with decrypted payloads. That route needs an administrator's token if
+ * authentication is on. Thread-safe.
  */
 public final class OwnerClient implements AutoCloseable {
   public static final String PATH = "/internal/api/spool";
@@ -58,9 +58,9 @@ public final class OwnerClient implements AutoCloseable {
   }
 
   /**
-   * The messages of a request body.
+   * Decodes the messages of a request body that this client has sent.
    *
-   * @throws IllegalArgumentException when it is none of this client's
+   * @throws IllegalArgumentException when the body is malformed or has another tenant's record
    */
   public static List<PushItem> read(byte[] body, UUID tenant) {
     var items = new ArrayList<PushItem>();
@@ -136,7 +136,7 @@ public final class OwnerClient implements AutoCloseable {
     return outcomes;
   }
 
-  /** The failure in a row of the owner's answer; an unknown cause counts as a refusal. */
+  /** The failure in an element of the owner's response; an unknown cause counts as a refusal. */
   static PushOutcome.Failure failure(JsonNode row) {
     var text = row.path("error").asString(null);
     var name = row.path("cause").asString(text == null ? "" : FORMER_CAUSES.getOrDefault(text, ""));

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * How many spooled records each partition has waiting, in a table of fixed size: partitions that
- * share a hash bucket count as one. That may spool a push needlessly, but never lets a push
- * overtake a spooled one. Thread-safe.
+ * Counts the spooled records of each partition that await their replay, so that a new push can
+ * queue behind them. The hash table has a fixed size, and colliding partitions count as one. That
+ * may spool a push needlessly, but never lets a push overtake a spooled one. Thread-safe.
  */
 final class PendingPartitions {
   static final int BUCKETS = 1 << 16;

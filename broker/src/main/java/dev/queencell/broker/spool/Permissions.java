@@ -22,7 +22,7 @@ final class Permissions {
     Files.createDirectories(directory, DIRECTORY);
   }
 
-  /** Opens a file to read and write; {@code creation} says whether it may be there already. */
+  /** Opens a file to read and write; {@code creation} says whether it may already exist. */
   static FileChannel open(Path file, StandardOpenOption creation) throws IOException {
     return FileChannel.open(
         file, Set.of(creation, StandardOpenOption.READ, StandardOpenOption.WRITE), FILE);

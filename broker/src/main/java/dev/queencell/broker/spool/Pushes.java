@@ -31,19 +31,21 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Takes the pushes that the engine can't store: spools them while the database is away or an
- * operator pauses pushes. While the spool is empty, pushes go straight to the engine.
+ * Routes each push to the engine or to the spool, a buffer on local disk. Pushes are spooled while
+ * the database is unavailable or an operator has paused pushes. While the spool is empty, they go
+ * straight to the engine.
  *
- * <p>Order: a push to a partition of which something is still spooled waits a moment for the replay
- * to get that stored, and is spooled behind it otherwise.
+ * <p>To keep the order, a push to a partition that still has spooled messages waits briefly for
+ * their replay, and is otherwise spooled behind them.
  *
- * <p>A commit in doubt must not become two messages: an item whose commit may have happened is
- * spooled only with the client's own transaction id, by which the replay finds what is there
- * already, as long as the queue's deduplication window reaches back to it. Without one it is
- * answered as failed; only its producer knows whether it can be sent again.
+ * <p>A commit with an unknown outcome must not duplicate a message. So such an item is spooled only
+ * if it has a client-supplied transaction id, by which the replay detects a stored copy within the
+ * queue's deduplication window. Without one it is reported as failed, and its producer decides
+ * whether to send it again.
  *
- * <p>A standby sends producers to the owner and spools nothing. Its earlier records go to the
- * owner, and a push to one of their partitions waits a moment for them. Thread-safe.
+ * <p>A standby broker spools nothing, since its requests are forwarded to the database's owner. Its
+ * earlier records are replayed to the owner, and a push to one of their partitions waits briefly
+ * for them. Thread-safe.
  */
 public final class Pushes implements AutoCloseable {
   private static final long REPLAY_WAIT_MS = 2_000;
@@ -72,19 +74,19 @@ public final class Pushes implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * The outcomes of a push.
+   * The outcome of each item of a push.
    *
-   * @param pauseRefused whether the disk refused some of it while pushes are paused: the items can
-   *     be stored nowhere then
+   * @param pauseRefused whether the spool refused some items while pushes are paused, so that they
+   *     could be stored nowhere
    */
   public record Result(List<PushOutcome> outcomes, boolean pauseRefused) {}
 
   /**
    * Starts the replay of the spool.
    *
-   * @param spool null for none: pushes are refused then while the database is away
-   * @param paused whether pushes go to the spool by order, and stay there
-   * @param owner stores at the broker that owns the database, when this one does not
+   * @param spool null for none: pushes are then refused while the database is unavailable
+   * @param paused whether an operator has paused pushes, which then go to the spool and stay there
+   * @param owner the client for the broker that owns the database, when this one does not
    */
   public Pushes(
       Engine engine, Spool spool, BooleanSupplier paused, OwnerClient owner, long retryMs) {
@@ -177,10 +179,10 @@ public final class Pushes implements AutoCloseable {
   }
 
   /**
-   * Completes the result of a push that the engine has answered. Items that the database did not
-   * take are spooled first, on a thread of their own. Does not block.
+   * Completes a push with the engine's result. Items that the database did not store are spooled
+   * first, on a separate thread. Does not block.
    *
-   * @param refusal why the engine took nothing; null when there are outcomes
+   * @param refusal why the engine stored nothing; null when there are outcomes
    */
   private void complete(
       CompletableFuture<Result> result,
@@ -252,9 +254,9 @@ public final class Pushes implements AutoCloseable {
   }
 
   /**
-   * The outcomes after the spool was asked to take what the database did not.
+   * Spools what the database did not store, and returns the final outcomes.
    *
-   * @param refusal why the engine took nothing; null when there are outcomes
+   * @param refusal why the engine stored nothing; null when there are outcomes
    */
   private List<PushOutcome> settled(
       UUID tenant,
@@ -303,7 +305,7 @@ public final class Pushes implements AutoCloseable {
     var all = outcomes.toArray(PushOutcome[]::new);
     for (int i = 0; i < again.size(); i++) {
       int index = again.get(i);
-      // The spool's refusal would tell the producer that the item is stored nowhere.
+      // The spool's refusal would wrongly suggest that the item is stored nowhere.
       if (spooled.get(i).status() != Status.FAILED
           || !all[index].failedFor(PushOutcome.Cause.IN_DOUBT)) {
         all[index] = spooled.get(i);
@@ -330,7 +332,7 @@ public final class Pushes implements AutoCloseable {
 
   /** The item with a message id and a transaction id, which stay the same in every replay. */
   private PushItem named(PushItem item) {
-    // The writer drops a spooled message that bears the tag of a repeated push.
+    // The writer drops a spooled message that has the tag of a retried push.
     if (item.tag() != null && !PushTag.isRepeat(item.tag())) {
       return item.withId(item.tag().agreedId());
     }
@@ -361,7 +363,7 @@ public final class Pushes implements AutoCloseable {
     return Optional.ofNullable(spool).map(open -> open.config.directory());
   }
 
-  /** Stops spooling: a push that the engine can't take is refused from now on. */
+  /** Stops spooling: a push that the engine can't store is refused from now on. */
   public void stopSpooling() {
     stopping = true;
   }

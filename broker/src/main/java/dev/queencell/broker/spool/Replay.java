@@ -17,14 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores spooled records, oldest first, a batch at a time. The tenants of a batch are replayed
- * concurrently, so that they share commits.
+ * Background thread that replays the spool, the pushes buffered on disk during an outage, into the
+ * database: oldest first, a batch at a time. The tenants of a batch are replayed concurrently, so
+ * that they share commits.
  *
  * <p>A tenant that fails or stalls is <em>deferred</em>: its records move to a directory of its
  * own, and so do its records of later batches until it has caught up. Each tenant thus keeps its
  * order, and no tenant waits for another one.
  *
- * <p>One thread, which never waits for the destination.
+ * <p>The thread never blocks on the destination.
  */
 final class Replay implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Replay.class);
@@ -33,7 +34,9 @@ final class Replay implements Runnable {
   /** A batch in which no tenant has finished for this long is stalled. */
   private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** Each has open files. When more tenants are stuck, the whole cell is, and the replay waits. */
+  /**
+   * Each deferred tenant has open files. With more, the whole cell is stuck, and the replay waits.
+   */
   private static final int DEFERRED_TENANTS_MAX = 256;
 
   /** Bounds the records of deferred tenants in memory. */
@@ -53,9 +56,9 @@ final class Replay implements Runnable {
 
   private long progressNanos;
 
-  /** Where spooled messages go. Thread-safe. */
+  /** The broker that stores the messages that are replayed from the spool. Thread-safe. */
   interface Destination {
-    /** Whether the destination can take messages now; costs nothing to ask. */
+    /** Whether the destination can accept messages now; a cheap check. */
     boolean open();
 
     /**

@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to store a tenant's spooled records. It tells temporary failures, which say nothing
- * about a record, from rejections of the record itself. Only a record that was rejected in the last
- * attempt, can't be decoded, or whose tenant has left the cell goes to {@code failed/}.
+ * One attempt to replay a tenant's spooled pushes into the database. It distinguishes temporary
+ * failures, which are retried, from rejections of a record itself. A record is moved to {@code
+ * failed/} only if it is rejected in the last attempt, can't be decoded, or its tenant has moved to
+ * another cell.
  *
  * <p>Used by one thread at a time; the results are read after it has ended.
  */

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Moves the records under {@code failed/} back into the spool, oldest first. A record's file is
- * deleted once the record is durable in the spool. A corrupt file gives its intact records, and
- * stays under another name. Used once, by one thread.
+ * Moves the spooled pushes that the replay gave up on from {@code failed/} back into the spool,
+ * oldest first. A record's file is deleted once the record is durable in the spool. From a corrupt
+ * file the intact records are salvaged, and the file is renamed. Used once, by one thread.
  */
 final class Requeue {
   private static final int FILES_MAX = 100_000;

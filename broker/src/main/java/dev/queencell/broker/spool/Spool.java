@@ -23,12 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes pushes durable on this broker's disk until the database can take them, within one bound for
- * all files.
+ * A durable buffer on the broker's local disk that holds pushes until the database can store them.
+ * One size limit covers all its files.
  *
  * <p>One thread writes. Appends queue up while it waits for the disk, and one flush makes them all
- * durable: an append returns after that flush, never before. The replay takes files away only
- * between two flushes. A file lock keeps other brokers out of the directory. Thread-safe.
+ * durable; an append returns only after that flush. The replay removes files only between two
+ * flushes. A file lock keeps other brokers out of the directory. Thread-safe.
  */
 public final class Spool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Spool.class);
@@ -36,7 +36,7 @@ public final class Spool implements AutoCloseable {
   private static final long CLOSE_MS = 3_000;
 
   /**
-   * Tenants whose replay is failing add no records once deferred ones fill this part of the spool.
+   * A failing tenant adds no records once deferred ones exceed the spool's limit divided by this.
    */
   private static final int DEFERRED_PARTS = 4;
 
@@ -62,14 +62,14 @@ public final class Spool implements AutoCloseable {
 
   private volatile boolean healthy = true;
 
-  /** One request's records on their way to the disk. */
+  /** One request's records, queued for the spool's next flush to disk. */
   private record Append(
       List<byte[]> records, int[] buckets, long bytes, CompletableFuture<Boolean> durable) {}
 
   /**
-   * The contents and the health of the spool.
+   * The size and health of the spool, the on-disk buffer of pushes.
    *
-   * @param deferredRecords how many of the pending records each deferred tenant has
+   * @param deferredRecords the pending records of each tenant whose replay is slow or failing
    */
   public record Status(
       long pendingRecords,
@@ -127,8 +127,8 @@ public final class Spool implements AutoCloseable {
   }
 
   /**
-   * Keeps items, durably when this returns true. Each has an id and a transaction id. False when
-   * there is no room for them or the disk refuses; nothing of them is kept then.
+   * Appends items, which are durable when this returns true. Each must have an id and a transaction
+   * id. Returns false, keeping none of them, when the spool is full or the write fails.
    */
   boolean append(UUID tenant, List<PushItem> items) {
     var records = items.stream().map(item -> new SpoolRecord(tenant, item).encode(cipher)).toList();
@@ -214,8 +214,8 @@ public final class Spool implements AutoCloseable {
   }
 
   /**
-   * Moves a corrupt file to {@code failed/}. Its partitions can't be read any more, so all are
-   * counted anew.
+   * Moves a corrupt file to {@code failed/}. Its records' partitions can't be read, so all pending
+   * records are recounted.
    */
   void setAside(SpoolDirectory directory, SpoolFile file) throws IOException {
     flushing.lock();

@@ -3,13 +3,13 @@ package dev.queencell.broker.spool;
 import java.nio.file.Path;
 
 /**
- * Where and how much is spooled.
+ * Settings of the spool, which buffers pushes on local disk while the database is unavailable.
  *
- * @param directory of this broker alone; made when it is missing
- * @param bytesMax of all files together, those of failed records included
- * @param recordsPerFile after which the next file begins
- * @param batchMax records that one replayed push carries
- * @param retryMs pause of the replay while the engine can't take anything
+ * @param directory used by this broker alone; created if it is missing
+ * @param bytesMax the limit for all files together, including those of failed records
+ * @param recordsPerFile the records after which the next file begins
+ * @param batchMax the most records in one replayed push
+ * @param retryMs the replay's retry interval while the engine is unavailable
  */
 public record SpoolConfig(
     Path directory, long bytesMax, int recordsPerFile, int batchMax, long retryMs) {

@@ -11,9 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of a spool, appended to at the one end and replayed from the other. A file whose write
- * failed is cut back and left; the next append begins another. At the start a torn write at the end
- * of the last file is truncated, since no push was answered for it.
+ * A directory of spool files that forms a queue: records are appended to the newest file and
+ * replayed from the oldest. After a failed write the file is truncated and gets no more records;
+ * the next append creates a new file. At start-up, a torn write at the end of the last file is
+ * truncated, since its pushes were never confirmed.
  *
  * <p>One thread at a time changes the files.
  */
@@ -74,7 +75,7 @@ final class SpoolDirectory implements AutoCloseable {
     }
   }
 
-  /** Appends records durably; false when the disk refuses. */
+  /** Appends records durably; false when the write fails. */
   boolean append(List<byte[]> records) {
     try {
       if (active == null || activeRecords >= recordsPerFile) {

@@ -10,11 +10,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One file of records, and beside it how far it has been replayed. Written by one thread and read
- * by one other, which never reads beyond {@link #durableBytes()}.
+ * One append-only file of spooled pushes, with a side file (the mark) that records how far it has
+ * been replayed. One thread writes it and one other reads it, never beyond {@link #durableBytes()}.
  *
- * <p>The mark of progress is 12 bytes, written in place: a position and its checksum. A mark that
- * can't be read means the beginning; what is replayed once more then is deduplicated.
+ * <p>The mark is 12 bytes, written in place: a position and its checksum. With an unreadable mark
+ * the replay restarts at the beginning, and deduplication drops the repeats.
  */
 final class SpoolFile {
   private static final String MARK_SUFFIX = ".mark";
@@ -91,14 +91,14 @@ final class SpoolFile {
     channel.force(true);
   }
 
-  /** Takes the body of a record. */
+  /** Receives the body of each intact record that is salvaged from a corrupt spool file. */
   interface BodyConsumer {
     void accept(byte[] body) throws IOException;
   }
 
   /**
    * Reads the intact records of a corrupt file, and returns their number. A damaged record is
-   * skipped by its length. A search for the next header might take a tenant's bytes for a record.
+   * skipped by its length: a search for the next header might mistake a payload for a record.
    */
   static int salvage(Path path, long fromBytes, BodyConsumer each) throws IOException {
     try (var channel = FileChannel.open(path, StandardOpenOption.READ)) {
@@ -174,7 +174,7 @@ final class SpoolFile {
     return true;
   }
 
-  /** Notes, durably, that everything before a position has been replayed. */
+  /** Durably records that everything before a position has been replayed. */
   void mark(long position) throws IOException {
     if (markChannel == null) {
       markChannel = Permissions.open(markPath, StandardOpenOption.CREATE);

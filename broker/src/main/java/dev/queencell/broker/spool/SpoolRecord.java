@@ -11,25 +11,25 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * One spooled message as bytes.
+ * One pushed message in the spool, the on-disk buffer for database outages, and its binary format.
  *
  * <pre>
  * u32  length of the body
  * u32  CRC-32C of the body
  * body:
- *   u8   flags: 1 = there is a producer, 2 = the payload is sealed, 4 = there is a delay,
+ *   u8   flags: 1 = there is a producer, 2 = the payload is encrypted, 4 = there is a delay,
  *               8 = there are headers
  *   16   tenant
- *   16   message id, as it was answered
+ *   16   message id, as the response reported it
  *   [u16 length, bytes]  queue, partition, transaction id, producer (with flag 1)
  *   [u32]                delay in seconds, with flag 4
- *   [u16 length, bytes]  headers, with flag 8; sealed if the payload is
+ *   [u16 length, bytes]  headers, with flag 8; encrypted if the payload is
  *   rest payload
  * </pre>
  *
- * Big-endian. With a key loaded every payload is sealed on disk, whatever its queue asks for: while
- * the database is away nobody can tell. Opened and stored by the queue's own option when it is
- * replayed.
+ * Big-endian. With a general key loaded every payload is encrypted on disk, since its queue's
+ * options are unknown while the database is unavailable. The replay decrypts it, and the queue's
+ * own option then applies.
  */
 record SpoolRecord(UUID tenant, PushItem item) {
   static final int HEADER_BYTES = 8;
@@ -89,9 +89,9 @@ record SpoolRecord(UUID tenant, PushItem item) {
   }
 
   /**
-   * Reads a body whose checksum is good.
+   * Decodes a body whose checksum is valid.
    *
-   * @return null when it can't be read: sealed with a key that is not loaded, or of another version
+   * @return null when it is encrypted with a key that is not loaded, or of another version
    */
   static SpoolRecord decode(byte[] body, PayloadCipher cipher) {
     try {
@@ -112,7 +112,7 @@ record SpoolRecord(UUID tenant, PushItem item) {
           return null;
         }
         payload = Slice.of(opened);
-        // The key that opens the payload has sealed the headers too.
+        // The headers are encrypted with the same key as the payload.
         headers = headers == null ? null : Slice.of(cipher.openRaw(headers.toBytes()));
       }
       return new SpoolRecord(

@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The queues and partitions that tenants with caps have spooled messages for. The replay must store
- * every spooled message, so the caps apply before a message is spooled. Thread-safe.
+ * Tracks the queue and partition names that each tenant has spooled messages for, to enforce the
+ * plan's limits on queues and partitions while pushes go to the on-disk spool. The replay must
+ * store every spooled message, so the limits are checked before spooling. Thread-safe.
  */
 final class SpooledDestinations {
   /** Further names are not remembered; the size of the spool still bounds them. */
@@ -32,8 +33,8 @@ final class SpooledDestinations {
   }
 
   /**
-   * What the caps must have room for if a push is spooled: its destinations, the other spooled
-   * partitions of their queues, and all spooled queues. Empty when the push adds no name.
+   * The names to check against the caps before a push is spooled: its destinations, the other
+   * spooled partitions of their queues, and all spooled queues. Empty when the push adds no name.
    */
   synchronized List<Destination> with(UUID tenant, List<Destination> pushed) {
     var added = added(tenant, pushed);
@@ -51,10 +52,10 @@ final class SpooledDestinations {
   }
 
   /**
-   * Remembers a push's destinations; false when the spooled names exceed the caps, and are not
-   * explained by what exists.
+   * Records a push's destinations; false when the spooled names exceed the caps, even allowing for
+   * the queues and partitions that exist.
    *
-   * @param existing is asked only beyond the caps
+   * @param existing is called only beyond the caps
    */
   synchronized boolean add(
       UUID tenant, List<Destination> pushed, QueueCaps caps, Supplier<KnownQueues> existing) {

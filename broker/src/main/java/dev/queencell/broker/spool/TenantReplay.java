@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Retries one tenant's records of a batch with exponential backoff. Each {@link ReplayAttempt} runs
- * on a virtual thread, so the attempts of many tenants share commits. Never blocks; used by the
- * replay's thread.
+ * Replays one tenant's spooled pushes of a batch into the database, retrying with exponential
+ * backoff. Each {@link ReplayAttempt} runs on a virtual thread, so the attempts of many tenants
+ * share commits. Never blocks; used by the replay thread.
  */
 final class TenantReplay {
   private static final int REJECTIONS_MAX = 5;
@@ -67,7 +67,7 @@ final class TenantReplay {
     }
   }
 
-  /** Takes the result of an attempt that has ended; true when no record is left. */
+  /** Collects the result of a finished attempt; true when no record is left. */
   boolean collect() {
     if (running != null && running.isDone()) {
       var ended = running;

@@ -1,10 +1,10 @@
 /**
- * Pushes that can't go to the database now: kept on this broker's disk, and stored in order when
- * the database is back.
+ * The spool: pushes that can't go to the database now are kept on this broker's disk, and replayed
+ * in order when the database is back.
  *
  * <p>{@link dev.queencell.broker.spool.Pushes} is the entry point, {@link
- * dev.queencell.broker.spool.Spool} makes them durable, {@code SpoolDirectory} keeps the files, and
- * {@code Replay} stores them a {@code Batch} at a time. Decides nothing about messages: the engine
- * deduplicates and appends them when they are replayed.
+ * dev.queencell.broker.spool.Spool} makes them durable, {@code SpoolDirectory} manages the files,
+ * and {@code Replay} stores them a {@code Batch} at a time. The engine deduplicates and appends the
+ * replayed messages.
  */
 package dev.queencell.broker.spool;

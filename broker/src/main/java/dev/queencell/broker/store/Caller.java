@@ -6,14 +6,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
- * Who sent a request, for people to read; no decision depends on it. The texts stay as they came,
- * cut to their bounds, and are parsed only when somebody looks: a pop pays for no parsing.
+ * The sender of a request (address, key name and user agent), recorded for display only; no logic
+ * depends on it. The strings are truncated to a maximum length, and parsed only when they are
+ * shown, so a pop does no parsing.
  *
- * @param origin the address, and after a blank the URL-encoded name of a key or person; or null
+ * @param origin the address, then a space and the URL-encoded name of an API key or person; or null
  * @param userAgent null for none
  */
 public record Caller(String origin, String userAgent) {
-  /** The header in which a proxy or a standby tells the origin. */
+  /** The header in which a proxy or a standby sends the origin. */
   public static final String HEADER = InternalHeader.CALLER.field;
 
   public static final Caller UNKNOWN = new Caller(null, null);
@@ -23,7 +24,7 @@ public record Caller(String origin, String userAgent) {
   private static final int TEXT_OVERHEAD_BYTES = 48;
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
 
-  /** A caller as answers show it; each part is null when it is unknown. */
+  /** A request's sender as responses show it; each part is null when it is unknown. */
   public record Shown(String name, String address, String userAgent) {}
 
   public Caller {
@@ -48,7 +49,7 @@ public record Caller(String origin, String userAgent) {
 
   private static String decoded(String name) {
     try {
-      // The bound may have cut an escape.
+      // Truncation may have split an escape.
       return URLDecoder.decode(name.replaceFirst("%.?$", ""), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
       return name;

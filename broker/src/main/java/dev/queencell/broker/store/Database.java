@@ -16,11 +16,12 @@ import org.flywaydb.core.api.MigrationState;
 import org.flywaydb.core.api.exception.FlywayValidateException;
 
 /**
- * The PostgreSQL database of the cell's messages. Opens plain sessions, a few per broker and each
- * for one duty, so that there is no pool. Thread-safe.
+ * Opens JDBC connections (sessions) to the broker's PostgreSQL database, and migrates its schema.
+ * There is no connection pool: a broker has a few long-lived sessions, each for one purpose.
+ * Thread-safe.
  */
 public final class Database {
-  /** A session that gives no sign for this long is taken for dead. */
+  /** A session that is silent for this long is considered dead. */
   public static final int SOCKET_TIMEOUT_SECONDS = 60;
 
   private static final String SCHEMA = "queen";
@@ -38,7 +39,7 @@ public final class Database {
           "preparedStatementCacheSizeMiB",
           "32");
 
-  /** Classes of SQLSTATE. */
+  /** The SQLSTATE classes for {@link #rowsRefused}. */
   private static final List<String> ROWS_REFUSED = List.of("22", "23", "40", "44", "54", "P0");
 
   private final DatabaseAddress address;
@@ -70,12 +71,12 @@ public final class Database {
     return new Disk(primary);
   }
 
-  /** Binds the epoch that is about to be taken to the primary of this moment. */
+  /** Binds the epoch that is about to begin to the current primary. */
   public void beginTakeOver() {
     switchesAtTakeOver = primary.status().switches();
   }
 
-  /** A promoted standby shows the owner's epoch too, but may lack commits that the owner knows. */
+  /** A promoted standby shows the owner's epoch too, but may lack some of the owner's commits. */
   void requirePrimaryOfTakeOver() throws SQLException {
     if (primary.status().switches() != switchesAtTakeOver) {
       throw new SQLException("the primary has changed since the take-over", "08006");
@@ -85,13 +86,13 @@ public final class Database {
   /**
    * Opens a session.
    *
-   * @param duty what it is for, shown in {@code pg_stat_activity}
+   * @param duty its purpose, shown in {@code pg_stat_activity}
    */
   public Connection open(String duty) throws SQLException {
     return open(duty, SOCKET_TIMEOUT_SECONDS);
   }
 
-  /** Opens a session with a time-out of its own, or with {@link Primary#NO_TIMEOUT}. */
+  /** Opens a session with the given socket timeout, or with {@link Primary#NO_TIMEOUT}. */
   public Connection open(String duty, int socketTimeoutSeconds) throws SQLException {
     return primary.open(duty, socketTimeoutSeconds);
   }
@@ -112,7 +113,7 @@ public final class Database {
             .schemas(SCHEMA)
             .defaultSchema(SCHEMA)
             .locations("classpath:" + MIGRATIONS)
-            // By default Flyway passes over the migrations of later releases.
+            // By default Flyway ignores the migrations of later releases.
             .ignoreMigrationPatterns(new String[0])
             .load();
     try {
@@ -127,7 +128,7 @@ public final class Database {
     }
   }
 
-  /** Whether an error of this state means that the session, not the statement, is gone. */
+  /** Whether an error means that the session is lost, rather than that a statement failed. */
   public static boolean sessionLost(SQLException e) {
     return Primary.isLost(e);
   }
@@ -163,7 +164,7 @@ public final class Database {
     }
   }
 
-  /** Cuts a session, so that a statement under way on another thread fails at once. */
+  /** Aborts a session, so that a statement running on another thread fails at once. */
   public static void abort(Connection session) {
     try {
       session.abort(Runnable::run);
@@ -172,7 +173,7 @@ public final class Database {
     }
   }
 
-  /** The settings of PostgreSQL that decide how it performs, by name. */
+  /** PostgreSQL's performance-related settings, by name. */
   public static Map<String, String> settings(Connection session) throws SQLException {
     var settings = new LinkedHashMap<String, String>();
     new Tx(session, Statements.beside(Database.class))

@@ -5,11 +5,12 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * The durable rows of one cursor's deferred and shelved messages. Only {@link #copies} reads
- * frames.
+ * Reads one cursor's messages that are tracked only in the database: those deferred until a later
+ * time, and those offloaded from the broker's memory. A cursor is a consumer group's position in a
+ * partition. Only {@link #copies} reads message contents.
  */
 public interface DeferredRows {
-  /** The order in which deferred messages fall due. */
+  /** Sort key of deferred messages: by due time, then by offset. */
   record DueKey(long dueMicros, long offset) implements Comparable<DueKey> {
     public static final DueKey START = new DueKey(0, -1);
 
@@ -36,10 +37,12 @@ public interface DeferredRows {
    */
   List<OpenRow> byKeys(List<Long> highs, List<Long> lows) throws SQLException;
 
-  /** The same among all rows in some ranges of offsets, each given by its first and last offset. */
+  /**
+   * Like {@link #byKeys}, among all rows in some offset ranges, each given by its first and last.
+   */
   List<OpenRow> byKeysIn(List<Long> highs, List<Long> lows, List<Long> firsts, List<Long> lasts)
       throws SQLException;
 
-  /** The copies in the rows at some offsets, by offset, each as a segment of its own. */
+  /** The message copies in the rows at some offsets, by offset, each as a one-message segment. */
   List<Segment> copies(List<Long> offsets) throws SQLException;
 }

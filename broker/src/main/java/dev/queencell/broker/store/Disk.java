@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The database's disk as the broker knows it: how full it is, and whose data may still grow. It
- * outlives terms. Thread-safe.
+ * Tracks the free space of the database's disk, and determines which tenants may still add data. If
+ * PostgreSQL reports a full disk, it stops all growth and releases the {@link Reserve}. It survives
+ * a reload of the broker's state. Thread-safe.
  */
 public final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);
@@ -26,16 +27,16 @@ public final class Disk implements AutoCloseable {
 
   private static final long SCARCE_BYTES = 8L << 30;
 
-  /** The usage is saved when it has changed by this part of the first water mark. */
+  /** The usage is saved when it has changed by the first watermark divided by this. */
   private static final int UNSAVED_DIVISOR = 32;
 
   public final Reserve reserve;
   public final DiskUsage usage = new DiskUsage();
 
-  /** The age of the oldest deletion of a tenant that may still have rows; else 0. */
+  /** The age of the oldest tenant deletion that may still have rows; else 0. */
   public final AtomicLong deletionAgeSeconds = new AtomicLong();
 
-  /** Requests that were refused for the disk. */
+  /** Requests that were refused for lack of disk space. */
   public final LongAdder refusals = new LongAdder();
 
   private final KeptSession session;
@@ -45,18 +46,19 @@ public final class Disk implements AutoCloseable {
   private volatile long savedAtChangedBytes;
 
   /**
-   * One measurement.
+   * One measurement of the database disk's free space, and the tenants that are refused as a
+   * result.
    *
-   * @param freeBytes beside the reserve, whether that is held or not
+   * @param freeBytes excluding the reserve, whether that is held or not
    * @param sizeBytes 0 when the disk can't be measured
    * @param marksPassed 0, 1 or 2 of the {@link WaterMarks}
-   * @param refused the tenants that may not grow between the marks
+   * @param refused the tenants that may not add data between the two watermarks
    */
   public record Level(long freeBytes, long sizeBytes, int marksPassed, Set<UUID> refused) {
     public static final Level UNKNOWN = new Level(0, 0, 0, Set.of());
   }
 
-  /** A transaction that can be tried again after PostgreSQL has refused it. */
+  /** A database transaction that is safe to retry after PostgreSQL has rejected it. */
   public interface Write {
     void run() throws SQLException;
   }
@@ -82,7 +84,7 @@ public final class Disk implements AutoCloseable {
     }
   }
 
-  /** Reads the usage that the last owner has saved, once after this broker has become the owner. */
+  /** Reads the usage that the previous owner saved, once after this broker has become the owner. */
   public void restoreUsage() throws SQLException {
     if (!isUsageRestored) {
       usage.restore(session.call(tx -> tx.list("disk/read_usage", Total.class)));
@@ -107,7 +109,7 @@ public final class Disk implements AutoCloseable {
     }
   }
 
-  /** As measured; 2 from a "disk full" of PostgreSQL until the reserve is held again. */
+  /** The measured level, or 2 from a "disk full" error until the reserve is held again. */
   public int marksPassed() {
     return exhausted ? 2 : level.marksPassed();
   }
@@ -117,7 +119,9 @@ public final class Disk implements AutoCloseable {
     return marksPassed() == 2 || level.refused().contains(tenant);
   }
 
-  /** Runs a transaction. If it finds the disk full, stops all growth and retries on the reserve. */
+  /**
+   * Runs a transaction. If the disk is full, stops all growth, releases the reserve and retries.
+   */
   public void write(Write write) throws SQLException {
     try {
       write.run();
@@ -144,14 +148,14 @@ public final class Disk implements AutoCloseable {
     return true;
   }
 
-  /** Fills the reserve. Success ends a "disk full" of PostgreSQL. */
+  /** Fills the reserve. Success clears the state of a "disk full" error. */
   public void fillReserve() throws SQLException {
     synchronized (reserve) {
       try {
         reserve.fill();
         exhausted = false;
       } catch (SQLException e) {
-        // A role that may not create the reserve learns from its next commit whether the disk is
+        // Without the privilege to create the reserve, the next commit shows whether the disk is
         // full.
         exhausted = exhausted && !INSUFFICIENT_PRIVILEGE.equals(e.getSQLState());
         throw e;
@@ -165,8 +169,8 @@ public final class Disk implements AutoCloseable {
   }
 
   /**
-   * Where space is scarce, has PostgreSQL reuse its WAL files once the new WAL takes a quarter of
-   * that space. A failure is only logged.
+   * When space is scarce, runs a checkpoint once the new WAL takes a quarter of the free space, so
+   * that PostgreSQL reuses its WAL files. A failure is only logged.
    */
   public void limitWal() {
     if (!exhausted && (level.sizeBytes() == 0 || level.freeBytes() >= SCARCE_BYTES)) {
@@ -183,7 +187,7 @@ public final class Disk implements AutoCloseable {
     }
   }
 
-  /** Ends the sessions, and with them the reserve. Later calls open others. */
+  /** Closes the sessions, which drops the reserve. Later calls open new ones. */
   @Override
   public void close() {
     isUsageRestored = false;

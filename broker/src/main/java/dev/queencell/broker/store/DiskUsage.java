@@ -7,16 +7,17 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Estimates what each tenant takes of the disk beyond its storage quota. Thread-safe.
+ * Estimates each tenant's disk usage, including space that its storage quota does not count.
+ * Thread-safe.
  *
  * <p>A tenant's <em>dead bytes</em> are those that it has written and no longer stores, whatever
- * removed them. They count until a round of compaction has returned their space. Truncation and
- * autovacuum free space unseen, so all tenants' dead bytes are also scaled down to what the
- * database's size leaves for them.
+ * removed them. They count until a round of compaction has reclaimed their space. Truncation and
+ * autovacuum free space unobserved, so all tenants' dead bytes are also scaled down to fit the
+ * database's actual size.
  *
  * <p>Deduplication keys can outlive their messages. Each round of compaction measures those.
  *
- * <p>{@link Disk} stores the largest accounts, so that the next owner knows their dead bytes.
+ * <p>{@link Disk} persists the largest accounts, so that dead bytes survive a restart or failover.
  */
 public final class DiskUsage {
   /** Stands for the stored bytes of a tenant that has to be loaded before they are known. */
@@ -24,7 +25,7 @@ public final class DiskUsage {
 
   private static final int SAVED_ACCOUNTS_MAX = 1_000;
 
-  /** A tenant with fewer bytes is not worth its account's heap. */
+  /** Smaller tenants get no account, to save heap. */
   private static final long ACCOUNT_BYTES_MIN = 64 * 1024;
 
   private final Map<UUID, Account> accounts = new HashMap<>();
@@ -32,10 +33,12 @@ public final class DiskUsage {
   /** By how much the {@link Total}s have changed, up or down, since the broker started. */
   private long changedBytes;
 
-  /** A tenant's stored and dead bytes together, which no deletion changes. */
+  /**
+   * The disk space that a tenant takes: its live data plus deleted data that is not yet reclaimed.
+   */
   public record Total(UUID tenant, long bytes) {}
 
-  /** One tenant's bytes on the disk. */
+  /** One tenant's disk usage: live data, deduplication keys, and deleted data not yet reclaimed. */
   public record Use(long storedBytes, long keyBytes, long deadBytes) {
     long totalBytes() {
       return storedBytes + keyBytes + deadBytes;
@@ -43,13 +46,13 @@ public final class DiskUsage {
   }
 
   private static final class Account {
-    /** As last measured, and all that was written since. */
+    /** The last measurement, plus all that was written since. */
     long storedBytes;
 
     long keyBytes;
     long deadBytes;
 
-    /** The part of the dead bytes that the current round of compaction returns. */
+    /** The dead bytes that the current round of compaction will reclaim. */
     long compactingBytes;
   }
 
@@ -87,7 +90,7 @@ public final class DiskUsage {
     account.deadBytes = deadBytes;
   }
 
-  /** Takes what all tenants store now, and returns their use of the disk. */
+  /** Updates the accounts with what all tenants store now, and returns their disk usage. */
   public synchronized Map<UUID, Use> measured(Map<UUID, Long> storedBytes) {
     storedBytes.forEach(
         (tenant, bytes) -> {
@@ -129,17 +132,17 @@ public final class DiskUsage {
         .removeIf(one -> one.storedBytes + one.keyBytes + one.deadBytes < ACCOUNT_BYTES_MIN);
   }
 
-  /** Notes the bytes that are dead when a round of compaction begins. */
+  /** Records the bytes that are dead when a round of compaction begins. */
   public synchronized void compactionBegins(Map<UUID, Long> storedBytes) {
     measured(storedBytes);
     accounts.values().forEach(account -> account.compactingBytes = account.deadBytes);
   }
 
   /**
-   * Takes the outcome of a round of compaction.
+   * Records the outcome of a round of compaction.
    *
    * @param keyBytes the deduplication keys that no quota counts
-   * @param complete whether the space of all bytes that were dead at the round's start is free
+   * @param complete whether all bytes that were dead at the round's start are reclaimed
    */
   public synchronized void compactionEnded(Map<UUID, Long> keyBytes, boolean complete) {
     keyBytes.forEach(

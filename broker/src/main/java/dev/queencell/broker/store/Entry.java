@@ -6,14 +6,14 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * A stored value by key: a key of the key-value state, a timer, a stream's query or a piece of its
- * state.
+ * A row of the broker's general key-value table, which holds users' key-value pairs, timers, and
+ * the queries and state of streams.
  *
- * @param version above that of every entry written before, also across restarts
+ * @param version greater than that of every earlier entry, also across restarts
  * @param dueAtMicros when a key expires, a timer fires or a window ends; or {@link #NEVER}
- * @param bytes of key, attributes and value as they are stored
- * @param attributes small JSON beside the value, or empty
- * @param value as it is stored: perhaps sealed; null when it was not read
+ * @param bytes the stored size of key, attributes and value
+ * @param attributes small JSON metadata, or empty
+ * @param value as stored, possibly encrypted; null when it was not read
  */
 public record Entry(
     EntryKey key,
@@ -26,7 +26,7 @@ public record Entry(
     byte[] value) {
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** Reads the row at which a result stands. */
+  /** Reads the current row of a result set. */
   public static Entry of(ResultSet row) throws SQLException {
     var key =
         new EntryKey(
@@ -50,14 +50,14 @@ public record Entry(
         key, version, createdAtMicros, updatedAtMicros, dueAtMicros, bytes, attributes, null);
   }
 
-  /** When the entry is due, without the excess of an outage that was estimated too long. */
+  /** When the entry is due, corrected for an outage whose length was overestimated. */
   public long dueOn(Timeline timeline) {
     return dueAtMicros == NEVER
         ? NEVER
         : timeline.ageFrom(updatedAtMicros) + (dueAtMicros - updatedAtMicros);
   }
 
-  /** A stored entry as requests see it: one that expires does so by {@link #dueOn}. */
+  /** The entry as requests see it: its expiry time, if any, is that of {@link #dueOn}. */
   public Entry on(Timeline timeline) {
     boolean expires = key.kind() == EntryKey.Kind.KV || key.kind() == EntryKey.Kind.SQS;
     long due = expires ? dueOn(timeline) : dueAtMicros;

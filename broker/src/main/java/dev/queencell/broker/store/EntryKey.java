@@ -5,8 +5,9 @@ import java.util.Locale;
 import java.util.UUID;
 
 /**
- * The address of an {@link Entry}. The table {@code entries} says what space and key are for each
- * kind.
+ * The primary key of an {@link Entry}, a stored key-value pair, timer or the like. {@code space}
+ * groups a tenant's entries, for example by namespace or queue; the table {@code entries} documents
+ * space and key for each kind.
  */
 public record EntryKey(UUID tenant, Kind kind, String space, String key)
     implements Comparable<EntryKey> {
@@ -16,7 +17,9 @@ public record EntryKey(UUID tenant, Kind kind, String space, String key)
           .thenComparing(EntryKey::kind)
           .thenComparing(EntryKey::tenant);
 
-  /** What an entry is. */
+  /**
+   * The feature that a stored entry belongs to: key-value state, timers, streams, SQS or schedules.
+   */
   public enum Kind {
     KV,
     TIMER,
@@ -39,7 +42,7 @@ public record EntryKey(UUID tenant, Kind kind, String space, String key)
     }
   }
 
-  /** An order keeps a hash map fast when a client chooses keys of one hash code. */
+  /** Being comparable keeps a hash map fast when a client chooses keys with one hash code. */
   @Override
   public int compareTo(EntryKey other) {
     return ORDER.compare(this, other);

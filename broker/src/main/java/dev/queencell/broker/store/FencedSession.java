@@ -6,13 +6,15 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * The fence: what makes it safe that only the owner's memory knows the next offset.
+ * Fences off a former owner of the database, so that at most one broker can write. That makes it
+ * safe to keep the next offsets only in the owner's memory.
  *
- * <p>A session that may write <em>enters</em> once, when it is opened: it takes a session-level
- * shared advisory lock, then checks that its epoch is the owner row's. A take-over first commits
- * the new epoch, so that no old session can enter any more, then ends every session that still
- * holds the lock and waits until PostgreSQL shows none. So a commit of an old owner has either
- * happened before the new owner loads, or never will. Costs nothing per commit and trusts no clock.
+ * <p>A writing session <em>enters</em> the fence once, when it is opened: it takes a session-level
+ * shared advisory lock, and then checks that its epoch is that of the owner row. A broker that
+ * takes over first commits a new epoch, so that no old session can enter. It then terminates every
+ * session that still holds the lock, and waits until PostgreSQL shows none. So a former owner's
+ * commit either precedes the new owner's load or never happens. The fence costs nothing per commit
+ * and relies on no clock.
  */
 public final class FencedSession {
   private static final Statements SQL = Statements.beside(FencedSession.class);
@@ -34,7 +36,7 @@ public final class FencedSession {
     return enter(database, duty, epoch, Database.SOCKET_TIMEOUT_SECONDS);
   }
 
-  /** The same with a time-out of its own. */
+  /** Opens a session that may write in this epoch, with the given socket timeout. */
   public static Connection enter(Database database, String duty, long epoch, int timeoutSeconds)
       throws SQLException {
     var connection = database.open(duty, timeoutSeconds);
@@ -53,8 +55,8 @@ public final class FencedSession {
   }
 
   /**
-   * Ends all sessions inside the fence and returns once PostgreSQL shows none. The caller has
-   * committed a new epoch before.
+   * Terminates all sessions inside the fence, and returns once PostgreSQL shows none. The caller
+   * must have committed a new epoch.
    *
    * @throws SQLException also when a session survives its termination for ten seconds
    */

@@ -9,7 +9,8 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * The bytes of one message inside a segment, and the two cursors that write and read them.
+ * The binary format of one stored message, a <em>frame</em>, with its encoder and decoder. A
+ * segment, the row that stores consecutive messages of a partition, is a sequence of frames.
  *
  * <pre>
  * u32  length of the rest of the frame
@@ -25,8 +26,8 @@ import java.util.UUID;
  * rest payload: the JSON text as the client sent it
  * </pre>
  *
- * Big-endian. Frames of a segment follow each other in offset order; a frame says nothing of its
- * offset or time, those belong to the segment.
+ * Big-endian. A segment's frames are in offset order. A frame holds neither its offset nor its
+ * time, which are stored with the segment.
  */
 public final class Frames {
 
@@ -49,7 +50,7 @@ public final class Frames {
 
   private Frames() {}
 
-  /** A reader that stands on one of the frames. */
+  /** A reader positioned on the frame at an index. */
   public static Reader at(byte[] frames, int index) {
     var frame = new Reader(frames);
     frame.skip(index);
@@ -87,7 +88,7 @@ public final class Frames {
         + payload.length();
   }
 
-  /** Grows a buffer of frames. Not thread-safe. */
+  /** Encodes messages as frames, appending them to a growing buffer. Not thread-safe. */
   public static final class Writer {
     private ByteBuffer out;
     private int lastAt;
@@ -154,8 +155,9 @@ public final class Frames {
   }
 
   /**
-   * Walks over frames: {@link #next()} moves to a frame, the accessors read it. Slices point into
-   * the walked array. Not thread-safe; the array is shared and never changed.
+   * Iterates over the encoded messages (frames) in a byte array: {@link #next()} advances, and the
+   * accessors read the current frame. Slices point into the array, which is shared and never
+   * modified. Not thread-safe.
    */
   public static final class Reader {
     private final byte[] frames;
@@ -282,7 +284,7 @@ public final class Frames {
       return delaySeconds;
     }
 
-    /** The headers as they are stored, sealed if the payload is; null for none. */
+    /** The headers as they are stored, encrypted if the payload is; null for none. */
     public Slice headers() {
       return (flags & FLAG_HEADERS) == 0
           ? null
@@ -294,7 +296,7 @@ public final class Frames {
     }
 
     /**
-     * The walked array; with {@link #payloadOffset()} the payload without an object per message.
+     * The backing array; with {@link #payloadOffset()} it gives the payload without an allocation.
      */
     public byte[] array() {
       return frames;

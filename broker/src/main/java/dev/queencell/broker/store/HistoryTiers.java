@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The tables of history, and how long each keeps its rows. The journal's statements that write
- * minutes repeat the periods, to choose a row's slot.
+ * Defines the tables of historical statistics (per minute, hour and day), how long each keeps its
+ * rows, and how expired rows are downsampled into the next table. The journal's SQL for per-minute
+ * rows repeats the periods, to choose a row's table slot.
  */
 public final class HistoryTiers {
   private static final Statements SQL = Statements.beside(HistoryTiers.class);
@@ -20,7 +21,7 @@ public final class HistoryTiers {
   private static final Tier.Column CELL_MINUTE =
       new Tier.Column("minute", Tier.Type.MINUTES_SINCE_EPOCH);
 
-  /** Spans of more than a day have buckets of an hour or more, and need no minutes. */
+  /** Time ranges of more than a day have buckets of an hour or more, and need no minutes. */
   public static final Duration MINUTES_KEPT = Duration.ofDays(1);
 
   private static final Tier DAYS =
@@ -34,7 +35,7 @@ public final class HistoryTiers {
       Tier.ring("queen.queue_minutes", MINUTE, MINUTES_KEPT, Duration.ofHours(6))
           .foldedBy(adding(HOURS, Duration.ofHours(1)), Duration.ofHours(1));
 
-  /** One row a minute however many tenants there are, so these need not get coarser. */
+  /** One row a minute however many tenants there are, so these need no downsampling. */
   private static final Tier CELL_MINUTES =
       Tier.ring("queen.cell_minutes", CELL_MINUTE, Duration.ofDays(90), Duration.ofDays(23));
 

@@ -6,7 +6,10 @@ import dev.queencell.platform.sql.Tx;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** A session for one duty, which is opened when needed and closed after a failure. Thread-safe. */
+/**
+ * A reusable database connection for one purpose. It is opened on first use, closed after any SQL
+ * error, and reopened by the next call. Thread-safe.
+ */
 public final class KeptSession {
   private final Primary primary;
   private final String duty;

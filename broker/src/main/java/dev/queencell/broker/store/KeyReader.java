@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads a partition's stored transaction keys: those of whole commits, to be kept in memory, and
- * for windows that are too large for that, single keys by an index that is made from the commits'
- * in steps. Each statement reads only the rows that were asked for. Not thread-safe: one per
- * session.
+ * Reads a partition's stored deduplication keys (128-bit forms of its transaction ids) from
+ * PostgreSQL. It reads whole ranges to load a deduplication window into memory. For a window that
+ * is too large for that, it builds an index in steps and looks up single keys. Each statement reads
+ * only the requested rows. Not thread-safe: one per session.
  */
 public final class KeyReader implements StoredKeys {
 
-  /** One step of indexing reads at most so many rows, and stops after so many bytes. */
+  /** The most rows and bytes that one step of indexing reads. */
   private static final int INDEX_ROWS_MAX = 5_000;
 
   private static final long INDEX_BYTES_MAX = 16L * 5_000;

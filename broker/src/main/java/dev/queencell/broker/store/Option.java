@@ -6,8 +6,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Makes a component of {@link QueueOptions} an option that a configure call can set. The component
- * gives the option its name and type; {@link OptionTable} reads both.
+ * Marks a component of {@link QueueOptions} as a queue option that clients can configure, and
+ * declares its default and bounds. The component supplies the option's name and type; {@link
+ * OptionTable} reads both.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
@@ -30,7 +31,7 @@ public @interface Option {
   /** The strings that are accepted besides the default; empty for any string. */
   String[] oneOf() default {};
 
-  /** False for an option that Queen MQ lacks: answers leave it out while it has its default. */
+  /** False for an option that Queen MQ lacks: responses omit it while it has its default. */
   boolean shownAtDefault() default true;
 
   /** The boolean component that records whether a configure call sent a value; empty for none. */

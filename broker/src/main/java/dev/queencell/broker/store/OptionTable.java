@@ -10,11 +10,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The queue options as rows, read once from the components of {@link QueueOptions}. Parsing,
- * storing and showing an option all follow its row, while rules read the record's plain fields.
+ * The metadata of all configurable queue options, read once by reflection from {@link
+ * QueueOptions}. It drives the parsing, storing and display of options, while the broker's logic
+ * reads the record's fields directly.
  */
 public final class OptionTable {
-  /** One option: its name in JSON, its Java type, and its unit, default and bounds. */
+  /**
+   * The metadata of one queue option: its name in JSON, its Java type, unit, default and bounds.
+   */
   public record Row(String name, Class<?> type, Option spec) {
     /** The default, as a new JSON value. */
     public JsonNode byDefault() {
@@ -44,7 +47,9 @@ public final class OptionTable {
       return spec.pattern().isEmpty() || text.matches(spec.pattern());
     }
 
-    /** The bounds of a number or a string, as the words that follow its name in a refusal. */
+    /**
+     * The bounds of a number or a string, as the text that follows its name in an error message.
+     */
     public String bounds() {
       if (type == int.class) {
         return "must be from %d to %d".formatted(spec.min(), spec.max());
@@ -64,7 +69,7 @@ public final class OptionTable {
   private static final List<RecordComponent> COMPONENTS =
       List.of(QueueOptions.class.getRecordComponents());
 
-  /** Every option, in the order in which answers show them. */
+  /** Every option, in the order in which responses show them. */
   public static final List<Row> ROWS =
       COMPONENTS.stream()
           .filter(component -> component.isAnnotationPresent(Option.class))

@@ -7,7 +7,10 @@ import java.sql.SQLException;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The one row that says in which epoch the database is owned, and where its owner serves. */
+/**
+ * The single database row that records which broker owns the database: the ownership's epoch, and
+ * the owner's URL. Its static methods acquire, renew and release the ownership.
+ */
 public record OwnerRow(long epoch, String url) {
   private static final Statements SQL = Statements.beside(OwnerRow.class);
 
@@ -16,11 +19,10 @@ public record OwnerRow(long epoch, String url) {
   }
 
   /**
-   * Becomes the owner and returns the new epoch; empty while another one is alive.
+   * Acquires the ownership and returns the new epoch; empty while another owner is alive.
    *
-   * @param url where the caller serves; a former owner that served there and has no session left is
-   *     the caller's own predecessor, whose deadline need not be waited for. A port of 0 tells
-   *     nobody apart.
+   * @param url the caller's URL. A former owner with the same URL and no session left is the
+   *     caller's predecessor, so its deadline is not waited for. A URL with port 0 never matches.
    */
   public static Optional<Long> take(Connection connection, UUID holder, String url, long termMs)
       throws SQLException {
@@ -43,7 +45,7 @@ public record OwnerRow(long epoch, String url) {
     }
   }
 
-  /** Moves the deadline on; false when the ownership is lost. */
+  /** Extends the deadline; false when the ownership is lost. */
   public static boolean renew(Connection connection, UUID holder, long epoch, long termMs)
       throws SQLException {
     return new Tx(connection, SQL)

@@ -2,7 +2,7 @@ package dev.queencell.broker.store;
 
 import java.io.Serial;
 
-/** Another broker owns the database now. */
+/** Thrown when this broker finds that another broker has taken over the database. */
 public final class OwnershipLostException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 

@@ -13,30 +13,36 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Reads the rows of paged-out partitions, always a bounded number by an index. Not thread-safe. */
+/**
+ * Reads the database rows of partitions that are paged out of the broker's memory. Every read uses
+ * an index and returns a bounded number of rows. Not thread-safe.
+ */
 public interface PagedRows {
-  /** An order of a queue's partitions. Equal times are ordered by name. */
+  /** A sort order for scanning a queue's paged-out partitions. Ties are broken by name. */
   enum Order {
     /** The only order that includes the partitions in memory. */
     NAME,
     LAST_WRITE,
     LAST_WRITE_DESCENDING,
-    /** Of the partitions with messages. */
+    /** Only partitions with messages. */
     OLDEST_MESSAGE,
-    /** Of the empty partitions. */
+    /** Only empty partitions. */
     LAST_USE,
-    /** Of the partitions with a delayed backlog. */
+    /** Only partitions with a delayed backlog. */
     DUE,
-    /** Of the partitions that were paged out with a running delay or with deferred messages. */
+    /** Only partitions that were paged out with a running delay or with deferred messages. */
     LAST_DUE
   }
 
-  /** A position in an {@link Order}. Names compare by their code points, as in the index. */
+  /**
+   * A keyset position for scanning partitions in an {@link Order}: a time, then a name. Names
+   * compare by their code points, as in the index.
+   */
   record Position(long micros, String name) implements Comparable<Position> {
     public static final Position START = before(0);
     public static final Position END = before(Long.MAX_VALUE);
 
-    /** The position in front of all partitions with a time. */
+    /** The position before all partitions with the given time. */
     public static Position before(long micros) {
       return new Position(micros, "");
     }
@@ -45,7 +51,7 @@ public interface PagedRows {
       return micros == Long.MAX_VALUE;
     }
 
-    /** This position, unless it has passed a partition with some time. */
+    /** This position, or the one before the given time if this position is not earlier. */
     public Position rewoundTo(long otherMicros) {
       return micros < otherMicros ? this : before(otherMicros);
     }
@@ -68,7 +74,7 @@ public interface PagedRows {
   }
 
   /**
-   * A partition's row.
+   * A partition's database row, with the columns that paging it out of memory has set.
    *
    * @param epoch 0 unless the partition is paged out
    * @param dueMicros when a delayed backlog falls due, or a deferred message expires; 0 for neither
@@ -83,7 +89,7 @@ public interface PagedRows {
       long dueMicros,
       long lastDueMicros,
       DeferredTotals deferred) {
-    /** The {@link #dueMicros}, or the largest number for never. */
+    /** The {@link #dueMicros}, or {@code Long.MAX_VALUE} for never. */
     public long wakeMicros() {
       return dueMicros == 0 ? Long.MAX_VALUE : dueMicros;
     }
@@ -104,7 +110,8 @@ public interface PagedRows {
   }
 
   /**
-   * Selects the partitions that a {@link Scan} adds up; never one with deferred messages.
+   * Filter for the paged-out partitions whose messages a {@link Scan} may add up in SQL. A
+   * partition with deferred messages never qualifies.
    *
    * @param purgedEpoch the partitions of earlier epochs count as empty
    * @param beforeEpoch a selected partition was paged out before this epoch
@@ -112,7 +119,9 @@ public interface PagedRows {
    */
   record Summable(long purgedEpoch, long beforeEpoch, long sinceMicros) {}
 
-  /** A range of a queue's paged-out partitions, in the order of their last writes. */
+  /**
+   * A request to add up a bounded range of a queue's paged-out partitions, in order of last write.
+   */
   record Scan(long queueId, Position after, int rowsMax, Summable summable, StoredSize size) {
     public Scan limit(int rows) {
       return new Scan(queueId, after, rows, summable, size);
@@ -120,21 +129,23 @@ public interface PagedRows {
   }
 
   /**
-   * The totals of the summable partitions in a {@link Scan}. Empty partitions are only scanned.
+   * The result of a {@link Scan} over paged-out partitions: the totals of those that passed its
+   * filter. Empty partitions count only as scanned.
    *
-   * @param otherIds the partitions that are not summable
+   * @param otherIds the partitions that did not pass the filter
    * @param next the position after which the next scan begins, or the end
    */
   record Sum(
       int scanned, long partitions, long messages, long bytes, Set<Long> otherIds, Position next) {}
 
   /**
-   * Selects the paged-out partitions in which a group may have a due message, by id.
+   * A query for the paged-out partitions of a queue in which a consumer group may have a due
+   * message, in id order.
    *
    * @param sinceMicros a selected partition was last written then or later
    * @param includesUnready also those that were not {@linkplain Rows.PagedRow#isReady ready}
-   * @param scannedMax the search stops after so many partitions, and returns the last one whenever
-   *     it was written, so that the next search can go on from there
+   * @param scannedMax the search stops after this many partitions, and returns the last one
+   *     whenever it was written, so that the next search can continue from there
    */
   record Candidates(
       long queueId,
@@ -149,10 +160,10 @@ public interface PagedRows {
 
   Sum sum(Scan scan) throws SQLException;
 
-  /** The partitions that exist of some pairs of a queue and a name. */
+  /** Looks up partitions by pairs of queue id and name; missing ones are left out. */
   List<Row> named(long[] queueIds, List<String> names) throws SQLException;
 
-  /** The partitions that exist of some numbers, whichever queue they belong to. */
+  /** Looks up partitions of any queue by id; missing ones are left out. */
   List<Row> numbered(long[] partitionIds) throws SQLException;
 
   List<Row> page(long queueId, Order order, Position after, int rowsMax) throws SQLException;

@@ -7,7 +7,7 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * One page of the stored partitions of a queue, in the order of their names.
+ * One page of the ids of a queue's stored partitions, in the order of their names.
  *
  * @param nextName where the next page begins; null on the last page
  */

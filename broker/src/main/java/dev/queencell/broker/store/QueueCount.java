@@ -1,10 +1,10 @@
 package dev.queencell.broker.store;
 
-/** What is counted of a queue per minute; the order is that of the columns of its table. */
+/** The per-minute statistics of a queue, in the column order of the table that stores them. */
 public enum QueueCount {
   PUSH_REQUESTS,
   PUSH_MESSAGES,
-  /** Spans of a partition that pops were served; each is one sample of the lag. */
+  /** Spans of a partition that were delivered to pops; each is one sample of the lag. */
   POPS,
   POP_MESSAGES,
   POP_EMPTY,
@@ -16,15 +16,15 @@ public enum QueueCount {
   DEAD_LETTERS,
   PARTITIONS_CREATED,
   PARTITIONS_DELETED,
-  /** Messages that the age rule took, consumed or not. */
+  /** Messages deleted by {@code retentionSeconds}, consumed or not. */
   RETENTION_MESSAGES,
-  /** Messages that the rule for completed ones took. */
+  /** Messages deleted by {@code completedRetentionSeconds}. */
   COMPLETED_RETENTION_MESSAGES,
-  /** Messages that waited longer than they may. */
+  /** Messages deleted by {@code maxWaitTimeSeconds}. */
   EVICTION_MESSAGES,
-  /** Times that one of these rules took anything. */
+  /** How often one of these rules deleted anything. */
   RETENTION_EVENTS,
-  /** Age of the oldest message of each such span, summed; in milliseconds. */
+  /** The sum of the ages of each delivered span's oldest message, in milliseconds. */
   LAG_MILLIS,
   LAG_MILLIS_MAX,
   PARTITION_COUNT,
@@ -36,7 +36,7 @@ public enum QueueCount {
   /** The number of counts. */
   public static final int SIZE = values().length;
 
-  /** Whether spans are folded by their larger value, not by their sum. */
+  /** Whether intervals are merged by their maximum, not by their sum. */
   boolean isMaximum() {
     return this == LAG_MILLIS_MAX || this == PARTITION_COUNT || this == PARKED;
   }

@@ -1,6 +1,6 @@
 package dev.queencell.broker.store;
 
-/** One number for each {@link QueueCount}. Not thread-safe. */
+/** A queue's statistics for one interval: a value for each {@link QueueCount}. Not thread-safe. */
 public final class QueueCounts {
   private final long[] values = new long[QueueCount.SIZE];
 

@@ -3,26 +3,27 @@ package dev.queencell.broker.store;
 import dev.queencell.platform.Json;
 
 /**
- * The options of a queue, and the one table of them: a component with {@link Option} is parsed,
- * checked, stored and shown by that declaration alone. docs/developers/queue-options.md states each
- * option's effect. {@code namespace} and {@code task} belong to the queue itself.
+ * A queue's configuration, and the single definition of its options: a component with {@link
+ * Option} is parsed, validated, stored and shown from that declaration alone.
+ * docs/developers/queue-options.md states each option's effect. {@code namespace} and {@code task}
+ * belong to the queue itself.
  *
- * <p>A number without bounds is stored as given, as Queen MQ does, and its rule clamps it. A
- * component without {@link Option} is a fact that the broker records about the queue.
+ * <p>A number without bounds is stored as given, as Queen MQ does, and clamped where it is used. A
+ * component without {@link Option} is internal state that the broker records about the queue.
  *
  * @param ttlEnforced a configure call sent {@code ttl}. The default of {@code ttl} is only shown:
- *     it must not hide messages of queues that did not ask for it.
+ *     it must not hide messages of queues that did not set it.
  * @param retryDelayEnforced a configure call sent {@code retryDelay}
  * @param retryLimitAsked a configure call sent {@code retryLimit}
  * @param delaysMessages some message of the queue has had a delay of its own
  * @param orphanedAtMicros when the deletion of the queue's last group began, if that group left
  *     waiting jobs; else 0
- * @param defaultRetentionSeconds the default retention of the plan under which the queue was made;
- *     0 for none
+ * @param defaultRetentionSeconds the default retention of the plan under which the queue was
+ *     created; 0 for none
  * @param partitionsMax the partitions that the plan includes, once the queue has more; else 0
- * @param pauser who began the newest of the pauses; null without a pause, and when it is unknown
+ * @param pauser who began the latest pause; null without a pause, or if unknown
  * @param timeShift null unless a move between cells has converted the stored times
- * @param sqs the further options of an SQS queue; null for a native queue
+ * @param sqs the additional options of an SQS queue; null for a native queue
  */
 public record QueueOptions(
     @Option(byDefault = "300", unit = "s") int leaseTime,
@@ -83,19 +84,22 @@ public record QueueOptions(
     SqsOptions sqs) {
 
   /**
-   * Who paused a queue; see {@link Caller.Shown}.
+   * The client that paused a queue, and when; see {@link Caller.Shown}.
    *
    * @param at in RFC 3339
    */
   public record Pauser(String name, String address, String userAgent, String at) {}
 
-  /** What all moves together, and the latest one that converted times, added to broker times. */
+  /**
+   * How far moves between cells have shifted a queue's stored timestamps to match the new cell's
+   * clock: in total, and by the latest move that shifted them.
+   */
   public record TimeShift(long totalMicros, long latestMicros) {}
 
   /**
-   * The pauses of one queue.
+   * Whether a queue's pops and its pushes are paused.
    *
-   * @param pops nothing is delivered; waiting pops stay waiting
+   * @param pops nothing is delivered; waiting pops keep waiting
    * @param pushes new messages are refused
    */
   public record Paused(boolean pops, boolean pushes) {
@@ -108,13 +112,13 @@ public record QueueOptions(
   /** Every delivery counts that does not end with a completed message. */
   public static final String COUNTS_DELIVERIES = "deliveries";
 
-  /** The least value of {@link #unansweredMax}. */
+  /** The minimum of {@link #unansweredMax}. */
   private static final int UNANSWERED_MIN = 6;
 
-  /** Every lease is durable before it is answered. */
+  /** Every lease is durable before the pop's response is sent. */
   public static final String LEASES_STRICT = "strict";
 
-  /** A lease is answered at once, and written only when it has lasted a while. */
+  /** A pop responds at once, and its lease is written only when it has lasted a while. */
   public static final String LEASES_RELAXED = "relaxed";
 
   /** One consumer at a time holds the next messages of a partition. */
@@ -126,7 +130,7 @@ public record QueueOptions(
   /** Each message has its own lease, and overtakes no other. */
   public static final String DELIVERY_ORDERED = "ordered";
 
-  /** Lease of a queue that a push or pop created. */
+  /** The lease time of a queue that a push or pop created. */
   public static final int LEASE_TIME_IMPLICIT_SECONDS = 60;
 
   /** The default options, with another lease time. */
@@ -141,8 +145,8 @@ public record QueueOptions(
   }
 
   /**
-   * How long a message waits whose n-th delivery has failed. Under {@code retryDelayMax} the delay
-   * doubles with each delivery.
+   * The backoff after a message's n-th delivery has failed. With {@code retryDelayMax} it doubles
+   * with each delivery.
    */
   public long retryDelayMs(int deliveries) {
     if (retryDelayMax == 0) {
@@ -152,7 +156,7 @@ public record QueueOptions(
     return Math.clamp((long) retryDelay << doublings, 0, retryDelayMax);
   }
 
-  /** Whether failed messages wait as long as under other options. */
+  /** Whether the other options have the same retry backoff. */
   public boolean hasBackoffOf(QueueOptions other) {
     return retryDelayMs(1) == other.retryDelayMs(1) && retryDelayMax == other.retryDelayMax;
   }

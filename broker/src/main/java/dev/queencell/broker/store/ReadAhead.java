@@ -8,20 +8,22 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Reads the segments of messages in many partitions with few statements. A caller lists the
- * messages, and then asks for some or all of them in that order. Each read also brings the next
- * segments, and replaces those of the read before. Used by one thread.
+ * Batches the lookups of stored messages in many partitions into few SQL statements. The caller
+ * lists the messages in advance, and then requests some or all of them in that order. A cache miss
+ * reads the requested message's segment and the following ones, replacing the previous batch. Used
+ * by one thread.
  *
- * @param <T> what is kept of a segment
+ * @param <T> what is cached of a segment
  */
 public final class ReadAhead<T> {
   private static final int SEGMENTS_MAX = 500;
   private static final long BYTES_MAX = 512 * 1024;
 
   /**
-   * A stored message.
+   * The location of a stored message.
    *
-   * @param copyGroupId the group whose copy is wanted; 0 for the message's segment
+   * @param copyGroupId the consumer group whose private copy of the message to read; 0 to read its
+   *     segment
    */
   public record Address(long partitionId, long offset, long copyGroupId) {
     public Address(long partitionId, long offset) {
@@ -29,7 +31,7 @@ public final class ReadAhead<T> {
     }
   }
 
-  /** Runs a read in a turn of the calling tenant. */
+  /** Runs a database read under a permit of the calling tenant, so that reads are shared fairly. */
   public interface Turns {
     <R> R read(SqlFunction<SegmentReader, R> reading);
   }
@@ -39,11 +41,11 @@ public final class ReadAhead<T> {
   private final Function<Segment, T> digest;
   private final Map<Address, Optional<T>> kept = new HashMap<>();
 
-  /** Follows the size of the segments, so that a read looks up few more than it can bring. */
+  /** Adapts to the segments' size, so that a read looks up few more than it can return. */
   private int segmentsPerRead = SEGMENTS_MAX;
 
   /**
-   * @param digest runs within the read's turn, so that the tenant is charged for its time
+   * @param digest runs under the read's permit, so that the tenant is charged for its time
    */
   public ReadAhead(Turns turns, List<Address> addresses, Function<Segment, T> digest) {
     this.turns = turns;
@@ -51,7 +53,7 @@ public final class ReadAhead<T> {
     this.digest = digest;
   }
 
-  /** Keeps whole segments. */
+  /** Creates an instance that caches whole segments. */
   public static ReadAhead<Segment> of(Turns turns, List<Address> addresses) {
     return new ReadAhead<>(turns, addresses, Function.identity());
   }

@@ -10,22 +10,22 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A few sessions for the reads of requests: they run on the request's own thread, beside the
- * writer, and tenants take turns at them, so that they can neither hold the writer up nor take
- * PostgreSQL away from it. Every read has a time limit. Sessions are opened when they are first
- * needed and kept. Thread-safe.
+ * A small pool of read-only database connections for API requests. A read runs on the request's own
+ * thread, independently of the writer. Tenants share the connections fairly, and every read has a
+ * timeout, so reads can neither block the writer nor starve it of PostgreSQL. Connections are
+ * opened on demand and kept. Thread-safe.
  */
 public final class ReadSessions implements AutoCloseable {
 
-  /** How long a read may wait for its turn. */
+  /** How long a read may wait for its permit. */
   private static final long TURN_MS_MAX = 10_000;
 
-  /** A little above the time limit of a statement. */
+  /** Slightly above the statement timeout. */
   private static final int SILENCE_SECONDS_MAX = 15;
 
   /**
-   * Among many small tenants the planner takes a large one for small too. With other scans than
-   * those in an index's order it would then read and sort a whole backlog for one page.
+   * Among many small tenants the planner takes a large one for small too. Unless it is forced to
+   * scan in index order, it would then read and sort a whole backlog for one page.
    */
   private static final String SESSION_SETTINGS =
       "SET statement_timeout = '10s'; SET jit = off; SET plan_cache_mode = force_custom_plan;"
@@ -48,10 +48,10 @@ public final class ReadSessions implements AutoCloseable {
   }
 
   /**
-   * Reads in a turn of the {@link Payer}; each statement sees its own snapshot. Long work is
-   * several such reads.
+   * Reads under a permit of the {@link Payer}; each statement sees its own snapshot. Split long
+   * work into several reads.
    *
-   * @throws HttpProblem 429 when no turn comes in time
+   * @throws HttpProblem 429 when no permit is granted in time
    */
   public <T> T read(SqlFunction<Connection, T> reading) throws SQLException {
     var turn = shares.sessions.take(Payer.tenant(), TURN_MS_MAX);
@@ -62,7 +62,7 @@ public final class ReadSessions implements AutoCloseable {
     }
   }
 
-  /** Reads without a turn, on one more session if need be; for the broker's own few threads. */
+  /** Reads without a permit, on an extra session if needed; for the broker's few own threads. */
   public <T> T readAtOnce(SqlFunction<Connection, T> reading) throws SQLException {
     busy.incrementAndGet();
     try {
@@ -74,7 +74,7 @@ public final class ReadSessions implements AutoCloseable {
           if (!Database.sessionLost(e)) {
             throw e;
           }
-          // The session was lost while idle, or PostgreSQL is away; a new session shows which.
+          // The session was lost while idle, or PostgreSQL is down; a new session shows which.
         }
       }
       var session = database.open("read", SILENCE_SECONDS_MAX);
@@ -108,12 +108,12 @@ public final class ReadSessions implements AutoCloseable {
     return !closed && idle.offerFirst(session);
   }
 
-  /** Sessions that wait for a reader. */
+  /** The number of idle sessions. */
   public synchronized int idle() {
     return idle.size();
   }
 
-  /** Sessions that are open. */
+  /** The number of open sessions. */
   public int sessions() {
     return idle() + busy.get();
   }

@@ -10,8 +10,9 @@ import java.util.Locale;
 import java.util.UUID;
 
 /**
- * A row of {@code replay_jobs}: a replay of many dead letters. The letters of a job are fixed at
- * its start, so a message that dies again meanwhile is not among them.
+ * A background job that pushes many dead letters back into a queue, as stored in {@code
+ * replay_jobs}. Its set of dead letters is fixed at the start, so a replayed message that fails
+ * again is not replayed twice.
  */
 public record ReplayJob(
     UUID id,
@@ -21,14 +22,14 @@ public record ReplayJob(
     Extent extent,
     OffsetDateTime createdAt,
     Progress progress) {
-  /** Ended jobs that are kept for each tenant. */
+  /** The number of ended jobs that are kept for each tenant. */
   public static final int ENDED_KEPT = 50;
 
   /**
-   * The client's request: which dead letters, where to, and how fast.
+   * The parameters of a dead-letter replay: which dead letters, to which queue, and at what rate.
    *
-   * @param group null for all; so are signature and before
-   * @param toQueue null: the letters go back to their queue
+   * @param group a filter, null for all; likewise signature and before
+   * @param toQueue null to replay into the original queue
    */
   public record Order(
       String queue,
@@ -41,7 +42,9 @@ public record ReplayJob(
       return toQueue == null ? queue : toQueue;
     }
 
-    /** Whether queue, group and cause of both orders can fit the same letter. */
+    /**
+     * Whether the queue, group and error signature of both requests can match the same dead letter.
+     */
     public boolean overlaps(Order other) {
       return queue.equals(other.queue)
           && overlap(group, other.group)
@@ -53,9 +56,9 @@ public record ReplayJob(
     }
   }
 
-  /** The sort key of a dead letter: the order of filing. */
+  /** A position in the list of dead letters, which is sorted by failure time and id. */
   public record Mark(OffsetDateTime failedAt, UUID id) {
-    /** Before every letter. */
+    /** Before every dead letter. */
     public static final Mark START =
         new Mark(Instant.EPOCH.atOffset(ZoneOffset.UTC), new UUID(0, 0));
 
@@ -65,7 +68,10 @@ public record ReplayJob(
     }
   }
 
-  /** The number of letters that fitted the order at the start, and the last of them. */
+  /**
+   * The number of dead letters that matched when a replay job started, and the position of the
+   * last.
+   */
   public record Extent(long total, Mark last) {
     public static final Extent NONE = new Extent(0, Mark.START);
 
@@ -74,7 +80,7 @@ public record ReplayJob(
     }
   }
 
-  /** Every state but the first is final. */
+  /** The state of a dead-letter replay job. Every state but the first is final. */
   public enum State {
     RUNNING,
     DONE,
@@ -87,16 +93,17 @@ public record ReplayJob(
   }
 
   /**
-   * The progress of a job.
+   * The progress of a dead-letter replay job.
    *
-   * @param skipped letters that somebody else removed, or whose id the destination has already
+   * @param skipped dead letters that were removed meanwhile, or whose id the destination already
+   *     has
    * @param error null unless the job has failed
    * @param endedAt null while the job runs
    */
   public record Progress(
       State state, long moved, long skipped, Mark passed, String error, OffsetDateTime endedAt) {}
 
-  /** A job that starts now; without letters it is done at once. */
+  /** A job that starts now; without dead letters it is done at once. */
   public static ReplayJob begin(UUID tenant, long queueId, Order order, Extent extent) {
     var progress = new Progress(State.RUNNING, 0, 0, Mark.START, null, null);
     var job = new ReplayJob(UUID.randomUUID(), tenant, queueId, order, extent, now(), progress);
@@ -136,9 +143,9 @@ public record ReplayJob(
   }
 
   /**
-   * The job after one more letter.
+   * The job after one more dead letter.
    *
-   * @param moved the letters that went back with its message; 0 when the letter was skipped
+   * @param moved the dead letters that were replayed with its message; 0 when it was skipped
    */
   public ReplayJob past(Mark letter, int moved) {
     var next =
@@ -153,7 +160,7 @@ public record ReplayJob(
     return next.remaining() == 0 ? next.ended(State.DONE, null) : next;
   }
 
-  /** The job in a final state. A job that is done has skipped the letters that it did not find. */
+  /** The job in a final state. A job that is done counts the dead letters not found as skipped. */
   public ReplayJob ended(State state, String error) {
     long skipped = progress.skipped() + (state == State.DONE ? remaining() : 0);
     return with(new Progress(state, progress.moved(), skipped, progress.passed(), error, now()));

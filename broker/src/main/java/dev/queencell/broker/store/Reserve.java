@@ -3,9 +3,9 @@ package dev.queencell.broker.store;
 import java.sql.SQLException;
 
 /**
- * Space that the broker holds on the database's disk, to give it up when the disk is full. The
- * reserve is a temporary table, so any PostgreSQL can hold it. Its session does nothing else, since
- * a commit may be waiting for the release. Thread-safe.
+ * Ballast that the broker keeps on the database's disk, and frees when the disk is full so that
+ * commits can continue. The reserve is a temporary table, so it works on any PostgreSQL. Its
+ * session does nothing else, since a commit may be waiting for the release. Thread-safe.
  */
 public final class Reserve {
   /** Four segments of WAL, or eight full commits. */
@@ -34,7 +34,9 @@ public final class Reserve {
     }
   }
 
-  /** Keeps a held reserve's transaction ids young, and notices the loss of its session. */
+  /**
+   * Freezes a held reserve before its transaction ids get old, and detects the loss of its session.
+   */
   public synchronized void tend() throws SQLException {
     try {
       if (held && session.call(tx -> tx.number("disk/reserve_age")) > FREEZE_AGE) {

@@ -3,14 +3,14 @@ package dev.queencell.broker.store;
 import java.util.List;
 
 /**
- * Slots of a table that are written in turn, one for a period each, and truncated when nothing in
- * them is wanted any more: rows that live about equally long share a ring, so that one TRUNCATE
- * removes them, where a DELETE would write each row to the WAL once more. The number of slots is
- * fixed: without a free one the current slot is written for longer.
+ * A ring of child tables (slots) of a partitioned PostgreSQL table, for rows with a similar
+ * lifetime. The slots are written in rotation, one period each, and a slot is truncated once all
+ * its rows have expired. TRUNCATE is cheap, whereas DELETE would write each row to the WAL again.
+ * The number of slots is fixed: without a free one, the current slot is written for longer.
  *
  * <p>The column {@code bucket} holds a row's slot. Slot 0 belongs to no ring. It holds the rows
- * that are kept for ever, and those whose lives are too short or too unequal for a ring; single
- * rows are deleted from it.
+ * that are kept forever, and those whose lifetimes are too short or too varied for a ring; its rows
+ * are deleted one by one.
  */
 public enum Ring {
   SEGMENTS_HOUR(Kind.SEGMENTS, 1, 6, 900),
@@ -23,10 +23,10 @@ public enum Ring {
   /** The slot of rows that belong to no ring. */
   public static final short KEPT = 0;
 
-  /** Dead segments wait for their slot's truncation at most so many times their own lifetime. */
+  /** Expired segments wait for their slot's truncation at most this many times their lifetime. */
   private static final int WASTE_MAX = 2;
 
-  /** Partitioned tables. */
+  /** The tables that are split into rotating slots: message segments, and deduplication keys. */
   public enum Kind {
     SEGMENTS("segments"),
     HASHES("transaction_hashes");
@@ -68,7 +68,7 @@ public enum Ring {
     return null;
   }
 
-  /** With one slot being written and one being emptied, the others are full for this long. */
+  /** The longest lifetime that fits, with one slot being written and one being emptied. */
   public long longestLifeSeconds() {
     return (lastSlot - firstSlot - 1L) * periodSeconds;
   }

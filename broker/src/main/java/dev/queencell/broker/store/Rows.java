@@ -3,20 +3,20 @@ package dev.queencell.broker.store;
 import java.util.List;
 import java.util.UUID;
 
-/** The rows of the schema as values, for loading and for writing. */
+/** Records that mirror the rows of the broker's database tables, for loading and for committing. */
 public final class Rows {
-  /** What a row and its index entries take beside their texts. */
+  /** The size of a row and its index entries, without its strings. */
   private static final long ROW_BYTES = 256;
 
   private Rows() {}
 
   /**
-   * A queue.
+   * A row of the table {@code queues}.
    *
-   * @param optionsJson the options as the schema keeps them
-   * @param slotMax the highest slot that segments of it may be in, see {@link Ring}
-   * @param hashSlotMax the same for its transaction keys
-   * @param awaited consumers wait for the queue, which no push has created yet
+   * @param optionsJson the queue's options in their stored form
+   * @param slotMax the highest table slot that may hold its segments, see {@link Ring}
+   * @param hashSlotMax the same for its deduplication keys
+   * @param awaited consumers wait for the queue, but no push has created it yet
    */
   public record QueueRow(
       long id,
@@ -30,18 +30,23 @@ public final class Rows {
       short hashSlotMax,
       boolean awaited) {}
 
-  /** A tenant's limits as JSON. */
+  /** A tenant's plan limits, stored as JSON. */
   public record LimitsRow(UUID tenant, String json) {}
 
-  /** What memory knew of a queue beyond its other rows; only the writer reads the bytes. */
+  /**
+   * A queue's in-memory state that no other row holds, saved when its tenant is unloaded or the
+   * broker stops. Only the writer interprets the bytes.
+   */
   public record SavedQueueRow(long queueId, byte[] state) {}
 
-  /** A new partition. */
+  /** The immutable columns of a partition's row: its id, queue, name and creation time. */
   public record PartitionRow(long id, long queueId, String name, long createdAtMicros) {}
 
   /**
-   * A partition that leaves memory, in an epoch of its queue; see {@link PagedRows.Row}.
+   * The columns that are written when a partition is paged out of the broker's memory; see {@link
+   * PagedRows.Row}.
    *
+   * @param epoch the queue's paging epoch at the page-out
    * @param isReady some group has a backlog here that is not known to be delayed
    */
   public record PagedRow(
@@ -55,23 +60,30 @@ public final class Rows {
       boolean isReady) {}
 
   /**
-   * The deferred messages of all groups in one partition.
+   * Totals of a partition's deferred messages, which wait in the database for a later delivery,
+   * over all consumer groups.
    *
    * @param bytes as they count towards the storage quota
-   * @param outliving the distinct messages among them whose segments are gone
+   * @param outliving the distinct messages among them whose segments are deleted
    */
   public record DeferredTotals(int rows, long bytes, int outliving) {
     public static final DeferredTotals NONE = new DeferredTotals(0, 0, 0);
   }
 
-  /** What a queue knows of its paged-out partitions; only the writer reads state and times. */
+  /**
+   * A queue's stored bookkeeping for its paged-out partitions. Only the writer interprets {@code
+   * state} and {@code times}.
+   */
   public record PagingRow(long queueId, byte[] state, long[] times) {}
 
-  /** The highest ids in use; the owner counts on from here. */
+  /**
+   * The highest queue, partition and group ids in use, after which the broker allocates new ones.
+   */
   public record HighestIds(long queueId, long partitionId, long groupId) {}
 
   /**
-   * Broker time was {@code baseMicros} when the monotonic clock of a boot read {@code baseNanos}.
+   * The stored anchor of the broker's monotonic time: it was {@code baseMicros} when the machine's
+   * monotonic clock read {@code baseNanos} during the boot {@code bootId}.
    */
   public record ClockRow(String bootId, long baseMicros, long baseNanos, Timeline timeline) {
     /** The row of a database that no broker has written to. */
@@ -79,12 +91,12 @@ public final class Rows {
   }
 
   /**
-   * What a partition holds, as of {@code nextOffset}.
+   * A partition's offset range and size, up to {@code nextOffset}.
    *
-   * @param bytes of its segments as they are stored
-   * @param oldestAtMicros time of the first of them; meaningless when it is empty
-   * @param newestAtMicros time of the last message ever; 0 when there was none
-   * @param sweepDue rows below {@code firstOffset} may still be there
+   * @param bytes the stored size of its segments
+   * @param oldestAtMicros the time of its first segment; meaningless when it is empty
+   * @param newestAtMicros the time of its last message ever; 0 when there was none
+   * @param sweepDue rows below {@code firstOffset} may still have to be deleted
    */
   public record Contents(
       long firstOffset,
@@ -98,14 +110,14 @@ public final class Rows {
   }
 
   /**
-   * A consumer group on a queue.
+   * A consumer group's row for one queue.
    *
-   * @param registered it has a subscription (a queue-wide pop was made)
-   * @param mode {@code new}, {@code all} or {@code timestamp}
-   * @param subscribedFromMicros its messages are those since then; 0 for all, or without a
+   * @param registered it has a subscription, because it has popped from the whole queue
+   * @param mode where it starts: {@code new}, {@code all} or {@code timestamp}
+   * @param subscribedFromMicros it receives the messages since then; 0 for all, or without a
    *     subscription
-   * @param conflation it takes only the newest message of each partition
-   * @param seeded its cursors have been placed
+   * @param conflation it receives only the newest message of each partition
+   * @param seeded its cursors have been set to their start
    */
   public record GroupRow(
       long id,
@@ -119,12 +131,13 @@ public final class Rows {
       long createdAtMicros) {}
 
   /**
-   * A cursor with its lease.
+   * The row of a cursor: a consumer group's committed offset in one partition, with its current
+   * lease and retry counters.
    *
-   * @param revision numbers the writes of this row, from 1; after the highest comes 2
-   * @param leaseEnd last leased offset, meaningless without a lease; with a lease for each message,
-   *     the highest offset handed out
-   * @param leaseUntilMicros when the lease ends, in broker time; 0 for none
+   * @param revision counts the writes of this row, from 1; wraps around to 2
+   * @param leaseEnd the last leased offset, meaningless without a lease; with a lease for each
+   *     message, the highest offset delivered
+   * @param leaseUntilMicros when the lease expires, in broker time; 0 for none
    * @param attemptBase the first offset of the last delivery; with a lease for each message, the
    *     first offset that was deferred before any pop had reached it; -1 for none
    */
@@ -146,19 +159,20 @@ public final class Rows {
     }
   }
 
-  /** The primary key of an open message. */
+  /** The primary key of an open message, one that a group has been given but has not completed. */
   public record OpenKey(long partitionId, long groupId, long offset) {}
 
   /**
-   * An open message. Times are those of the message clock.
+   * The delivery state of an open message: in a queue with a lease for each message, one that was
+   * delivered or deferred, and is not yet completed. Times are in broker time.
    *
    * @param keyHigh with {@code keyLow} the key of its transaction id
    * @param createdAtMicros the time of its segment
-   * @param leaseHigh with {@code leaseLow} its last lease; both 0 for none
+   * @param leaseHigh with {@code leaseLow} its last lease id; both 0 for none
    * @param dueAtMicros the end of its lease if it is {@code leased}, else of its wait
-   * @param copyBytes the size of a straggler's copy, which only a {@link CopyRow} writes; or 0
-   * @param deferred the message waits in its row alone, and a term does not load it
-   * @param unanswered leases in a row that have expired
+   * @param copyBytes the size of the message's copy, which only a {@link CopyRow} writes; or 0
+   * @param deferred the message waits only in its row, and is not loaded into memory
+   * @param unanswered consecutive leases that have expired
    * @param leaseSize the messages of its last lease; 0 for unknown, -1 after a new deadline
    * @param alone a pop that takes the message takes no other
    */
@@ -185,22 +199,31 @@ public final class Rows {
       boolean alone) {}
 
   /**
-   * What a span's cursor keeps after failed or expired deliveries.
+   * The retry state of a cursor after failed or expired deliveries, in a queue whose leases cover
+   * spans of consecutive messages.
    *
-   * @param unanswered leases in a row that have expired
+   * @param unanswered consecutive leases that have expired
    * @param singlyUpTo up to this offset each lease covers one message; -1 for none
    * @param retryAtMicros the end of a {@code retryDelay}; 0 for none
    */
   public record RetryRow(
       long partitionId, long groupId, int unanswered, long singlyUpTo, long retryAtMicros) {}
 
-  /** A straggler's copy of its frame. */
+  /**
+   * A copy of a message that a consumer group has long left uncompleted (a straggler), stored so
+   * that retention can delete the segment around it.
+   */
   public record CopyRow(long partitionId, long groupId, long offset, byte[] frame) {}
 
-  /** A cursor's recent deliveries, under {@code partitionRate}. */
+  /**
+   * A consumer group's recent deliveries from one partition, stored to enforce the rate limit
+   * {@code partitionRate} across restarts.
+   */
   public record RateRow(long partitionId, long groupId, byte[] log) {}
 
-  /** A packed segment. */
+  /**
+   * The row of a segment: consecutive messages of one partition, encoded and possibly compressed.
+   */
   public record SegmentRow(
       long partitionId,
       long base,
@@ -210,18 +233,18 @@ public final class Rows {
       long createdAtMicros,
       byte[] frames) {}
 
-  /** The transaction keys of a segment. */
+  /** The row with the deduplication keys of one segment's messages. */
   public record HashRow(
       long partitionId, long base, short slot, long createdAtMicros, byte[] hashes) {}
 
   /**
-   * What happened to a queue in a minute.
+   * A queue's statistics for one minute.
    *
    * @param minute since the epoch
    */
   public record MinuteRow(long queueId, int minute, QueueCounts counts) {}
 
-  /** What the broker's process used in a minute. */
+  /** The broker process's CPU, memory and database sessions in one minute. */
   public record CellMinuteRow(
       int minute,
       double cpuPercent,
@@ -231,10 +254,10 @@ public final class Rows {
       long uptimeSeconds) {}
 
   /**
-   * A client's note on a message.
+   * A trace event that a client has recorded for a message.
    *
-   * @param queueId 0 when the partition is of no known queue
-   * @param transactionKey the 16 bytes that {@code transactionId} is found by
+   * @param queueId 0 when the partition belongs to no known queue
+   * @param transactionKey the 16-byte lookup key of {@code transactionId}
    * @param data JSON text
    */
   public record TraceRow(
@@ -249,7 +272,7 @@ public final class Rows {
       String data,
       List<String> names,
       long createdAtMicros) {
-    /** What it counts towards its tenant's storage; {@code trace_bytes} in SQL. */
+    /** The bytes that count towards the tenant's storage; {@code trace_bytes} in SQL. */
     public long storedBytes() {
       return ROW_BYTES * (1 + names.size())
           + transactionId.length
@@ -259,11 +282,11 @@ public final class Rows {
   }
 
   /**
-   * A dead letter: the message as it was, and why.
+   * The row of a dead letter: a copy of a message that a group failed to process, with the error.
    *
    * @param createdAtMicros of the message
    * @param traceId of the message; null for none
-   * @param producer of the message, UTF-8; null for nobody
+   * @param producer of the message, UTF-8; null for none
    * @param headers of the message, as they are stored; null for none
    */
   public record DeadLetterRow(
@@ -281,7 +304,7 @@ public final class Rows {
       UUID traceId,
       byte[] producer,
       byte[] headers) {
-    /** What it counts towards its tenant's storage; {@code dead_letter_bytes} in SQL. */
+    /** The bytes that count towards the tenant's storage; {@code dead_letter_bytes} in SQL. */
     public long storedBytes() {
       return ROW_BYTES
           + payload.length

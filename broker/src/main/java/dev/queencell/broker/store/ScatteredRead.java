@@ -10,11 +10,12 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * One short read of messages that may lie anywhere in a partition: from their segments, or else
- * from the copies of stragglers. A copy is durable before its segment goes, so a message that is in
- * neither place is gone. Made by the writer's thread, and run by the reader's.
+ * A bounded database read of messages at arbitrary offsets of one partition. Each message comes
+ * from its segment or, if retention has deleted that, from the copy that a consumer group keeps of
+ * an uncompleted message. A copy is durable before its segment is deleted, so a message in neither
+ * place no longer exists. The writer thread creates the read, and the reader thread runs it.
  *
- * @param groupId whose copies stand in for the segments below {@code firstOffset}; 0 for none
+ * @param groupId the group whose copies replace the segments below {@code firstOffset}; 0 for none
  * @param offsets ascending
  */
 public record ScatteredRead(Source source, long firstOffset, long groupId, List<Long> offsets) {
@@ -22,8 +23,8 @@ public record ScatteredRead(Source source, long firstOffset, long groupId, List<
   public static final int MESSAGES_MAX = 64;
 
   /**
-   * The first segments of each read, up to a missing one or to a bound on all bytes. Each statement
-   * brings one more segment for every read that lacks any.
+   * Runs several reads together. Returns the first segments of each, up to a missing one or to
+   * {@code bytesMax} in total. Each statement fetches one more segment for every unfinished read.
    */
   public static List<Optional<List<Segment>>> together(
       StoredSegments stored, List<ScatteredRead> reads, long bytesMax) throws SQLException {
@@ -57,7 +58,7 @@ public record ScatteredRead(Source source, long firstOffset, long groupId, List<
         .collect(Collectors.toCollection(ArrayDeque::new));
   }
 
-  /** The segments of the first offsets, each once; an empty one for a message that is gone. */
+  /** The segments of the first offsets, each once; an empty one for a deleted message. */
   public List<Segment> segments(StoredSegments reader, long bytesMax) throws SQLException {
     var found = new ArrayList<Segment>();
     long bytes = 0;

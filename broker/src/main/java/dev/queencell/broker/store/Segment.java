@@ -3,11 +3,11 @@ package dev.queencell.broker.store;
 import java.util.List;
 
 /**
- * The messages of one commit in one partition, unpacked: offsets {@code base} to {@code base +
- * count - 1}. Immutable.
+ * A segment in memory: the uncompressed messages that one commit appended to one partition, at
+ * offsets {@code base} to {@code base + count - 1}. Immutable.
  *
  * @param createdAtMicros since the epoch, shared by its messages
- * @param frames see {@link Frames}
+ * @param frames the encoded messages, see {@link Frames}
  */
 public record Segment(long base, int count, long createdAtMicros, byte[] frames) {
   /** The offset after the segment's last message. */
@@ -19,7 +19,7 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
     return offset >= base && offset < end();
   }
 
-  /** A reader that stands on the message at an offset. */
+  /** A reader positioned on the message at an offset. */
   public Frames.Reader frameAt(long offset) {
     return Frames.at(frames, (int) (offset - base));
   }
@@ -35,8 +35,8 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
   }
 
   /**
-   * Finds a partition's messages at ascending offsets in one pass over each segment, where {@link
-   * #frameAt} would begin at the segment's start for each. Used by one thread.
+   * Looks up a partition's messages at ascending offsets in one pass over each segment, whereas
+   * {@link #frameAt} rescans the segment for every message. Used by one thread.
    */
   public static final class Walk {
     private Segment walked;
@@ -64,7 +64,7 @@ public record Segment(long base, int count, long createdAtMicros, byte[] frames)
     }
   }
 
-  /** The unpacked bytes of some segments. */
+  /** The uncompressed bytes of some segments. */
   public static long bytesOf(List<Segment> segments) {
     return segments.stream().mapToLong(segment -> segment.frames.length).sum();
   }

@@ -6,10 +6,11 @@ import com.github.luben.zstd.ZstdDecompressCtx;
 import java.util.Arrays;
 
 /**
- * Packs a segment's frames for storage: zstd level 1 where it pays, else as they are. Compressing
- * here costs the broker about a microsecond a message and saves PostgreSQL five.
+ * Compresses a segment (a batch of encoded messages) for storage with zstd level 1, or leaves it
+ * raw if the gain is small. Compression costs the broker about a microsecond per message and saves
+ * PostgreSQL five.
  *
- * <p>Holds a native context and a buffer: not thread-safe, one per thread of use.
+ * <p>Holds a native context and a buffer, so each thread needs its own instance.
  */
 public final class SegmentCodec implements AutoCloseable {
   public static final short RAW = 0;
@@ -17,25 +18,27 @@ public final class SegmentCodec implements AutoCloseable {
 
   private static final int LEVEL = 1;
 
-  /** A smaller gain is not worth unpacking for. Base64 of random bytes still reaches this. */
+  /** A smaller gain is not worth decompressing. Base64 of random bytes still reaches this. */
   private static final double RATIO_MIN = 1.25;
 
   /** Below this, little text repeats, and the setup alone costs more than PostgreSQL saves. */
   private static final int COMPRESS_BYTES_MIN = 1024;
 
-  /** No stored segment unpacks to more: a body's worth of frames with room for their heads. */
+  /** No segment decompresses to more: the largest request body, plus the frames' headers. */
   private static final int UNPACKED_BYTES_MAX = 512 * 1024 * 1024;
 
   private static final int KEPT_BYTES_MAX = 1024 * 1024;
 
-  /** A segment above {@link #KEPT_BYTES_MAX} is packed only if a sample of this size packs. */
+  /**
+   * A segment above {@link #KEPT_BYTES_MAX} is compressed only if a sample of this size shrinks.
+   */
   private static final int SAMPLE_BYTES = 128 * 1024;
 
   private final ZstdCompressCtx compressor = new ZstdCompressCtx().setLevel(LEVEL);
   private byte[] kept = new byte[64 * 1024];
 
   /**
-   * What is stored of a segment.
+   * A segment's bytes as they are stored, with their compression codec.
    *
    * @param codec {@link #RAW} or {@link #ZSTD}
    */
@@ -61,7 +64,7 @@ public final class SegmentCodec implements AutoCloseable {
     return size * RATIO_MIN > length ? null : Arrays.copyOf(buffer, size);
   }
 
-  /** Thread-safe. */
+  /** Decompresses a stored segment. Thread-safe. */
   public static byte[] unpack(short codec, byte[] bytes) {
     if (codec == RAW) {
       return bytes;

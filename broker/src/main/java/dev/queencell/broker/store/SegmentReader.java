@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads stored segments and what belongs to them, always by primary key range and never more than
- * was asked for. Not thread-safe: one per session.
+ * Reads and decompresses stored segments (batches of messages) from PostgreSQL. Every read is a
+ * bounded range scan of the primary key. Not thread-safe: one per session.
  */
 public final class SegmentReader implements StoredSegments {
   private static final Statements SQL = Statements.beside(SegmentReader.class);
@@ -34,7 +34,7 @@ public final class SegmentReader implements StoredSegments {
   }
 
   /**
-   * A partition, and the table slots that may hold its rows.
+   * A partition to read from, and the child tables (slots) that may hold its rows.
    *
    * @param slotMax the highest slot that its queue has ever written
    */
@@ -92,11 +92,12 @@ public final class SegmentReader implements StoredSegments {
   }
 
   /**
-   * The segments of one read. SQL knows only their packed sizes, so a statement asks for the packed
-   * bytes that probably fill the read. Rows behind the bound are not unpacked.
+   * Collects the segments of one read, up to a limit on their uncompressed size. SQL sees only
+   * compressed sizes, so each statement requests the compressed bytes that probably reach the
+   * limit. Rows beyond the limit are not decompressed.
    */
   private static final class Found implements Tx.Visitor {
-    /** How much the first statement expects segments to grow. */
+    /** The compression ratio that the first statement assumes. */
     private static final double FIRST_RATIO = 8;
 
     final List<Segment> segments = new ArrayList<>();
@@ -106,7 +107,7 @@ public final class SegmentReader implements StoredSegments {
     private long packed;
 
     /**
-     * The packed bytes up to which the last statement asked; fewer bytes mean that no rows are
+     * The compressed total that the last statement requested; fewer bytes mean that no rows are
      * left.
      */
     private long packedEnd;
@@ -169,7 +170,9 @@ public final class SegmentReader implements StoredSegments {
     return firstSince(tx, "segment_at", source, from, to, sinceMicros);
   }
 
-  /** The same search in any table of spans, by a statement that finds the last span of a range. */
+  /**
+   * Binary search by time in any table of offset spans; the statement finds a range's last span.
+   */
   static long firstSince(
       Tx tx, String statement, Source source, long from, long to, long sinceMicros)
       throws SQLException {
@@ -196,7 +199,7 @@ public final class SegmentReader implements StoredSegments {
   /** An offset in a partition. */
   public record Place(long partitionId, long offset) {}
 
-  /** For each place when its message, or the next one that is left, was written. */
+  /** For each position, when its message, or the next remaining one, was written. */
   public Map<Place, Long> times(List<Place> places) throws SQLException {
     var times = new HashMap<Place, Long>();
     tx.visit(

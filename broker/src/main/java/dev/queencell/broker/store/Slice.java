@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A part of a byte array that nobody changes any more. Payloads and ids travel as slices of the
- * request body that brought them, so that they are copied once: into their segment.
+ * A view of a range of a byte array that is no longer modified. Payloads and ids are passed around
+ * as slices of their request body, so that they are copied only once, into their segment.
  */
 public record Slice(byte[] array, int offset, int length) {
   public static Slice of(byte[] bytes) {

@@ -2,7 +2,7 @@ package dev.queencell.broker.store;
 
 import java.sql.SQLException;
 
-/** A function of a session, or of a reader on a session, that may fail as a statement does. */
+/** A function that may throw {@link SQLException}, such as a read on a database connection. */
 @FunctionalInterface
 public interface SqlFunction<A, T> {
   T apply(A on) throws SQLException;

@@ -5,10 +5,10 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What an SQS queue has beside the options of every queue. Stored among these options, so it moves
- * and is deleted with its queue. Immutable.
+ * The additional configuration and state of an SQS queue. It is stored inside the queue's ordinary
+ * options, so it is moved and deleted with the queue. Immutable.
  *
- * @param attributes the attributes that were set and have no native option, as they read back
+ * @param attributes the attributes that were set and have no native option, as they are returned
  * @param redrive the parsed {@code RedrivePolicy}; null for none
  * @param purgedAtMicros when the last purge began; 0 for never
  * @param moves the latest move tasks out of this queue, newest first; only the first can be running
@@ -24,13 +24,13 @@ public record SqsOptions(
   public static final SqsOptions NONE = new SqsOptions(Map.of(), Map.of(), null, 0, 0, List.of());
 
   /**
-   * Where a message goes that was received too often.
+   * An SQS redrive policy: a message that was received too often moves to a dead-letter queue.
    *
    * @param target the name of the dead-letter queue
    */
   public record Redrive(String target, int maxReceiveCount) {}
 
-  /** The state of a move task. */
+  /** The state of an SQS task that moves messages out of a dead-letter queue. */
   public enum MoveStatus {
     RUNNING,
     COMPLETED,
@@ -39,11 +39,11 @@ public record SqsOptions(
   }
 
   /**
-   * A task that moves the messages of a dead-letter queue.
+   * An SQS task that moves the messages out of a dead-letter queue, with its progress.
    *
    * @param destination a queue's name; null sends each message to the queue that it came from
-   * @param perSecond 0 when the client left the rate open
-   * @param groupsMax the plan's bound on message groups when the task began
+   * @param perSecond 0 when the client set no rate
+   * @param groupsMax the plan's limit on message groups when the task began
    * @param toMove the messages that the queue held at the start; the task moves no more
    * @param failure null unless the task has failed
    */

@@ -3,25 +3,29 @@ package dev.queencell.broker.store;
 import java.sql.SQLException;
 import java.util.List;
 
-/** A partition's durable transaction keys and their index; {@link KeyReader} has the SQL. */
+/**
+ * Access to one partition's stored deduplication keys, which are derived from its messages'
+ * transaction ids, and to their lookup index. {@link KeyReader} implements it in SQL.
+ */
 public interface StoredKeys {
-  /** Takes keys, each as its two halves, with the offset and the time of its message. */
+  /** Receives deduplication keys, each as two 64-bit halves with its message's offset and time. */
   interface Visitor {
     void key(long high, long low, long offset, long createdAtMicros);
   }
 
   /**
-   * The index holds the keys below {@code nextOffset}; the newest of them came at {@code
-   * newestAtMicros}.
+   * The progress of indexing a partition's deduplication keys: the index holds the keys below
+   * {@code nextOffset}, the newest of which was written at {@code newestAtMicros}.
    */
   record Mark(long nextOffset, long newestAtMicros) {}
 
   /**
-   * Asks for a partition's keys since an instant, if the commits from an offset on hold them all.
+   * A request for a partition's deduplication keys since an instant, reading only from the offset
+   * {@code from} on. The read reports if that tail is too short to reach back to the instant.
    */
   record Tail(SegmentReader.Source source, long from, long sinceMicros, Visitor visitor) {}
 
-  /** Up to where a partition's keys since an instant are in the index. */
+  /** How far the partition's keys since an instant are indexed. */
   Mark mark(long sinceMicros) throws SQLException;
 
   /** The stored ranges of a partition's keys; empty for none. */
@@ -33,8 +37,9 @@ public interface StoredKeys {
   void each(long from, long to, Visitor visitor) throws SQLException;
 
   /**
-   * The first offset of {@code [from, to)} whose keys came at {@code sinceMicros} or later; {@code
-   * to} when there is none. Times never go back in a partition, so that a few probes find it.
+   * The first offset of {@code [from, to)} whose keys were written at {@code sinceMicros} or later;
+   * {@code to} when there is none. Times never decrease in a partition, so a binary search finds
+   * it.
    */
   long firstSince(long from, long to, long sinceMicros) throws SQLException;
 
@@ -45,7 +50,7 @@ public interface StoredKeys {
   void index(long from, long sinceMicros) throws SQLException;
 
   /**
-   * Visits those of some keys that are in the index and came since an instant.
+   * Visits the given keys that are in the index and were written since an instant.
    *
    * @param keys of 16 bytes each
    */

@@ -8,27 +8,29 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.postgresql.PGStatement;
 
-/** Searches the stored payloads of whole tables, with a few rows in memory at a time. */
+/**
+ * Scans a whole table for a stored payload that matches a predicate, with only a few rows in memory
+ * at a time.
+ */
 public final class StoredPayloads {
   private static final Statements SQL = Statements.beside(StoredPayloads.class);
 
-  /** A segment may have many MiB, so rows beyond this size come singly, in a pass of their own. */
+  /** A segment may have many MiB, so larger rows are fetched one by one, in a second pass. */
   private static final int SMALL_BYTES_MAX = 32 * 1024;
 
   private static final int SMALL_FETCH_ROWS = 32;
 
-  /**
-   * This threshold has the driver ask for binary values at once; as text they take twice the heap.
-   */
+  /** Makes the driver request binary values from the start; as text they take twice the heap. */
   private static final int BINARY_AT_ONCE = -1;
 
   private StoredPayloads() {}
 
   /**
-   * Reads one row that has a wanted payload. Leaves the session in a transaction, since only there
-   * are rows fetched in pieces.
+   * Reads one row that has a matching payload. Leaves the session in a transaction, since only
+   * there are rows fetched in batches.
    *
-   * @param query gives {@code bytes}, and the {@code codec} of a segment or null for a single value
+   * @param query selects {@code bytes}, and the {@code codec} of a segment or null for a single
+   *     value
    */
   public static <T> Optional<T> first(
       Connection session, String query, Predicate<Slice> wanted, Tx.Row<T> row)

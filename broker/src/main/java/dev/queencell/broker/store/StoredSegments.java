@@ -6,16 +6,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The durable segments, as the writer reads them; {@link SegmentReader} has the SQL. */
+/**
+ * The writer's interface for reading stored segments (batches of a partition's messages) from the
+ * database. {@link SegmentReader} implements it in SQL.
+ */
 public interface StoredSegments {
   /**
-   * The segments that hold offsets of {@code [from, to)}, in order: no more than given, and none
-   * behind the one whose unpacked frames reach {@code bytesMax} in all.
+   * The segments that hold offsets of {@code [from, to)}, in order: at most {@code segmentsMax},
+   * and none after the one with which their uncompressed size reaches {@code bytesMax}.
    */
   List<Segment> forward(Source source, long from, long to, int segmentsMax, long bytesMax)
       throws SQLException;
 
-  /** The same for segments in {@code [first, before)}, newest first, none older than given. */
+  /** Like {@link #forward} for {@code [first, before)}, newest first, and none older than given. */
   List<Segment> backward(
       Source source, long first, long before, long notBeforeMicros, int segmentsMax, long bytesMax)
       throws SQLException;
@@ -28,15 +31,17 @@ public interface StoredSegments {
 
   /**
    * The first offset of {@code [from, to)} whose segment was written at {@code sinceMicros} or
-   * later; {@code to} when there is none. Times never go back in a partition, so that a few probes
-   * by primary key find it.
+   * later; {@code to} when there is none. Times never decrease in a partition, so a binary search
+   * finds it.
    */
   long firstSince(Source source, long from, long to, long sinceMicros) throws SQLException;
 
-  /** A straggler's copy of its message, as a segment of its own. */
+  /** A group's copy of an uncompleted message, as a one-message segment. */
   Optional<Segment> copy(long partitionId, long groupId, long offset) throws SQLException;
 
-  /** The segments of the first addresses, up to the one that passes {@code bytesMax} unpacked. */
+  /**
+   * The segments of the first addresses, up to the one that exceeds {@code bytesMax} uncompressed.
+   */
   List<Optional<Segment>> holding(List<ReadAhead.Address> addresses, long bytesMax)
       throws SQLException;
 }

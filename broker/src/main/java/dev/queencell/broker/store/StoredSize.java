@@ -1,9 +1,10 @@
 package dev.queencell.broker.store;
 
 /**
- * Estimates what a partition counts towards its tenant's storage: its segments with their rows, and
- * their transaction keys. Nobody counts the stored keys, so every message of the keys' retention is
- * assumed to have one, and the messages to have come at an even pace.
+ * Estimates the storage overhead that a partition counts towards its tenant's quota: the rows of
+ * its segments, and its deduplication keys. The stored keys are not counted, so the estimate
+ * assumes that every message within the keys' retention has one, and that messages arrived at an
+ * even rate.
  *
  * <p>The statement {@code paging/sum} computes the same estimate in PostgreSQL.
  *
@@ -16,7 +17,7 @@ public record StoredSize(long keyRetentionMicros) {
   public static final int KEY_BYTES = 2 * Long.BYTES;
 
   /**
-   * The bytes of some segments beside their packed messages.
+   * The bytes that some segments take in addition to their compressed messages.
    *
    * @param spanMicros the time between the oldest and the newest of the messages
    */

@@ -1,14 +1,16 @@
 package dev.queencell.broker.store;
 
 /**
- * The figures of a tenant's queues that are not in memory. Once all queues have left, nothing
- * changes the figures until the tenant is loaded again.
+ * Totals of a tenant's unloaded queues, so that the broker can report on the tenant without loading
+ * it into memory. Once all its queues are unloaded, the totals stay valid until the tenant is
+ * loaded again.
  *
- * @param wakeAtMicros when retention or a deadline needs the tenant; the largest number for never
- * @param heapBytes what the ledger held for the tenant
+ * @param wakeAtMicros when retention or a deadline requires a load; {@code Long.MAX_VALUE} for
+ *     never
+ * @param heapBytes the heap that was accounted for the tenant
  * @param groups those that count towards the plan's limit
- * @param messages that are stored
- * @param pending messages behind the slowest group of each queue
+ * @param messages the stored messages
+ * @param pending the messages that the slowest group of each queue has not completed
  * @param storedBytes of the messages, as they count towards the storage quota
  * @param fingerprint of the queues, as the inventory computes it
  */
@@ -25,7 +27,7 @@ public record TenantSummary(
     Lag lag,
     DeadLetters deadLetters,
     Unfinished unfinished) {
-  /** Stands for the summary of a tenant that was in memory when its last term ended. */
+  /** The placeholder for a tenant that was still loaded when the last term ended. */
   public static final TenantSummary UNKNOWN =
       new TenantSummary(
           0,
@@ -42,7 +44,7 @@ public record TenantSummary(
           Unfinished.NONE);
 
   /**
-   * What the tenant's groups have yet to complete.
+   * The consumer lag of an unloaded tenant: the messages that its groups have yet to complete.
    *
    * @param backlog the sum over all groups, and over the queues that no group reads
    * @param dormantAtMicros from when all groups with a backlog count as dormant
@@ -58,7 +60,7 @@ public record TenantSummary(
   }
 
   /**
-   * The tenant's dead letters.
+   * The number and size of an unloaded tenant's dead letters.
    *
    * @param deepestQueue the queue that has most of them; null without any
    */
@@ -71,9 +73,9 @@ public record TenantSummary(
   }
 
   /**
-   * Where the pending messages are.
+   * Counts of an unloaded tenant's unfinished work.
    *
-   * @param queues those with pending messages
+   * @param queues the queues with pending messages
    * @param leases the cursors that have leased messages
    */
   public record Unfinished(long queues, long leases, long leasedMessages) {
@@ -85,7 +87,7 @@ public record TenantSummary(
     }
   }
 
-  /** The summary with that of further queues of the tenant. */
+  /** The sum of this summary and that of further queues of the tenant. */
   public TenantSummary plus(TenantSummary more) {
     return new TenantSummary(
         Math.min(wakeAtMicros, more.wakeAtMicros),
@@ -102,7 +104,7 @@ public record TenantSummary(
         unfinished.plus(more.unfinished));
   }
 
-  /** Whether the figures are true; every queue takes some heap. */
+  /** Whether this is a real summary rather than {@link #UNKNOWN}; every queue takes some heap. */
   public boolean isKnown() {
     return heapBytes > 0;
   }

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A table with rows of tenants. The tables are read from PostgreSQL's catalog, so that moves,
- * deletions and the test of isolation cover a new table or column without further code.
+ * Describes a database table that holds tenants' rows, and how to select one tenant's. The
+ * descriptions come from PostgreSQL's catalog, so tenant moves, tenant deletions and the isolation
+ * test cover a new table or column without further code.
  *
  * @param types of the columns, in their order
  */
@@ -49,16 +50,16 @@ public record TenantTable(String name, List<String> columns, List<String> types)
   private static final List<String> FINE_TO_COARSE =
       HistoryTiers.ALL.stream().map(Tier::table).toList();
 
-  /** What a table's rows belong to. */
+  /** Which column links a table's rows to a tenant: the tenant's id, a queue's or a partition's. */
   public enum Owner {
     TENANT,
     QUEUE,
     PARTITION,
-    /** No column names an owner. Moves refuse such a table, and deletions skip it. */
+    /** The table has no such column. Moves refuse it, and deletions skip it. */
     UNKNOWN
   }
 
-  /** All such tables by name, with those of history last. */
+  /** All tenant tables by name, with the history tables last. */
   public static List<TenantTable> all(Connection session) throws SQLException {
     return new Tx(session, SQL)
         .list("catalog/all", TenantTable.class).stream()

@@ -10,13 +10,13 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * Relates <em>broker time</em> to the wall clock. Broker time counts elapsed microseconds and never
- * goes back; every stored timestamp and deadline is in broker time. It equals the wall clock until
- * that clock is stepped, and then differs from it by an offset.
+ * Converts between <em>broker time</em> and the wall clock. Broker time counts elapsed microseconds
+ * and never goes back; every stored timestamp and deadline is in broker time. It equals the wall
+ * clock until that clock is stepped, and then differs from it by an offset.
  *
  * <p>No monotonic clock spans a reboot or a failover, so the length of such an outage is estimated
- * by the wall clock. If the wall clock is later set back, the estimate may have been too long.
- * {@link #ageFrom} then takes the excess off the age of everything that was stored before the
+ * from the wall clock. If the wall clock is later set back, the estimate may have been too long.
+ * {@link #ageFrom} then deducts the excess from the age of everything that was stored before the
  * outage. Immutable.
  *
  * @param periods oldest first; the first one covers all earlier times too
@@ -34,7 +34,8 @@ public record Timeline(List<Period> periods) {
   private static final long YEAR_MICROS = TimeUnit.DAYS.toMicros(365);
 
   /**
-   * A span of broker time without a step of the wall clock, and without an estimated outage.
+   * An interval during which the broker's monotonic time has a constant offset from the wall clock.
+   * A step of the wall clock, or an outage of estimated length, starts a new one.
    *
    * @param offsetMicros how far broker time was ahead of the wall clock
    * @param estimatedMicros the estimated outage that ended with the period's start; or 0
@@ -142,7 +143,7 @@ public record Timeline(List<Period> periods) {
     return storedAtMicros + excess(indexOf(storedAtMicros));
   }
 
-  /** The first time of storing whose {@link #ageFrom} is not before a time. */
+  /** The earliest storage time whose {@link #ageFrom} is not before the given time. */
   public long storedSince(long ageFromMicros) {
     for (int i = 0; ; i++) {
       long micros = Math.max(start(i), ageFromMicros - excess(i));
@@ -171,7 +172,7 @@ public record Timeline(List<Period> periods) {
     return excesses;
   }
 
-  /** How much of the outages after a period did not happen, if the wall clock is right now. */
+  /** By how much the outages after a period were overestimated, if the wall clock is right now. */
   private long excess(int index) {
     return Math.clamp(offsetMicros() - offset(index), 0, estimatedAfter(index));
   }

@@ -7,27 +7,28 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The two levels of free space at which a disk stops taking new data. Between them the refusal
- * spreads from the tenant that takes most to all tenants.
+ * The two thresholds of free space at which the database's disk stops accepting new data. Below the
+ * first, writes of the largest tenants are refused, and of more tenants as space shrinks. Below the
+ * second, all are refused.
  *
- * @param firstBytes with less free space the largest holders are refused
- * @param secondBytes with less free space everybody is refused
+ * @param firstBytes the higher threshold
+ * @param secondBytes the lower threshold
  */
 public record WaterMarks(long firstBytes, long secondBytes) {
   private static final long FIRST_BYTES_MAX = 2L << 30;
 
-  /** Refusing a tenant that stores less than this part of the remaining room would gain nothing. */
+  /** Refusing a tenant that stores less than the remaining space divided by this gains nothing. */
   private static final int SMALL_HOLDER_DIVISOR = 64;
 
-  /** The marks of a disk of a size. */
+  /** The watermarks for a disk of the given size. */
   public static WaterMarks of(long sizeBytes) {
     long first = Math.min(sizeBytes / 8, FIRST_BYTES_MAX);
     return new WaterMarks(first, first / 4);
   }
 
   /**
-   * The number of marks that are passed. A passed first mark ends a sixteenth higher, so that the
-   * state does not flap.
+   * The number of watermarks that are passed. Once passed, the first one is a sixteenth higher, so
+   * that the state does not flap.
    */
   public int passed(long freeBytes, int passedBefore) {
     if (freeBytes < secondBytes) {
@@ -42,9 +43,9 @@ public record WaterMarks(long firstBytes, long secondBytes) {
   }
 
   /**
-   * The tenants that are refused between the marks. On the first half of the way, only the holders
-   * of dead bytes are refused, if compacting those would end the shortage. Otherwise all of a
-   * tenant's bytes count.
+   * The tenants that are refused between the watermarks. In the upper half of that range only dead
+   * bytes count, if compacting them would end the shortage. Otherwise all of a tenant's bytes
+   * count.
    */
   public Set<UUID> refused(long freeBytes, Map<UUID, DiskUsage.Use> uses) {
     long halfwayBytes = (firstBytes + secondBytes) / 2;
@@ -57,8 +58,8 @@ public record WaterMarks(long firstBytes, long secondBytes) {
   }
 
   /**
-   * The largest holders, more of them the less is free. Halfway between the marks, these are the
-   * tenants that store at least half as much as the largest holder.
+   * The largest tenants, more of them the less space is free. Halfway between the watermarks, these
+   * are the tenants that store at least half as much as the largest.
    */
   Set<UUID> largestHolders(long freeBytes, Map<UUID, Long> storedBytes) {
     long available = Math.min(freeBytes, firstBytes) - secondBytes;

@@ -1,9 +1,9 @@
 /**
- * Defines what is stored and how it is reached: rows, queue options, the bytes of a segment and
- * their readers, migrations, the database sessions with their fence, and the free space of the
+ * The broker's storage model and database access: row records, queue options, the encoding of
+ * segments and their readers, migrations, connections and their fencing, and the free space of the
  * database's disk.
  *
- * <p>Other packages keep their own SQL statements. Decides nothing about appends, leases or
+ * <p>Other packages keep their own SQL statements. Has no logic for appends, leases or
  * acknowledgements.
  */
 package dev.queencell.broker.store;
