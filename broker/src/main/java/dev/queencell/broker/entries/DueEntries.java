@@ -28,30 +28,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A thread that processes the due entries of one kind: fires timers, or prunes expired keys. It
- * sleeps until the next entry is due, reads some due rows of each tenant that has any, and gives
- * each tenant's rows to the writer as a rider. A tenant with more due rows then stands behind the
- * others, and is paced like other long work. The thread's reads wait for no tenant's. Entries that
- * are not due cost nothing.
+ * Background thread that processes the stored entries of one kind when they fall due: it fires
+ * timers, or deletes expired keys. It sleeps until the next entry is due, reads some due rows of
+ * each tenant that has any, and submits each tenant's rows to the writer as a transaction. A tenant
+ * with more due rows then queues behind the others, and is throttled like other long work. The
+ * thread's reads need no permit. Entries that are not due cost nothing.
  *
- * <p>A schedule's due time holds only until the wall clock is stepped. After a step the thread of
- * timers gives every schedule to the writer once, which computes the due time again.
+ * <p>A cron schedule's due time is valid only until the wall clock is stepped. After a step, the
+ * thread for timers passes every schedule to the writer once, which recomputes its due time.
  */
 public final class DueEntries implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DueEntries.class);
 
-  /** How late a new term, the end of a pause or the end of a failure is noticed. */
+  /** The polling interval for a new term, the end of a pause or the end of a failure. */
   private static final long LOOK_MICROS = 500_000;
 
-  /** Expired keys are invisible already; they gather for so long, to share a commit. */
+  /** Expired keys are invisible already; they accumulate for this long, to share a commit. */
   private static final long PRUNE_LATE_MICROS = 2_000_000;
 
-  /** One step serves so many tenants, which divide its rows and bytes among them. */
+  /** One step serves this many tenants, which divide its rows and bytes among them. */
   private static final int STEP_TENANTS = 32;
 
   private static final long STEP_BYTES = 4L * 1024 * 1024;
 
-  /** A tenant whose load takes longer has its turn in a later step. */
+  /** A tenant whose load takes longer is served in a later step. */
   private static final long LOAD_WAIT_MS_MAX = 100;
 
   private final WriterCalls calls;
@@ -160,7 +160,7 @@ public final class DueEntries implements AutoCloseable {
     }
   }
 
-  /** The first entry of a tenant that is, or will be, due. */
+  /** When a tenant's earliest timer or expiring key is due. */
   record Next(UUID tenant, long dueAtMicros) {}
 
   private void reschedule(Term term, Next next, boolean rests, long tookNanos) {
@@ -194,7 +194,7 @@ public final class DueEntries implements AutoCloseable {
   }
 
   /**
-   * Returns the tenants that must wait: they are not in memory, their rider has failed, or the
+   * Returns the tenants that must wait: they are unloaded, their transaction has failed, or a
    * correction of the clock has postponed their first expiry.
    */
   private Set<UUID> process(Term term, List<UUID> tenants) {

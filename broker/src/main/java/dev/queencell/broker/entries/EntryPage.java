@@ -7,11 +7,12 @@ import java.util.function.Function;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The first entries of a {@link Range}, from one snapshot.
+ * One page of stored entries (key-value pairs, timers or stream state): the first entries of a
+ * {@link Range}, read from one snapshot.
  *
- * @param rest the next entry, or all further ones of named keys; empty when the range ends with the
- *     page
- * @param bytes that the page has taken of its budget
+ * @param rest the next entry, or all remaining ones if the range lists its keys; empty when the
+ *     range ends with the page
+ * @param bytes the part of the page's size limit that is used
  */
 public record EntryPage(List<Entry> entries, List<Entry> rest, long bytes) {
   public static final int ROWS_DEFAULT = 100;

@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The operator's calls for key-value state, timers and streams: switches, and the deletion of a
- * tenant's data.
+ * The operator's HTTP routes that pause and resume key-value state, timers and streams, and that
+ * delete a tenant's data.
  *
  * @param deleteAll deletes all of a tenant, queues included
  * @param deleteRest deletes some of a tenant's traces and other rows; true when none is left
@@ -33,7 +33,7 @@ public record EntryRoutes(
     Predicate<UUID> deleteRest,
     Consumer<UUID> deleteIfNotLoadable) {
 
-  /** Entries that one call deletes, so that it is answered within seconds. */
+  /** The most entries that one call deletes, so that it responds within seconds. */
   private static final int DELETED_MAX = 5_000;
 
   /**
@@ -67,7 +67,7 @@ public record EntryRoutes(
     routes.delete("/api/v1/system/state", this::deleteTenant);
   }
 
-  /** The API's quota fields tell of grants at the broker; here the proxy holds all grants. */
+  /** The API's quota fields describe grants at the broker; here the proxy enforces all quotas. */
   private ObjectNode switches() {
     var document = Json.object();
     SWITCHES.forEach((name, kind) -> document.put(name + "Enabled", !maintenance.paused(kind)));

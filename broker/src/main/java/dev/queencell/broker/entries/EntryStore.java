@@ -29,7 +29,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * Reads and changes entries for requests: changes go through the writer, ranges are read beside it.
+ * The request handlers' access to stored entries (key-value pairs, timers and stream state).
+ * Changes go through the writer as transactions, and range reads go directly to the database.
  * Thread-safe.
  */
 public final class EntryStore {
@@ -37,17 +38,20 @@ public final class EntryStore {
 
   private static final int SPACES_MAX = 100_000;
 
-  /** Room for the largest value of a key, so that every page makes progress. */
+  /** Enough for the largest value of a key, so that every page makes progress. */
   private static final long PAGE_BYTES_MIN = 96 * 1024;
 
   private final WriterCalls calls;
   private final TransactionCalls transactions;
   private final PayloadCipher cipher;
 
-  /** A namespace of the key-value state and the number of its keys. */
+  /** A namespace of a tenant's key-value store, and the number of its keys. */
   public record Namespace(String namespace, long keys) {}
 
-  /** A queue with timers, their number, and the time of the next one. */
+  /**
+   * A queue with pending timers (messages that will be pushed later): their number, and when the
+   * next one is due.
+   */
   public record TimerQueue(String queue, long timers, long nextDueMicros) {}
 
   private record Counted(Entry entry, long spentBytes) {}
@@ -59,15 +63,15 @@ public final class EntryStore {
   }
 
   /**
-   * Runs a rider and returns once its changes are durable; false when the rider has refused.
+   * Runs a participant as a transaction, and returns once it is durable; false if it refused.
    *
-   * @param tenant whose turn it takes; null: the broker's own
+   * @param tenant whose place in the writer's inbox it takes; null for the broker's own
    */
   public boolean ride(UUID tenant, TransactionParticipant participant) {
     return transactions.ride(tenant, participant);
   }
 
-  /** The same under the caps of a request. */
+  /** Runs a participant as a transaction, under the caps of a request. */
   public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     return transactions.ride(tenant, participant, caps);
   }
@@ -79,11 +83,10 @@ public final class EntryStore {
   }
 
   /**
-   * Heap for an answer, to be held until the answer is sent.
+   * Reserves heap for a response, to be held until the response is sent.
    *
-   * @param forPages takes the budget of pages, which is smaller when room is short; else nothing
-   *     yet
-   * @throws HttpProblem 429 when the tenant has no room
+   * @param forPages reserves the budget of pages, less when memory is short; else nothing yet
+   * @throws HttpProblem 429 when the tenant has no capacity
    */
   public TenantShares.Share share(UUID tenant, boolean forPages) {
     return forPages
@@ -93,7 +96,7 @@ public final class EntryStore {
 
   /**
    * Runs a read after a request's changes are durable. A 429 becomes a 503 of unknown outcome,
-   * since a 429 would tell the client to repeat the changes.
+   * since a 429 would make the client repeat the changes.
    */
   public static <T> T afterChanges(Supplier<T> reading) {
     try {
@@ -105,7 +108,7 @@ public final class EntryStore {
     }
   }
 
-  /** The time by which entries are due. */
+  /** The current broker time, by which entries are due. */
   public long nowMicros() {
     return calls.term().nowMicros();
   }
@@ -140,7 +143,7 @@ public final class EntryStore {
         .orElse(0L);
   }
 
-  /** An entry's JSON value as its client sent it, to be put into an answer. */
+  /** An entry's JSON value as its client sent it, for a response. */
   public RawValue value(Entry entry) {
     return new RawValue(cipher.opened(Slice.of(entry.value())).text());
   }
@@ -218,8 +221,8 @@ public final class EntryStore {
   }
 
   /**
-   * A tenant's schedules that have skipped so many runs in a row, without payloads. Reads its other
-   * timers too.
+   * A tenant's schedules with at least {@code skipsMin} consecutive skips, without payloads. Scans
+   * its other timers too.
    */
   public List<Entry> skippingSchedules(UUID tenant, int skipsMin, int rowsMax) {
     return list("entries/skipping_schedules", Entry::of, tenant, skipsMin, rowsMax);
@@ -235,9 +238,9 @@ public final class EntryStore {
   /**
    * Removes a tenant's entries of a kind, in many small commits; returns how many.
    *
-   * @param prefix of their keys, in whichever space
-   * @param belowVersion younger entries stay
-   * @param enough no further commit is begun after so many entries
+   * @param prefix of their keys, in any space
+   * @param belowVersion newer entries are kept
+   * @param enough no further commit is begun after this many entries
    */
   public long removeAll(
       UUID tenant, EntryKey.Kind kind, String prefix, long belowVersion, long enough) {

@@ -5,10 +5,12 @@ import dev.queencell.broker.store.EntryKey;
 import java.util.List;
 
 /**
- * Some entries of one space, in the byte order of their keys.
+ * A query for stored entries (key-value pairs, timers or stream state) in one space, such as a
+ * namespace: by key prefix or listed keys, and by due time. Results are in the byte order of their
+ * keys.
  *
- * @param prefix the space, with the text by which the keys begin
- * @param after a key that the range begins behind; empty for none
+ * @param prefix the space, with the prefix of the keys
+ * @param after the range begins after this key; empty for none
  * @param keys only these; null for all
  */
 public record Range(
@@ -29,7 +31,7 @@ public record Range(
     return new Range(prefix, after, keys, dueFromMicros, micros);
   }
 
-  /** The addresses of {@code keys}, each once. */
+  /** The full keys for {@code keys}, each once. */
   public List<EntryKey> named() {
     return keys.stream()
         .distinct()

@@ -12,8 +12,9 @@ import java.io.Serial;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A refused call of key-value state or timers. Their clients read the code from {@code error}; the
- * proxy and the Java client read {@code code}.
+ * An error response of the key-value or timers API, thrown as an exception. It has its code in two
+ * JSON fields: the clients of those APIs read {@code error}, and the proxy and the Java client read
+ * {@code code}.
  */
 public final class Refusal extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
@@ -41,13 +42,13 @@ public final class Refusal extends RuntimeException {
         "%s is %d bytes long; at most %d".formatted(what, bytes, bytesMax));
   }
 
-  /** The refusal of a family that an operator has paused. */
+  /** The error for a feature that an operator has paused. */
   public static Refusal paused(String family) {
     return new Refusal(
         new HttpProblem(503, "an operator has paused " + family, family + "_disabled", 1));
   }
 
-  /** Answers every refusal of a route with a code of its family, {@code kv} or {@code timers}. */
+  /** Wraps a route so that every error has a code of its family, {@code kv} or {@code timers}. */
   public static Handler coded(String family, Engine engine, Handler route) {
     return ctx -> {
       try {
@@ -63,7 +64,7 @@ public final class Refusal extends RuntimeException {
     };
   }
 
-  /** The same for the failure of a route on an {@link BrokerExchange}. */
+  /** Like {@link #coded}, for the failure of a route on a {@link BrokerExchange}. */
   public static void sendCoded(
       String family, Engine engine, BrokerExchange exchange, RuntimeException failure) {
     var coded = Coded.ofFailure(family, engine, failure);

@@ -13,9 +13,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Ties the queues in memory to the ownership of the database, and stores their declarations with
- * the shared commit. Messages outlive a term only when no other broker can have served since.
- * Thread-safe.
+ * Persists the declarations (names and options) of ephemeral queues, whose messages live only in
+ * memory, and reloads them whenever this broker becomes the database's owner. Messages survive such
+ * a reload only if no other broker can have served in between. Thread-safe.
  */
 final class Declarations {
   private static final Statements SQL = Statements.beside(Declarations.class);
@@ -48,9 +48,9 @@ final class Declarations {
   }
 
   /**
-   * Waits until this broker owns the database and knows the declarations.
+   * Waits until this broker owns the database and has loaded the declarations.
    *
-   * @throws EngineUnavailableException at a standby, which then has the owner answer
+   * @throws EngineUnavailableException at a standby, which then forwards the request to the owner
    */
   Term serving() {
     var term = calls.term();
@@ -98,7 +98,7 @@ final class Declarations {
   void declare(UUID tenant, String name, Options options) {
     alone(
         () -> {
-          // Making the queue first refuses a tenant that has no room for it.
+          // Creating the queue first refuses a tenant that has no capacity for it.
           boolean same =
               queues.use(
                   tenant,

@@ -11,7 +11,10 @@ import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The body of any POST of this family. Payloads are copied out byte for byte. Refusals are 400. */
+/**
+ * Parses the body of any POST to the ephemeral (in-memory) queue API. Payloads are copied out byte
+ * for byte. An invalid body causes a 400.
+ */
 final class EphemeralBody {
   private static final int NAME_BYTES_MAX = 512;
   private static final byte[] HEADERS = JsonOut.ascii(",\"headers\":");

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Ephemeral queues and their messages on the wire. */
+/**
+ * Builds the JSON responses of the ephemeral (in-memory) queue API: popped messages, list rows and
+ * depths.
+ */
 final class EphemeralDocuments {
   private static final byte[] ID = ascii("{\"id\":");
   private static final byte[] PARTITION = ascii(",\"partition\":");
@@ -27,7 +30,7 @@ final class EphemeralDocuments {
     for (var popped : taken) {
 
       var message = popped.message();
-      // The id names the lease, so that a former holder can't end a later one.
+      // The id identifies the lease, so that a former holder can't end a later one.
       var attempt = popped.attempts() == 1 ? "" : ":" + popped.attempts();
       out.comma()
           .raw(ID)

@@ -15,8 +15,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * One pop, on its request's thread. A waiting pop queues in its group and sleeps in a {@link
- * LongPoll} until it is woken, a lease ends, its window closes or its time is over.
+ * One pop from an ephemeral (in-memory) queue, run on its request's thread. A waiting pop queues in
+ * its consumer group and sleeps in a {@link LongPoll} until it is woken, a lease expires, its
+ * batching window closes or it times out.
  */
 final class EphemeralPop implements AutoCloseable {
   final String name;
@@ -62,9 +63,9 @@ final class EphemeralPop implements AutoCloseable {
   }
 
   /**
-   * Waits until the pop has its messages, its client leaves, or its queue is deleted.
+   * Waits until the pop has its messages, its client disconnects, or its queue is deleted.
    *
-   * @param over ends the wait too; is asked whenever the pop is woken
+   * @param over ends the wait too; is checked whenever the pop is woken
    */
   void await(ThreadExchange exchange, BooleanSupplier over) {
     boolean done = over.getAsBoolean();

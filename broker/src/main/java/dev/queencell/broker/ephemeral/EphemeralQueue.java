@@ -15,13 +15,13 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * The messages of one ephemeral queue, oldest first, and its groups. A message stays until every
- * group has completed it, or until it is dropped; a queue without groups keeps everything for the
- * first one. Times are nanoseconds from 0 that the caller brings. Guarded by the lock of {@link
- * EphemeralQueues}.
+ * One ephemeral (in-memory) queue: its messages, oldest first, and its consumer groups. A message
+ * stays until every group has completed it, or until it is dropped; a queue without groups keeps
+ * everything for the first one. The caller passes the time, in nanoseconds from 0. Guarded by the
+ * lock of {@link EphemeralQueues}.
  */
 final class EphemeralQueue {
-  /** An unused group is forgotten after this time, as is an empty queue that nobody declared. */
+  /** An unused group is removed after this time, as is an empty, undeclared queue. */
   static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(300);
 
   /** Heap of the objects around the payloads, rounded up. */
@@ -33,10 +33,10 @@ final class EphemeralQueue {
 
   private static final int GROUPS_MAX = 1_024;
 
-  /** A pop ends behind the payload that reaches this size. */
+  /** A pop ends after the payload that reaches this size. */
   private static final int POP_BYTES_MAX = 4 * 1024 * 1024;
 
-  /** A message that is kept. */
+  /** A message in an ephemeral queue, with the number of groups that have yet to complete it. */
   static final class Message {
     final long number;
     final String partition;
@@ -54,7 +54,7 @@ final class EphemeralQueue {
 
   record Popped(Message message, int attempts) {}
 
-  /** Why a message is dropped. */
+  /** Why an ephemeral queue drops a message: its size limits, its TTL, or the retry limit. */
   enum Drop {
     BOUNDS,
     TTL,
@@ -91,8 +91,8 @@ final class EphemeralQueue {
   }
 
   /**
-   * The heap of the first group is counted from the start, so that a tenant without room can drain
-   * its queues.
+   * The heap of the first group is counted from the start, so that a tenant without capacity can
+   * still drain its queues.
    */
   private static long heapBytes(long groups, long messages, long bytes, long deliveries) {
     return QUEUE_BYTES
@@ -105,7 +105,7 @@ final class EphemeralQueue {
   /**
    * Appends all payloads or none.
    *
-   * @param capacity throws when the queue may not grow by so many bytes of heap
+   * @param capacity throws when the queue may not grow by the given bytes of heap
    */
   void push(String partition, List<byte[]> payloads, long now, LongConsumer capacity) {
     var sizes = payloads.stream().mapToLong(payload -> payload.length).summaryStatistics();
@@ -293,7 +293,7 @@ final class EphemeralQueue {
     }
   }
 
-  /** Drops all messages, and says how many. */
+  /** Drops all messages, and returns how many. */
   int reset() {
     int count = messages.size();
     while (!messages.isEmpty()) {

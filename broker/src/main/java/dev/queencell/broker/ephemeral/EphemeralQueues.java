@@ -15,9 +15,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * The ephemeral queues of all tenants, and the heap that they take. One lock guards all of them;
- * nobody waits, reads or writes a socket while holding it. A tenant's bound is fixed, unlike that
- * of a {@code Budget}, so that a program can rely on it. Thread-safe.
+ * The registry of all tenants' ephemeral (in-memory) queues, which enforces their memory limits.
+ * One lock guards all of them, and is never held during a wait or socket I/O. A tenant's limit is
+ * fixed, unlike that of a {@code Budget}, so that a program can rely on it. Thread-safe.
  */
 final class EphemeralQueues {
   final LongSupplier cellBytesMax;
@@ -34,12 +34,12 @@ final class EphemeralQueues {
     long bytes;
   }
 
-  /** Work on one queue, under the lock. */
+  /** An operation on one ephemeral queue, which runs under the lock of all such queues. */
   interface Use<T> {
     /**
-     * Does the work.
+     * Runs the operation.
      *
-     * @param capacity throws when the queue may not grow by so many bytes of heap
+     * @param capacity throws when the queue may not grow by the given bytes of heap
      */
     T on(EphemeralQueue queue, long now, LongConsumer capacity);
   }
@@ -57,7 +57,7 @@ final class EphemeralQueues {
     return Long.toHexString(ThreadLocalRandom.current().nextLong());
   }
 
-  /** Names the present contents in the ids of their messages. */
+  /** A random part of all message ids, which changes when the queues are cleared. */
   String epoch() {
     return epoch;
   }
@@ -66,7 +66,7 @@ final class EphemeralQueues {
     return clock.getAsLong();
   }
 
-  /** Works on a queue, which is made when it is new. */
+  /** Runs an operation on a queue, which is created if it is new. */
   synchronized <T> T use(UUID id, String name, Use<T> use) {
     return use(id, make(id, name, bytes -> requireCapacity(id, bytes)), use);
   }
@@ -82,7 +82,7 @@ final class EphemeralQueues {
     }
   }
 
-  /** Works on a queue if there is one. */
+  /** Runs an operation on a queue if it exists. */
   synchronized <T> Optional<T> find(UUID id, String name, Use<T> use) {
     return Optional.ofNullable(queuesOf(id).get(name)).map(queue -> use(id, queue, use));
   }
@@ -126,7 +126,7 @@ final class EphemeralQueues {
     cellBytes += bytes;
   }
 
-  /** Applies a declaration that is stored, whether there is room or not. */
+  /** Applies a stored declaration, even beyond the memory limits. */
   synchronized void declare(UUID id, String name, Options options) {
     var queue = make(id, name, bytes -> {});
     queue.options = options;
@@ -156,7 +156,7 @@ final class EphemeralQueues {
     tenants.values().forEach(tenant -> tenant.queues.values().forEach(action));
   }
 
-  /** Ends leases, drops old messages, and forgets idle groups and queues. */
+  /** Expires leases, drops old messages, and removes idle groups and queues. */
   synchronized void sweep() {
     for (var id : List.copyOf(tenants.keySet())) {
       for (var name : names(id)) {
@@ -167,7 +167,7 @@ final class EphemeralQueues {
     }
   }
 
-  /** Forgets everything; the ids that were given out become stale. */
+  /** Removes all queues; the message ids that were given out become stale. */
   synchronized void clear() {
     tenants.clear();
     cellBytes = 0;

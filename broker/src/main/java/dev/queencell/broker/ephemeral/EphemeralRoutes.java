@@ -28,7 +28,10 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
-/** The routes under {@code /api/v1/ephemeral}, and the thread that sweeps their queues. */
+/**
+ * The HTTP routes of ephemeral (in-memory) queues under {@code /api/v1/ephemeral}, and the thread
+ * that expires their leases, old messages and idle queues.
+ */
 public final class EphemeralRoutes implements AutoCloseable {
   private static final String BASE = "/api/v1/ephemeral/";
   private static final Pattern ID =
@@ -194,7 +197,7 @@ public final class EphemeralRoutes implements AutoCloseable {
           .find(tenant, name, (queue, now, capacity) -> EphemeralDocuments.listed(name, queue))
           .ifPresent(rows::add);
     }
-    // The sum over the cell would tell a tenant of its neighbours.
+    // The sum over the cell would reveal other tenants' usage.
     return Document.of("queues", rows)
         .put("count", rows.size())
         .put("cellBytes", queues.bytesOf(tenant));
@@ -215,8 +218,8 @@ public final class EphemeralRoutes implements AutoCloseable {
   }
 
   /**
-   * The figures beside the operator's switch. The proxy's plans are the grants, so the broker has
-   * none.
+   * The status that is shown with the operator's switch. The proxy's plans replace grants, so the
+   * broker has none.
    */
   public ObjectNode status() {
     declarations.serving();
@@ -229,7 +232,7 @@ public final class EphemeralRoutes implements AutoCloseable {
         .put("epoch", queues.epoch());
   }
 
-  /** Replaces the queues of a tenant that has come or gone by its declared ones, empty. */
+  /** After a tenant's move or deletion, replaces its queues with its declared ones, empty. */
   public void moved(UUID tenant) {
     declarations.reload(tenant);
   }

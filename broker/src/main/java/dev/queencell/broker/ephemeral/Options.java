@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The options of an ephemeral queue as they are in force. The components are named as on the wire.
+ * The effective options of an ephemeral (in-memory) queue. The components are named as in the API.
  */
 record Options(
     long maxBytes,
@@ -30,7 +30,10 @@ record Options(
 
   static final Options DEFAULTS = read(NONE);
 
-  /** A waiting pop that finds fewer than {@code count} messages waits up to {@code ms} for more. */
+  /**
+   * The batching window of an ephemeral queue: a waiting pop that finds fewer than {@code count}
+   * messages waits up to {@code ms} for more.
+   */
   record WindowBuffer(long ms, long count) {}
 
   /**

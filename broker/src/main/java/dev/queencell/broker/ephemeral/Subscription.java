@@ -12,8 +12,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * One group's view of an ephemeral queue: the messages that it has yet to complete, each due or
- * leased, and its waiting pops. Guarded by the lock of {@link EphemeralQueues}.
+ * One consumer group's state in an ephemeral (in-memory) queue: the messages that it has yet to
+ * complete, each due or leased, and its waiting pops. Guarded by the lock of {@link
+ * EphemeralQueues}.
  */
 final class Subscription {
   /** In place of a partition's name: whichever has the oldest message. */
@@ -21,7 +22,9 @@ final class Subscription {
 
   private static final Comparator<Delivery> BY_NUMBER = Comparator.comparingLong(d -> d.number);
 
-  /** A message on its way to this group. */
+  /**
+   * The delivery state of one uncompleted message for one group: its attempts and its lease's end.
+   */
   static final class Delivery {
     final long number;
     final String partition;

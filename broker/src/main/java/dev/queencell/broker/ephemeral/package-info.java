@@ -1,5 +1,5 @@
 /**
- * Ephemeral queues: messages that live in the owner's heap. Stores the options of declared queues,
- * and never a message; pushes, pops and acknowledgements never reach the writer.
+ * Ephemeral queues, whose messages live only in the active broker's heap. The options of declared
+ * queues are stored, but never a message; pushes, pops and acknowledgements never reach the writer.
  */
 package dev.queencell.broker.ephemeral;

@@ -18,10 +18,11 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Lists the partitions of queues, by name or by their last write, and tells the safe time.
+ * Lists the partitions of queues by name or by their last write, for clients that read by offset
+ * and poll for changed partitions. The response includes the <em>safe time</em>, up to which no
+ * write is missing from the lists.
  *
- * <p>The lists are made after the safe time is stored, so they hold every write up to it.
- * Thread-safe.
+ * <p>That holds because the lists are built after the safe time is stored. Thread-safe.
  */
 record ChangedPartitions(LogCalls logs) {
 
@@ -74,7 +75,7 @@ record ChangedPartitions(LogCalls logs) {
   }
 
   /**
-   * Answers a request.
+   * Builds the response to a request.
    *
    * @param rowsMax of all entries together; beyond it, a page has one row
    */

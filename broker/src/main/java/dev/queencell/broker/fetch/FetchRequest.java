@@ -9,9 +9,9 @@ import dev.queencell.broker.http.MissingFeatures;
 import java.util.List;
 
 /**
- * The body of a fetch.
+ * The parsed body of a fetch, which reads messages from given offsets of partitions.
  *
- * @param waitMs 0: answer at once
+ * @param waitMs how long to wait for messages; 0 responds at once
  * @param bytesMax of the records of all entries
  */
 record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes) {

@@ -17,9 +17,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Writes the answer of a fetch, and reads the segments that the tail cache lacks. The records of an
- * entry begin at its offset and have no gap. An entry ends behind a segment; a full answer ends
- * behind any record, and has at least one. Used by the request's thread.
+ * Serialises the response to a fetch (a read by offset), reading from the database the segments
+ * that are not cached. The records of each requested partition begin at its offset and have no gap.
+ * A partition's size limit ends its records after a whole segment. The response's limit ends them
+ * after any record, but the response has at least one. Used by the request's thread.
  */
 final class FetchResponse {
   private static final int COLD_SEGMENTS_MAX = 4_096;
@@ -87,7 +88,7 @@ final class FetchResponse {
     return records;
   }
 
-  /** Writes the records of an entry, and returns the view whose offsets the answer shows. */
+  /** Writes the records of an entry, and returns the view whose offsets the response shows. */
   private LogView writeRecords(LogView view, ReadAhead<Segment> cold) {
     next = view.entry().offset();
     entryBytesLeft = view.entry().bytesMax();
@@ -107,7 +108,7 @@ final class FetchResponse {
     if (next > view.entry().offset()) {
       return view;
     }
-    // Retention or a deletion took the rows after the writer had looked.
+    // Retention or a deletion removed the rows after the writer had made the view.
     var again = List.of(view.entry().of(view.partitionId()));
     return new LogCalls(calls).views(tenant, again, 0, null).getFirst();
   }

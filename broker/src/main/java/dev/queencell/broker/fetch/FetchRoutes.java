@@ -21,8 +21,9 @@ import java.util.concurrent.atomic.LongAdder;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The routes that read by offset. A fetch that finds nothing sleeps in a {@link LongPoll} until the
- * writer wakes it, its time is over, or its client leaves.
+ * The HTTP routes that read messages by offset (fetch), without leases or consumer groups. A fetch
+ * that finds nothing waits in a {@link LongPoll} until the writer wakes it, it times out, or its
+ * client disconnects.
  */
 public final class FetchRoutes {
 
@@ -73,8 +74,8 @@ public final class FetchRoutes {
   }
 
   /**
-   * One record may be far larger than the reserved bytes. So records are read in a turn, and their
-   * size counts against the tenant's room before its next fetch reserves any.
+   * One record may be far larger than the reserved bytes. So records are read under a permit, and
+   * their size counts against the tenant's budget before its next fetch reserves any.
    */
   private JsonOut write(ApiRequest request, FetchRequest fetch, List<LogView> views) {
     int bytesMin = Math.min(RESPONSE_BYTES_MIN, fetch.bytesMax());

@@ -1,5 +1,5 @@
 /**
- * Reading by offset: the records of partitions, and the partitions that changed. Never takes a
- * lease, moves a cursor or creates a queue.
+ * The API for reading by offset: fetches the records of partitions, and lists the partitions that
+ * changed. Never takes a lease, moves a cursor or creates a queue.
  */
 package dev.queencell.broker.fetch;

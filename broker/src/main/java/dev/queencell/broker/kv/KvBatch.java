@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The key-value operations of one call or transaction, from their fields to their results. One
- * instant decides what has expired.
+ * The key-value operations of one request or transaction. It parses and validates them, applies
+ * them atomically in the writer, and produces their results. All of them judge expiry by the same
+ * instant.
  */
 public final class KvBatch implements TransactionParticipant, AutoCloseable {
   public static final int OPERATIONS_MAX = 256;
@@ -42,7 +43,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
   /** For each operation on a key: the live entry, then the written one; null for none. */
   private final Entry[] entries;
 
-  /** For each {@code getMany} of a transaction: its page. Nothing may fail behind that commit. */
+  /** For each {@code getMany} of a transaction: its page. Nothing may fail after that commit. */
   private final EntryPage[] pages;
 
   private final boolean inTransaction;
@@ -55,7 +56,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
   private long nowMicros;
   private int failedIndex;
 
-  /** Reads and checks all operations, and holds heap for their results until it is closed. */
+  /** Parses and validates all operations, and holds heap for their results until it is closed. */
   public KvBatch(EntryStore store, UUID tenant, List<Fields> operations, boolean inTransaction) {
     this.store = store;
     this.operations = operations.stream().map(new KvReader(tenant, inTransaction)::read).toList();
@@ -136,9 +137,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
     return refusal == null;
   }
 
-  /**
-   * Takes heap for the stored values that the results will show; the refusal when there is none.
-   */
+  /** Reserves heap for the stored values in the results; returns the refusal when there is none. */
   private Refusal makeRoom() {
     int bytes =
         IntStream.range(0, entries.length)
@@ -185,10 +184,10 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
   }
 
   /**
-   * The answer after a {@code required} operation has lost.
+   * The response after a {@code required} operation has failed its condition.
    *
    * @param firstIndex of this batch among all results of the call
-   * @throws Refusal when the batch was undone for the size of its answer instead
+   * @throws Refusal when the batch was rolled back for the size of its response instead
    */
   public ObjectNode lostPrecondition(int firstIndex) {
     if (refusal != null) {
@@ -246,7 +245,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
       return store.page(
           scan.range().dueAfter(nowMicros), scan.limit(), !scan.keysOnly(), bytesLeft);
     } catch (EngineUnavailableException e) {
-      // The call's writes are durable: nobody may repeat it as not done.
+      // The call's writes are durable, so it must not be retried as if nothing was done.
       throw new Refusal(
           HttpProblem.unavailable(e.getMessage(), "kv_unavailable", HttpProblem.Done.UNKNOWN));
     }
@@ -267,7 +266,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
     return entry.dueAtMicros() == Entry.NEVER ? null : store.shown(entry.dueAtMicros());
   }
 
-  /** A key as reads show it. */
+  /** A key as responses show it. */
   static ObjectNode row(EntryStore store, Entry entry) {
     var row = Json.object().put("key", entry.key().key());
     if (entry.value() != null) {

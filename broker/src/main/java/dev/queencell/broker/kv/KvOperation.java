@@ -5,7 +5,7 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import java.math.BigDecimal;
 
-/** One operation of a call to the key-value state. */
+/** One parsed operation of a request to the key-value API. */
 sealed interface KvOperation {
   /** The name in the operation's result. */
   default String word() {
@@ -19,40 +19,40 @@ sealed interface KvOperation {
     };
   }
 
-  /** An operation on one key, which the writer decides. */
+  /** A key-value operation on a single key, which the writer thread evaluates. */
   sealed interface OnKey extends KvOperation {
     EntryKey key();
 
-    /** Whether the whole call is undone when this operation loses. */
+    /** Whether the whole call is rolled back when this operation fails its condition. */
     default boolean required() {
       return false;
     }
   }
 
-  /** Reads a key. */
+  /** A key-value operation that reads one key. */
   record Get(EntryKey key) implements OnKey {}
 
   /**
-   * Replaces value and expiry.
+   * Sets a key's value and expiry, optionally as a compare-and-set.
    *
-   * @param ttlMicros null for ever
+   * @param ttlMicros null for no expiry
    * @param expect the version that the key must have; 0: the key must be absent; null: anything
    */
   record Put(EntryKey key, Slice value, Long ttlMicros, Long expect, boolean required)
       implements OnKey {}
 
-  /** Removes a key. */
+  /** A key-value operation that deletes one key, optionally only at an expected version. */
   record Delete(EntryKey key, Long expect, boolean required) implements OnKey {}
 
-  /** Compares a key's version and writes nothing. */
+  /** A key-value operation that checks a key's version and writes nothing. */
   record Check(EntryKey key, Long expect, boolean required) implements OnKey {}
 
   /**
-   * Adds to a number, unless the sum would leave its bounds.
+   * Adds to a key's numeric value, unless the sum would leave its bounds.
    *
    * @param min null for none
    * @param max null for none
-   * @param ttlMicros counts only when the key is made
+   * @param ttlMicros applies only when the key is created
    */
   record Incr(
       EntryKey key,
@@ -63,6 +63,9 @@ sealed interface KvOperation {
       boolean required)
       implements OnKey {}
 
-  /** Reads named keys or those of a prefix, beside the writer and after the call's writes. */
+  /**
+   * Reads several keys, listed or by prefix, after the request's writes. Outside a transaction it
+   * reads the database directly.
+   */
   record Scan(Range range, int limit, boolean keysOnly) implements KvOperation {}
 }

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** Reads and checks the operations of one call. */
+/** Parses and validates the operations of one request to the key-value API. */
 final class KvReader {
   static final int KEY_BYTES_MAX = 512;
   private static final int VALUE_BYTES_MAX = 64 * 1024;
@@ -33,7 +33,7 @@ final class KvReader {
   static final long TTL_SECONDS_MAX = 1_000L * 365 * 86_400;
   private static final Pattern NAMESPACE = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
 
-  /** With the fields of a put, which clients send that build all operations in one shape. */
+  /** Includes the fields of a put, for clients that send all operations in one shape. */
   private static final List<String> DELETE_FIELDS =
       List.of("op", "ns", "key", "expect", "required", "value", "ttlSeconds", "forever");
 
@@ -102,7 +102,7 @@ final class KvReader {
 
   /**
    * The page of a namespace that the fields {@code prefix}, {@code after}, {@code limit} and {@code
-   * keysOnly} ask for.
+   * keysOnly} select.
    */
   Scan page(Fields fields, String namespaceField) {
     MissingFeatures.refuse(fields);

@@ -40,11 +40,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/v1/kv}: batches, single keys, locks, and the lists for a console. A lost race and a
- * missing key are answered with 200.
+ * The HTTP routes of the key-value API under {@code /api/v1/kv}: batches, single keys, locks, and
+ * the lists for a console. A failed compare-and-set and a missing key both get 200.
  *
- * <p>All but the lists are written on an {@link BrokerExchange}: {@link #begin} serves them on the
- * selector's thread, and {@link #register} on a thread of their own.
+ * <p>All but the lists are written against a {@link BrokerExchange}: {@link #begin} serves them on
+ * the selector's thread, and {@link #register} on a thread of their own.
  */
 public final class KvRoutes {
   private static final String ONE = "/api/v1/kv/{ns}/<key>";
@@ -160,16 +160,21 @@ public final class KvRoutes {
     call.read(body -> call.run(List.of(call.operationOf(body, namespace, key)), List::getFirst));
   }
 
-  /** A successful response; {@code version} is null unless it shows one key that was found. */
+  /**
+   * A serialised key-value response. {@code version}, for the ETag, is null unless the response
+   * shows one key that was found.
+   */
   private record Written(JsonOut json, JsonNode version) {}
 
-  /** One request, from its body to its response. */
+  /**
+   * The state and steps of one key-value request, from reading its body to sending its response.
+   */
   private final class Call {
     private final BrokerExchange exchange;
     private final Route row;
     private Fields fields;
 
-    /** The heap of the results, and then of the response until the client has taken it. */
+    /** The heap of the results, and then of the response until the client has read it. */
     private Share share;
 
     Call(BrokerExchange exchange, Route row) {
@@ -273,7 +278,7 @@ public final class KvRoutes {
       if (written.version != null) {
         exchange.responseHeader("ETag", "\"" + written.version + "\"");
       }
-      // A destructive call has refused the inputs that it does not know.
+      // A destructive call has already refused unknown inputs.
       if (row.takes() == null) {
         exchange.ignored.addQuery(exchange.query());
         fields.reportUnread(exchange.ignored);

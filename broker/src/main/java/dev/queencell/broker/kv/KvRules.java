@@ -12,14 +12,17 @@ import dev.queencell.broker.store.Slice;
 import java.math.BigDecimal;
 import java.util.function.UnaryOperator;
 
-/** Decides an operation on one key, given the key's live entry. An expired key is absent. Pure. */
+/**
+ * Evaluates a key-value operation on one key against the key's current entry: whether its condition
+ * holds, and what it writes. An expired key counts as absent. A pure function.
+ */
 final class KvRules {
   private static final Verdict HOLDS = new Verdict(null, null, 0);
 
   /**
-   * A decision.
+   * The result of evaluating one key-value operation.
    *
-   * @param reason why the operation has lost; null when it applies
+   * @param reason why its condition failed; null when it applies
    * @param value to be written; null for none
    */
   record Verdict(String reason, Slice value, long expiresAtMicros) {

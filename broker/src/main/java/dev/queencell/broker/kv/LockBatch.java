@@ -19,9 +19,9 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The operations of one call on locks and semaphores, each independent of the others. A permit is a
- * key that expires, and the key's version is its fencing token. The writer chooses the slot, so
- * callers never race for one.
+ * The operations of one request on distributed locks and semaphores, each independent of the
+ * others. A held permit is a key-value pair that expires, and the key's version is its fencing
+ * token. The writer chooses a semaphore's free slot, so callers never race for one.
  */
 final class LockBatch implements TransactionParticipant {
   /** The largest value in the namespace of locks; it is small, since one call reads many values. */
@@ -159,7 +159,7 @@ final class LockBatch implements TransactionParticipant {
         .put("acquired", true);
   }
 
-  /** Gives a permit a whole new lifetime, and with it a new token. */
+  /** Gives a permit a full new lifetime, and with it a new token. */
   private ObjectNode write(ParticipantContext context, LockOperation operation, Permit permit) {
     var key = key(operation, permit.slot());
     var value =
@@ -169,7 +169,9 @@ final class LockBatch implements TransactionParticipant {
     return granted(permit, context.put(key, nowMicros + operation.ttlMicros(), "", stored));
   }
 
-  /** Gives a permit a whole new lifetime under its token, which an earlier answer may have told. */
+  /**
+   * Gives a permit a full new lifetime under its token, which an earlier response may have shown.
+   */
   private ObjectNode prolong(ParticipantContext context, LockOperation operation, Permit permit) {
     return granted(permit, context.prolong(permit.entry(), nowMicros + operation.ttlMicros()));
   }

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One operation on a lock. A permit is the key {@code name#slot} of the namespace {@value
- * #NAMESPACE}.
+ * One parsed operation on a lock or semaphore: acquire, renew, release or get. A permit is the key
+ * {@code name#slot} in the key-value namespace {@value #NAMESPACE}.
  *
  * @param owner null for none
- * @param slots the permits that the writer looks at; none for a get
- * @param slotGuessed the client has named no slot, and nobody has searched for its permit yet
+ * @param slots the permits that the writer checks; none for a get
+ * @param slotGuessed the client has sent no slot, and its permit has not been searched for yet
  */
 record LockOperation(
     String op,

@@ -1,5 +1,5 @@
 /**
- * Key-value state, and the locks and semaphores on it: their routes, operations and rules. Keeps
- * nothing itself; the keys are entries of the writer.
+ * The key-value API, and the locks and semaphores built on it: their routes, operations and rules.
+ * Holds no state; the writer stores the keys as entries.
  */
 package dev.queencell.broker.kv;

@@ -22,12 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of an action: whose it is, what the proxy has said about it, how queues are named to its
- * client, and its answer or refusal in its protocol. Holds neither body nor parameters, so a
- * receive that waits keeps none of them. Used by the thread of its {@link BrokerExchange}.
+ * The context of one SQS API request: its tenant and action, the limits and other headers that the
+ * proxy added, and how queue URLs and ARNs are formed for its client. It also sends the response or
+ * error in the request's protocol. It holds neither body nor parameters, so a waiting receive keeps
+ * none of them in memory. Used by the thread of its {@link BrokerExchange}.
  */
 final class ActionCall {
-  /** The account in every URL and ARN. A tenant is told by its key, never by the account. */
+  /** The account in every URL and ARN. The API key identifies the tenant, never the account. */
   static final String ACCOUNT = "000000000000";
 
   private static final Logger LOG = LoggerFactory.getLogger(ActionCall.class);
@@ -114,14 +115,14 @@ final class ActionCall {
     return signed.find() ? signed.group(1) : DEFAULT_REGION;
   }
 
-  /** A limit that the proxy names in a header field; {@link Integer#MAX_VALUE} without one. */
+  /** A limit that the proxy sends in a header; {@link Integer#MAX_VALUE} without one. */
   int limit(String header) {
     var text = exchange.header(header);
     long limit = text == null ? -1 : Parameters.wholeNumber(text);
     return limit < 0 ? Integer.MAX_VALUE : (int) Math.min(limit, Integer.MAX_VALUE);
   }
 
-  /** Tells the proxy how many messages to meter. */
+  /** Reports to the proxy how many messages to meter. */
   void count(long messages) {
     if (messages > 0) {
       exchange.responseHeader(SqsHeaders.MESSAGES, Long.toString(messages));
@@ -148,12 +149,12 @@ final class ActionCall {
     exchange.send(body.array(), body.length(), newResponseShare(), () -> {});
   }
 
-  /** A share of the tenant's memory for answers, without bytes yet. */
+  /** An empty share of the tenant's memory budget for responses. */
   Share newResponseShare() {
     return engine.shares().responses.open(tenant);
   }
 
-  /** Sets the header fields of a successful answer, and returns its body. */
+  /** Sets the headers of a successful response, and returns its body. */
   Slice finish(Result result) {
     var body = result.end();
     exchange.responseHeader("Content-Type", protocol.contentType());
@@ -161,7 +162,7 @@ final class ActionCall {
     return body;
   }
 
-  /** Whether a proxy, or this standby, will try again when the broker can't serve the call now. */
+  /** Whether a proxy, or this standby, will retry when the broker can't serve the call now. */
   boolean isRetriedForClient() {
     return exchange.header(SqsHeaders.ACTION) != null
         || (exchange.hasThread() && engine.role() == Engine.Role.STANDBY);
@@ -173,10 +174,10 @@ final class ActionCall {
             && (problem.status() == 429 || problem.status() == 503));
   }
 
-  /** Answers with the error of SQS that stands for a failure. */
+  /** Responds with the SQS error that corresponds to a failure. */
   void refuse(RuntimeException failure) {
     if (isTemporary(failure) && isRetriedForClient()) {
-      // The native refusal tells a proxy or a standby that it can retry the call.
+      // The native error signals to a proxy or a standby that it can retry the call.
       exchange.fail(failure);
       return;
     }

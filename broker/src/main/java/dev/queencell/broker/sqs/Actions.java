@@ -15,8 +15,8 @@ import dev.queencell.broker.writer.calls.SqsCalls;
 import java.util.function.Consumer;
 
 /**
- * Gives each action to the class that does it. Actions on messages never block, and answer later;
- * all others block their request's thread until they are durable. Thread-safe.
+ * Dispatches each SQS API action to its handler. Actions on messages never block, and respond
+ * asynchronously; all others block the request's thread until their change is durable. Thread-safe.
  */
 public final class Actions implements AutoCloseable {
   private final SqsCalls calls;
@@ -44,7 +44,7 @@ public final class Actions implements AutoCloseable {
     this.moves = new MoveTasks(calls, queues, runner);
   }
 
-  /** Starts a call. Throws if the call is refused at once; otherwise the action answers it. */
+  /** Starts a call. Throws if it is refused at once; otherwise the handler sends the response. */
   void start(ActionCall call, Parameters parameters) {
     boolean namesNoQueue =
         call.action == SqsAction.CREATE_QUEUE || call.action == SqsAction.LIST_QUEUES;

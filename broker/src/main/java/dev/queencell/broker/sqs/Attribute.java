@@ -5,8 +5,9 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * The attributes of a queue that can be set, one row for each. Three of them are native options,
- * which the engine applies and the native API may change too; the others are stored as text.
+ * The SQS queue attributes that a client can set, with their types, defaults and bounds. Three of
+ * them map to native queue options, which the engine applies and the native API may change too; the
+ * others are stored as text.
  */
 enum Attribute {
   VISIBILITY_TIMEOUT("VisibilityTimeout", Kind.NUMBER, "30", 0, 43_200),
@@ -25,7 +26,7 @@ enum Attribute {
   DEDUPLICATION_SCOPE("DeduplicationScope", Kind.CHOICE, "queue", 0, 0),
   FIFO_THROUGHPUT_LIMIT("FifoThroughputLimit", Kind.CHOICE, "perQueue", 0, 0);
 
-  /** The values of an attribute. An empty text removes the attribute. */
+  /** The value type of an SQS queue attribute. An empty {@code TEXT} removes the attribute. */
   enum Kind {
     NUMBER,
     FLAG,

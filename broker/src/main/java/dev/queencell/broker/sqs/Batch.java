@@ -14,10 +14,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * The entries of a call on messages, each of which succeeds or fails alone. A single call is a
- * batch of one entry whose failure is the call's, so each rule is written once. Not thread-safe.
+ * The entries of an SQS batch request, each of which succeeds or fails independently. A non-batch
+ * request is treated as a batch of one entry whose failure fails the request, so both forms share
+ * their code. Not thread-safe.
  *
- * @param <T> what an entry that has not failed asks for
+ * @param <T> the parsed form of a valid entry
  */
 final class Batch<T> {
   static final int ENTRIES_MAX = 10;
@@ -32,9 +33,9 @@ final class Batch<T> {
   private final List<Entry<SqsException>> failed = new ArrayList<>(0);
 
   /**
-   * An entry's id with its request, outcome or failure.
+   * One entry of an SQS batch: its client-chosen id, with its parsed request or its error.
    *
-   * @param id null in a single call
+   * @param id null in a non-batch request
    */
   private record Entry<V>(String id, V value) {}
 
@@ -114,11 +115,11 @@ final class Batch<T> {
   }
 
   /**
-   * Writes the answer.
+   * Writes the response.
    *
    * @param outcomes one for each element of {@link #map}
    * @param refusalOf why an entry has failed; null when it has succeeded
-   * @param members writes what the answer says of an entry that has succeeded
+   * @param members writes the response fields of a successful entry
    */
   <O> Result write(
       Result result,

@@ -8,7 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A message that the engine has handed out, as SQS sees it. */
+/**
+ * Converts a message that the engine has delivered into its form in an SQS {@code ReceiveMessage}
+ * response: receipt handle, body, digests and attributes.
+ */
 final class Delivery {
   private final String queueName;
   private final long sequenceMicros;
@@ -29,11 +32,11 @@ final class Delivery {
   }
 
   /**
-   * Writes the message into the answer of a receive.
+   * Writes the message into the response of a receive.
    *
-   * @param region of the ARNs in the answer
-   * @param attributeNames the message attributes that the receive asks for
-   * @param systemNames the system attributes that it asks for
+   * @param region of the ARNs in the response
+   * @param attributeNames the requested message attributes
+   * @param systemNames the requested system attributes
    */
   void write(String region, Result result, List<String> attributeNames, List<String> systemNames) {
     var message = Message.of(received.payload(), received.frame().isSqs());

@@ -6,7 +6,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** The digests of the wire, in lower-case hex. MD5 is a checksum here, and protects nothing. */
+/**
+ * Computes the MD5 and SHA-256 digests that the SQS protocol uses, in lower-case hex. MD5 serves
+ * only as a checksum, not for security.
+ */
 final class Digests {
   private Digests() {}
 

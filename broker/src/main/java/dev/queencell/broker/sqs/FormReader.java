@@ -9,9 +9,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Reads the Query protocol into {@link Parameters}: pairs of {@code name=value}, percent-encoded,
- * whose names are paths with dots. It works on bytes, because {@code URLDecoder} would replace
- * malformed UTF-8 silently, and the message would not come back as it was sent.
+ * Parses a request in SQS's Query protocol into {@link Parameters}. The request consists of
+ * percent-encoded {@code name=value} pairs, whose names are dotted paths. The parser works on
+ * bytes, because {@code URLDecoder} would silently replace malformed UTF-8, and so alter a message.
  */
 final class FormReader {
   /** The longest name of SQS has 90 characters. */

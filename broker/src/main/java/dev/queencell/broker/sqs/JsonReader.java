@@ -9,8 +9,9 @@ import dev.queencell.platform.HttpProblem;
 import java.util.Objects;
 
 /**
- * Reads the JSON protocol into {@link Parameters}, whose bounds also bound the recursion. A null is
- * an absent parameter; a number or a boolean becomes its text, as in a form.
+ * Parses a request in SQS's JSON protocol into {@link Parameters}, whose size limits also bound the
+ * recursion. A null is an absent parameter; a number or a boolean becomes its text, as in the Query
+ * protocol.
  */
 final class JsonReader {
   private JsonReader() {}

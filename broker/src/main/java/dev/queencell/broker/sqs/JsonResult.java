@@ -6,7 +6,10 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** A {@link Result} in the JSON protocol. A stored message has this form too. */
+/**
+ * Writes an SQS response ({@link Result}) in the JSON protocol. Also used to encode an SQS message
+ * for storage.
+ */
 final class JsonResult implements Result {
   private final JsonOut out;
 

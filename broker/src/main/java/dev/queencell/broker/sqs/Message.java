@@ -5,7 +5,8 @@ import java.math.BigInteger;
 import java.util.Map;
 
 /**
- * What a sender says of a message, and its form as a payload of the engine:
+ * An SQS message as its sender supplied it: body, attributes and system attributes. It is stored as
+ * a JSON payload of this form:
  *
  * <pre>
  * {"body":"…",
@@ -13,7 +14,8 @@ import java.util.Map;
  *  "system":{"MessageGroupId":"…","MessageDeduplicationId":"…","AWSTraceHeader":"…"}}
  * </pre>
  *
- * An empty map is left out. A flag of the frame tells this payload from that of a native push.
+ * An empty map is left out. A flag of the stored message distinguishes this payload from that of a
+ * native push.
  */
 record Message(Slice body, MessageAttributes attributes, Map<String, String> system) {
   static final String GROUP_ID = "MessageGroupId";
@@ -31,7 +33,7 @@ record Message(Slice body, MessageAttributes attributes, Map<String, String> sys
   }
 
   Slice payload() {
-    // Room for some escapes, so that the buffer seldom grows.
+    // Spare capacity for some escapes, so that the buffer seldom grows.
     int capacity = body.length() + body.length() / 8 + 64 * (1 + system.size());
     var json = new JsonResult(capacity + 64 * attributes.byName().size());
     json.text(BODY, body);
@@ -63,7 +65,7 @@ record Message(Slice body, MessageAttributes attributes, Map<String, String> sys
 
   /**
    * The {@code SequenceNumber} of a stored message. Time and offset both rise within a partition,
-   * and the time outweighs the offset when an unused partition has been made anew.
+   * and the time outweighs the offset when an unused partition has been deleted and recreated.
    */
   static String sequenceNumber(long createdAtMicros, long offset) {
     return BigInteger.valueOf(createdAtMicros)

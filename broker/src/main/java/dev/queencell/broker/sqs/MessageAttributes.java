@@ -15,7 +15,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** The checked attributes of a message, sorted by name as their digest needs them. Immutable. */
+/**
+ * The validated user attributes of an SQS message, sorted by name as their MD5 digest requires.
+ * Immutable.
+ */
 record MessageAttributes(SortedMap<String, Value> byName) {
   static final Plural NAME = new Plural("MessageAttributes", "MessageAttribute", "Name");
   static final MessageAttributes NONE = new MessageAttributes(Collections.emptySortedMap());
@@ -31,9 +34,9 @@ record MessageAttributes(SortedMap<String, Value> byName) {
   private static final String BINARY = "Binary";
 
   /**
-   * The value of an attribute.
+   * The typed value of an SQS message attribute.
    *
-   * @param type {@code String}, {@code Number} or {@code Binary}, perhaps with a label
+   * @param type {@code String}, {@code Number} or {@code Binary}, with an optional label
    * @param bytes UTF-8, or the decoded bytes of a binary value
    */
   record Value(String type, Slice bytes) {
@@ -42,7 +45,7 @@ record MessageAttributes(SortedMap<String, Value> byName) {
     }
   }
 
-  /** Reads and checks the attributes that stand under a name among some parameters. */
+  /** Reads and validates the attributes in the map parameter with the given name. */
   static MessageAttributes read(Parameters parameters, Plural name) {
     var sent = parameters.structureMap(name);
     if (sent.isEmpty()) {
@@ -147,7 +150,7 @@ record MessageAttributes(SortedMap<String, Value> byName) {
     }
   }
 
-  /** The attributes that a receive asks for: by name, by {@code prefix.*}, or all of them. */
+  /** The attributes that a receive requests: by name, by {@code prefix.*}, or all of them. */
   MessageAttributes only(List<String> asked) {
     if (byName.isEmpty() || asked.contains("All") || asked.contains("*")) {
       return this;

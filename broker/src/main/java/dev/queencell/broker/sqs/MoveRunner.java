@@ -26,10 +26,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that gives each running move task a step in turn, while this broker owns the database.
- * A step receives some messages of the source; one commit then appends them to their destinations,
- * deletes them in the source, and writes the task's progress. So a task goes on after a crash, and
- * neither loses nor doubles a message. Without a task the thread asks the database nothing.
+ * Background thread that runs SQS move tasks, which move messages out of a dead-letter queue. It
+ * advances the tasks round robin while this broker owns the database. Each step receives some
+ * messages from the source; one commit then appends them to their destinations, deletes them from
+ * the source, and stores the task's progress. So a task resumes after a crash, and neither loses
+ * nor duplicates a message. Without a task the thread does not query the database.
  */
 final class MoveRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRunner.class);
@@ -39,7 +40,7 @@ final class MoveRunner implements AutoCloseable {
   /** How long a blocked task backs off. */
   private static final long BACK_OFF_NANOS = 1_000_000_000L;
 
-  /** How long a step that a crash has cut short keeps its messages hidden. */
+  /** How long the messages of a step stay hidden if a crash interrupts it. */
   private static final int LEASE_SECONDS = 10;
 
   private final Engine engine;
@@ -50,7 +51,7 @@ final class MoveRunner implements AutoCloseable {
   private final Runnable wake;
   private Map<UUID, Run> runs = new HashMap<>();
 
-  /** The in-memory state of a running task. */
+  /** The in-memory state of a running SQS move task: its rate limiter and its backoff. */
   private static final class Run {
     final Throttle pace;
 
@@ -97,7 +98,7 @@ final class MoveRunner implements AutoCloseable {
     return !runs.isEmpty();
   }
 
-  /** Runs a step as paced work of its tenant. After a blocked step the task backs off. */
+  /** Runs a step, and charges its time to the tenant. After a blocked step the task backs off. */
   private void pacedStep(SqsQueue source, MoveTask task, Run run) {
     long beginNanos = System.nanoTime();
     boolean goesOn = false;
@@ -158,8 +159,8 @@ final class MoveRunner implements AutoCloseable {
   }
 
   /**
-   * Whether a source that has handed out nothing holds no more for the task. Messages in flight may
-   * be those of a lost step; what stays in flight for longer is some consumer's.
+   * Whether a source that delivered nothing has no more messages for the task. Messages in flight
+   * may belong to a lost step; those that stay in flight for longer belong to a consumer.
    */
   private boolean isDrained(SqsQueue source, Run run) {
     var counts = calls.count(source);

@@ -16,8 +16,9 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The actions that start, list and cancel move tasks. A queue keeps its ten latest tasks among its
- * options, and the {@link MoveRunner} does the work. Each action blocks. Thread-safe.
+ * Handles the SQS actions that start, list and cancel tasks that move messages out of a dead-letter
+ * queue. A queue stores its ten latest tasks in its options, and the {@link MoveRunner} moves the
+ * messages. Each action blocks. Thread-safe.
  */
 record MoveTasks(SqsCalls calls, Queues queues, MoveRunner runner) {
   static final int PER_SECOND_MAX = 500;

@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The parameters of a call, or one structure among them, whichever protocol brought them. Both
- * protocols yield the same small tree, whose leaves are well-formed UTF-8: slices of the request's
- * body, unless they had escapes. Only lists and maps are spelled differently, see {@link Plural}.
+ * The parameters of an SQS request, or one nested structure of them, independent of the protocol.
+ * JSON and Query requests are parsed into the same bounded tree. Its leaves are well-formed UTF-8:
+ * slices of the request body, unless they had escapes. Only lists and maps are named differently in
+ * the two protocols, see {@link Plural}.
  *
  * <p>An accessor returns null for an absent parameter, and throws {@link SqsException} for one of
  * the wrong shape. Not thread-safe.
@@ -35,10 +36,10 @@ final class Parameters {
   private final boolean listsEntries;
   private Slice value;
 
-  /** JSON has spelled the members as an array. */
+  /** Whether the members were sent as a JSON array. */
   private boolean isArray;
 
-  /** The elements of a list stand under their numbers. Null until there is a member. */
+  /** A list's elements are keyed by their numbers. Null until there is a member. */
   private Map<String, Parameters> members;
 
   private static final class Tree {
@@ -64,9 +65,7 @@ final class Parameters {
     this.listsEntries = listsEntries;
   }
 
-  /**
-   * The member of a name, which a reader adds if it is new; refuses a request that is too large.
-   */
+  /** Returns the member of a name, adding it if it is new; refuses a request that is too large. */
   Parameters member(String name) {
     var member = find(name);
     if (member == null) {
@@ -120,7 +119,7 @@ final class Parameters {
     return bytes == null ? null : bytes.text();
   }
 
-  /** A parameter that must be there, and not be empty. */
+  /** A required, non-empty parameter. */
   String required(String name) {
     var text = text(name);
     if (text == null || text.isEmpty()) {
@@ -168,7 +167,7 @@ final class Parameters {
     if (isJson) {
       return List.copyOf(list.container(name).values());
     }
-    // A form may leave the number of a single element out, and spells an empty list "Name=".
+    // A form may omit the number of a single element, and sends an empty list as "Name=".
     var elements = new ArrayList<Parameters>();
     var numbers = list.members == null ? List.<String>of() : list.members.keySet();
     if ((list.value != null && list.value.length() > 0)
@@ -191,7 +190,7 @@ final class Parameters {
     return members == null ? Map.of() : members;
   }
 
-  /** A list of texts; empty when it is absent. */
+  /** A list of strings; empty when it is absent. */
   List<String> texts(Plural name) {
     return structures(name).stream().map(element -> element.leaf(name.query()).text()).toList();
   }
@@ -221,7 +220,7 @@ final class Parameters {
     return map;
   }
 
-  /** A map of texts; empty when it is absent. */
+  /** A map of strings; empty when it is absent. */
   Map<String, String> textMap(Plural name) {
     var map = new LinkedHashMap<String, String>();
     structureMap(name).forEach((key, element) -> map.put(key, element.leaf(name.query()).text()));

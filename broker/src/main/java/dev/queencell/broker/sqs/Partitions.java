@@ -4,7 +4,9 @@ import dev.queencell.broker.engine.DelayPartitions;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.http.Names;
 
-/** Which partition of its queue a message goes to. Pure. */
+/**
+ * Chooses the partition of an SQS message from its message group and its delay. A pure function.
+ */
 final class Partitions {
   /** Partitions are served round-robin, so one group's backlog delays 1/64 of the other groups. */
   private static final int FAIR_PARTITIONS = 64;

@@ -1,10 +1,10 @@
 package dev.queencell.broker.sqs;
 
 /**
- * The names of a list or a map. JSON names the whole; the Query protocol repeats a singular name
- * for each element.
+ * The names of an SQS list or map parameter in both protocols. JSON uses one plural name for the
+ * collection; the Query protocol repeats a singular name for each element.
  *
- * @param key what the Query protocol calls the key of a map's element; null for a list
+ * @param key the Query protocol's name for a map entry's key; null for a list
  */
 record Plural(String json, String query, String key) {
   static final Plural ATTRIBUTES = new Plural("Attributes", "Attribute", "Name");

@@ -30,10 +30,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Checks the attributes that a client sets, turns them into the options of a queue, and reads them
- * back. Blocks between terms. Thread-safe.
+ * Validates the SQS queue attributes that a client sets, converts them to the queue's options, and
+ * converts them back for reading. Blocks while the broker is reloading its state. Thread-safe.
  *
- * @param cipher any key lets a queue ask for encryption; a general key makes that the default
+ * @param cipher any key lets a queue enable encryption; a general key makes that the default
  */
 record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   private static final String ALL = "All";
@@ -44,13 +44,13 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   private static final int RECEIVE_COUNT_MAX = 1_000;
   private static final int SOURCE_QUEUES_MAX = 10;
 
-  /** Deleted messages, and the partition of a message group without messages, go after this. */
+  /** How long deleted messages, and the partition of an empty message group, are kept. */
   private static final int LINGER_SECONDS = 300;
 
   private static final long MICROS_PER_SECOND = 1_000_000;
 
   /**
-   * The attributes that a call sets, each as it will read back; an empty text removes one.
+   * The attributes that a call sets, each in normalised form; an empty text removes one.
    *
    * @param queue finds the queue if it exists: it may keep a value that is beyond the plan's limit
    */
@@ -293,7 +293,7 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     return null;
   }
 
-  /** The attributes of some names, or all of them. Counts are taken only when asked for. */
+  /** The named attributes, or all of them. Message counts are computed only if requested. */
   Map<String, String> read(ActionCall call, SqsQueue queue, List<String> names) {
     var all = new LinkedHashMap<String, String>();
     long createdMicros = calls.timeline().wallMicros(queue.createdAtMicros());

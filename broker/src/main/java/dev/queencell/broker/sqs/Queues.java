@@ -25,7 +25,10 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** The actions on whole queues. Each blocks until its change is durable. Thread-safe. */
+/**
+ * Handles the SQS actions that manage queues: create, list, attributes, tags, purge and delete.
+ * Each blocks until its change is durable. Thread-safe.
+ */
 record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   private static final Plural NEW_TAGS = new Plural("tags", "Tag", "Key");
   private static final Plural TAG_KEYS = Plural.list("TagKeys", "TagKey");
@@ -37,7 +40,9 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   private static final int TAG_KEY_CHARS_MAX = 128;
   private static final int TAG_VALUE_CHARS_MAX = 256;
 
-  /** Bounds the compare-and-set tries of a change; each failed try has lost to a concurrent one. */
+  /**
+   * The most compare-and-set attempts of a change; each failed one has lost to a concurrent change.
+   */
   private static final int CHANGE_TRIES_MAX = 100;
 
   Result create(ActionCall call, Parameters parameters) {
@@ -230,7 +235,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
       throw PURGE_QUEUE_IN_PROGRESS.because(
           "The queue '" + queue.name() + "' was purged within the last 60 seconds.");
     }
-    // The purge's time is stored last, so a purge that a crash cut short can be repeated at once.
+    // The purge's time is stored last, so a purge that a crash interrupted can be retried at once.
     calls.purge(queue);
     change(call, queue.name(), purged -> Change.of(purged.sqs().purgedAt(nowMicros)));
     return call.result();
@@ -245,8 +250,8 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   }
 
   /**
-   * Changes a queue's options, and returns the change. The rule runs on this thread, and runs again
-   * if the queue has changed meanwhile.
+   * Changes a queue's options, and returns the change. The function runs on this thread, and runs
+   * again if the queue has changed meanwhile.
    */
   Change change(ActionCall call, String name, Function<SqsQueue, Change> rule) {
     for (int tries = 0; tries < CHANGE_TRIES_MAX; tries++) {

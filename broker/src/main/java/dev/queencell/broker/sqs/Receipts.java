@@ -17,11 +17,13 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * Receipt handles, and the actions that take one: deletes and changes of visibility.
+ * Encodes and decodes SQS receipt handles, and handles the actions that take one: deleting a
+ * message and changing its visibility.
  *
- * <p>A handle is the message's address and lease id, with a checksum that covers the queue's name
- * too. Nothing is stored for a handle, so it outlives a restart. It need not be secret: the engine
- * looks only among the queues of the caller's tenant. Does not block. Thread-safe.
+ * <p>A handle consists of the message's partition, offset and lease id, with a checksum that also
+ * covers the queue's name. Nothing is stored for a handle, so it survives a restart. It need not be
+ * secret, since the engine searches only the queues of the caller's tenant. Does not block.
+ * Thread-safe.
  */
 record Receipts(SqsCalls calls) {
   private static final int ADDRESS_BYTES = 5 * Long.BYTES;
@@ -38,7 +40,7 @@ record Receipts(SqsCalls calls) {
     return bytes.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
   }
 
-  /** Reads a receipt handle; refuses any text that a receive from this queue did not give out. */
+  /** Parses a receipt handle; refuses any text that a receive from this queue did not return. */
   static Handle parse(String queueName, String text) {
     ByteBuffer bytes;
     try {

@@ -26,12 +26,12 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * {@code ReceiveMessage}: one of the {@link Pops}, in queue mode. It waits on through a reload of
- * the broker.
+ * Handles SQS's {@code ReceiveMessage} as a pop of the default consumer group (see {@link Pops}). A
+ * waiting receive survives a reload of the broker's state.
  *
  * <p>A receive is never refused for a temporary cause, since some workers stop for good after one
- * refusal. It is held for at least a second and answered without messages, here or by the proxy.
- * Does not block. Thread-safe.
+ * error. Instead it is delayed for at least a second and gets an empty response, here or from the
+ * proxy. Does not block. Thread-safe.
  */
 record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
   private static final Plural MESSAGES = Plural.list("Messages", "Message");
@@ -46,7 +46,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
   private static final int ATTEMPT_SECONDS = 300;
   private static final long HOLD_MS_MIN = 1_000;
 
-  /** The front ends a pop itself when the engine has overrun the pop's wait by this much. */
+  /** A pop is ended here when the engine has overrun its wait by this much. */
   private static final long OVERDUE_MS = 500;
 
   private static final int ABSENT = -1;
@@ -63,10 +63,13 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     return names;
   }
 
-  /** The answer of a receive, and the number of its messages. */
+  /** The serialised response of an SQS receive, and the number of messages in it. */
   private record Written(Result result, int messages) {}
 
-  /** One receive. Its steps run on the thread of its exchange. */
+  /**
+   * The state and steps of one {@code ReceiveMessage} request. The steps run on the request's
+   * executor.
+   */
   private final class Receive {
     private final ActionCall call;
     private final String queueName;
@@ -113,9 +116,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
       return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
     }
 
-    /**
-     * Runs a step with a future's value; after a time since the start, answers without messages.
-     */
+    /** Runs a step with a future's value, or responds without messages once the wait is over. */
     private <T> void await(CompletableFuture<T> future, long waitMs, Consumer<T> step) {
       long leftMs = Math.max(HOLD_MS_MIN, waitMs) - elapsedMs();
       LongPoll.of(call.exchange, future, TimeUnit.MILLISECONDS.toNanos(leftMs))
@@ -161,7 +162,7 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
               share.close();
               pop(queue, waitMs, repeated.leaseIdFree() ? attemptLease : leaseId);
             } else {
-              // A repeat's messages are not given back: the first answer may have arrived.
+              // A retry's messages are never released: the first response may have arrived.
               deliver(
                   queue,
                   repeated.result(),
@@ -206,11 +207,11 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
     }
 
     /**
-     * Answers with a result. A large one is written on a thread, not by the selector.
+     * Responds with a result. A large one is serialised on a thread, not by the selector.
      *
-     * @param popped null when the client has left
-     * @param send sends the answer's body under the share that the result holds
-     * @param giveUp runs when the answer can't be written
+     * @param popped null when the client has disconnected
+     * @param send sends the response's body under the share that the result holds
+     * @param giveUp runs when the response can't be serialised
      */
     private void deliver(SqsQueue queue, PopResult popped, Consumer<Slice> send, Runnable giveUp) {
       if (popped == null) {
@@ -235,7 +236,9 @@ record Receives(SqsCalls calls, Pops pops, PayloadCipher cipher) {
           });
     }
 
-    /** Decrypts, digests and escapes the messages. Leaves the exchange alone, so any thread may. */
+    /**
+     * Decrypts, digests and escapes the messages. Any thread may run it: it ignores the exchange.
+     */
     private Written write(SqsQueue queue, PopResult popped, String region) {
       var result = call.result(Math.toIntExact(popped.bytes() + 256));
       var messages = Received.of(popped, cipher::opened, calls.timeline());

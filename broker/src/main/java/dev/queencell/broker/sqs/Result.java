@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The answer of an action while it is written, member by member, straight into the bytes of its
- * protocol. A null text and an empty map are left out. Not thread-safe.
+ * Streaming writer for the response to an SQS action. It serialises each member directly in the
+ * request's protocol, JSON or XML. Null strings and empty maps are omitted. Not thread-safe.
  */
 sealed interface Result permits JsonResult, XmlResult {
   Result text(String name, Slice utf8);

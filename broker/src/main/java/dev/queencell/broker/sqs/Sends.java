@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code SendMessage} and {@code SendMessageBatch}. A send is never spooled, because the spool
- * can't tell whether its queue exists. Does not block. Thread-safe.
+ * Handles SQS's {@code SendMessage} and {@code SendMessageBatch}. Unlike a native push, a send is
+ * never spooled to disk during a database outage, because the spool can't check that its queue
+ * exists. Does not block. Thread-safe.
  */
 record Sends(SqsCalls calls, Maintenance maintenance) {
   private static final Plural SYSTEM_ATTRIBUTES =
@@ -38,7 +39,7 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
   /** The trace header does not count in a message's size, so it needs a bound of its own. */
   private static final int TRACE_BYTES_MAX = 4_096;
 
-  /** A checked message with the digests that its sender is told. */
+  /** A validated SQS message, with the MD5 digests that the response returns to its sender. */
   private record Checked(Send send, String bodyMd5, String attributesMd5, String systemMd5) {}
 
   void send(ActionCall call, SqsQueue queue, Parameters parameters) {
@@ -84,14 +85,16 @@ record Sends(SqsCalls calls, Maintenance maintenance) {
     }
   }
 
-  /** Checks the messages of one call, and makes them items of the engine. */
+  /**
+   * Validates the messages of one SQS send request, and converts them to the engine's push items.
+   */
   private static final class Reader {
     private final SqsQueue queue;
     private final int bytesMax;
     private final Slice sender;
     private final String traceHeader;
 
-    /** The tag of the next message; null unless a proxy has named the call. */
+    /** The tag of the next message; null unless a proxy has given the request an id. */
     private PushTag tag;
 
     Reader(ActionCall call, SqsQueue queue) {

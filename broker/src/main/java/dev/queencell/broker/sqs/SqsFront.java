@@ -38,12 +38,13 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * Takes in the requests of SQS: finds tenant, protocol and action, checks the token where the
- * broker checks tokens, reads the body within the {@link BodyBudget}, and hands the parameters to
- * {@link Actions}. All actions share two paths, so {@link SqsAction} is their table of routes.
+ * The broker's entry point for SQS requests. It determines tenant, protocol and action, checks the
+ * token if authentication is on, reads the body within the {@link BodyBudget}, and passes the
+ * parameters to {@link Actions}. All actions share two paths, so {@link SqsAction} serves as their
+ * route table.
  *
- * <p>An action on messages whose name stands in a header field takes no thread, like a native push.
- * Every other request is served on a virtual thread. Thread-safe.
+ * <p>An action on messages that is named in a header runs on the selector thread, like a native
+ * push. Every other request is served on a virtual thread. Thread-safe.
  */
 public record SqsFront(
     Engine engine,
@@ -60,7 +61,7 @@ public record SqsFront(
   private static final List<String> FORWARDED =
       List.of(SESSION_TOKEN, SqsHeaders.TARGET, SqsHeaders.TRACE_ID);
 
-  /** The routes without a thread: those of the native API, and then those of SQS. */
+  /** The routes that run on a selector: those of the native API, and then those of SQS. */
   public AsyncRoutes<AsyncExchange> beside(AsyncRoutes<AsyncExchange> nativeRoutes) {
     return new AsyncRoutes<>() {
       @Override
@@ -117,7 +118,7 @@ public record SqsFront(
     return true;
   }
 
-  /** Serves the requests with a thread, before the routes of the native API are looked at. */
+  /** Serves the SQS requests that need a thread, ahead of the native API's routes. */
   public void register(RoutesConfig routes) {
     routes.before(
         ctx -> {
@@ -217,7 +218,7 @@ public record SqsFront(
     return sent == null || sent.startsWith("AWS4-") ? header.apply(SESSION_TOKEN) : sent;
   }
 
-  /** What a standby tells the owner, so that the owner answers as this broker would. */
+  /** The headers that a standby forwards, so that the owner responds as this broker would. */
   private static Map<String, String> forwardedHeaders(ActionCall call) {
     var headers = new HashMap<String, String>();
     for (var name : FORWARDED) {
@@ -237,7 +238,7 @@ public record SqsFront(
     }
   }
 
-  /** The level of the native call that does the same; a producer may look its queue up. */
+  /** The access level of the equivalent native call; a producer may look its queue up. */
   private static AccessLevel level(SqsAction action) {
     return switch (action) {
       case DELETE_QUEUE, PURGE_QUEUE, START_MESSAGE_MOVE_TASK, CANCEL_MESSAGE_MOVE_TASK ->

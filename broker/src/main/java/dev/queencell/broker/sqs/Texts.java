@@ -2,11 +2,14 @@ package dev.queencell.broker.sqs;
 
 import dev.queencell.broker.store.Slice;
 
-/** The characters that SQS accepts, which are those of XML, and users' texts inside refusals. */
+/**
+ * String checks for SQS, which accepts only the characters that XML allows, and the quoting of user
+ * input in error messages.
+ */
 final class Texts {
   /**
-   * Stands for a value that is no Unicode text. It is U+FFFF, which no parameter may hold, so the
-   * value is refused by its own parameter's rule, and an entry of a batch fails alone.
+   * Replaces a value that is not valid Unicode. It is U+FFFF, which no parameter may hold, so the
+   * parameter's own validation refuses the value, and in a batch only its entry fails.
    */
   static final Slice MALFORMED = Slice.utf8("\uffff");
 
@@ -60,7 +63,7 @@ final class Texts {
     return text.codePointCount(0, text.length());
   }
 
-  /** The beginning of a user's text in quotes, for a refusal. */
+  /** The beginning of a user's string in quotes, for an error message. */
   static String quoted(String text) {
     return text.length() <= QUOTED_CHARS_MAX
         ? "'" + text + "'"

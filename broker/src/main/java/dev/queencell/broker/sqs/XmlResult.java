@@ -14,7 +14,9 @@ import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
-/** A {@link Result} in the Query protocol, written by the JDK's StAX. */
+/**
+ * Writes an SQS response ({@link Result}) as the XML of the Query protocol, with the JDK's StAX.
+ */
 final class XmlResult implements Result {
   private static final int BUFFER_CHARS = 1024;
 

@@ -21,8 +21,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * One step of a stream: state, output and acknowledgement in one commit. Without the live lease
- * nothing happens, so that each message counts exactly once.
+ * One step (cycle) of a client's stream processor: commits its state changes, its output messages
+ * and the acknowledgement of its input atomically. Nothing is applied unless the input's lease is
+ * still held, so each message is processed exactly once.
  */
 final class Cycle implements TransactionParticipant {
   private final CycleBody body;
@@ -34,7 +35,7 @@ final class Cycle implements TransactionParticipant {
 
   private String error;
 
-  /** Why the queue takes no cycle at all; null when it does. */
+  /** Why the queue allows no cycle at all; null when it does. */
   private String misuse;
 
   private StreamAck.Done acked;
@@ -48,7 +49,10 @@ final class Cycle implements TransactionParticipant {
 
   private record Sink(String queue, String partition, String status) {}
 
-  /** The messages of a sink; the proxy meters their count. */
+  /**
+   * The messages that a stream's step pushed to one partition with one status; the proxy meters
+   * their count.
+   */
   record Output(String queue, String partition, String status, int count, long baseOffset) {
     Output plus(Output later) {
       return new Output(queue, partition, status, count + later.count, baseOffset);
@@ -161,7 +165,7 @@ final class Cycle implements TransactionParticipant {
     acked = body.ack() == null ? null : context.acknowledge(body.ack());
   }
 
-  /** The answer, after the cycle was applied or refused. */
+  /** The response, after the cycle was applied or refused. */
   Document document() {
     if (misuse != null) {
       throw HttpProblem.badRequest(misuse);

@@ -17,10 +17,11 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The body of a cycle.
+ * The parsed request for one step (cycle) of a stream processor: state changes, output messages and
+ * the acknowledgement of its input.
  *
- * @param ack null moves no cursor
- * @param problem why the cycle fails whatever is stored; or null
+ * @param ack null acknowledges nothing
+ * @param problem why the request is invalid regardless of the stored state; or null
  */
 record CycleBody(
     StateAddress address,
@@ -31,11 +32,11 @@ record CycleBody(
   private static final int VALUE_BYTES_MAX = 1024 * 1024;
   private static final Slice EMPTY = Slice.utf8("{}");
 
-  /** With the value of an upsert, which clients send that build all operations in one shape. */
+  /** Includes an upsert's {@code value}, for clients that send all operations in one shape. */
   private static final List<String> DELETE_FIELDS = List.of("type", "key", "value");
 
   /**
-   * A change of state.
+   * An upsert or deletion of one key of a stream's state.
    *
    * @param value null removes the key
    */
@@ -75,7 +76,7 @@ record CycleBody(
 
   /**
    * The value's {@code windowEnd}, which {@code ripe_at_or_before} selects by. It is read here,
-   * since the stored value may be sealed.
+   * since the stored value may be encrypted.
    */
   private static long ripeAtMicros(Slice value) {
     var scan = new BodyScan(value);

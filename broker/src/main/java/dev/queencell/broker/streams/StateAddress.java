@@ -10,7 +10,10 @@ import dev.queencell.broker.writer.WriterCalls;
 import java.math.BigDecimal;
 import java.util.UUID;
 
-/** The state of one query on one partition. */
+/**
+ * Identifies the stored state of one stream query (a client's stream processor) on one input
+ * partition, and maps its state keys to entry keys.
+ */
 record StateAddress(UUID tenant, UUID queryId, UUID partitionUuid) {
   /** With the query's id, a key must fit into a row of PostgreSQL's index. */
   static final int KEY_BYTES_MAX = 2_048;

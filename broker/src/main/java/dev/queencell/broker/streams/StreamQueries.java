@@ -12,16 +12,20 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * Registers, resets and deletes queries. Thread-safe.
+ * Registers, resets and deletes stream queries, the named stream processors whose state the broker
+ * stores. Thread-safe.
  *
  * <p>A query's state may be too large for one commit. So a reset first closes the query, then
- * removes the state in steps, then opens the query with its new hash. After a crash in between, the
- * next registration finishes the work.
+ * removes the state in steps, then reopens the query with its new configuration hash. After a crash
+ * in between, the next registration finishes the reset.
  */
 record StreamQueries(EntryStore store) {
   static final int QUERIES_MAX = 10_000;
 
-  /** What a registration has done. */
+  /**
+   * The result of registering a stream query: created, already registered, reset, refused for a
+   * different configuration, or refused at the limit on queries.
+   */
   enum Outcome {
     FRESH,
     KEPT,
@@ -42,9 +46,9 @@ record StreamQueries(EntryStore store) {
   }
 
   /**
-   * The first step of a registration.
+   * The result of the first transaction of a stream query's registration.
    *
-   * @param closed the query whose state is to go; null when all is done
+   * @param closed the query whose state must still be removed; null when all is done
    */
   private record Begun(Outcome outcome, Entry closed) {}
 

@@ -8,11 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * The attributes of a query's entry, stored as the JSON of this record. A query's id follows from
- * tenant and name, so that one key finds it by both.
+ * The registration of a stream query (a client's stream processor), stored as this record's JSON in
+ * an entry. A query's id is derived from tenant and name, so one key serves lookups by name and by
+ * id.
  *
  * @param sinkQueue null for none
- * @param configHash null while the query's state is being removed; no cycle runs then
+ * @param configHash null while the query's state is being removed; it can't commit a step then
  */
 record StreamQuery(String name, String sourceQueue, String sinkQueue, String configHash) {
   static UUID idOf(UUID tenant, String name) {

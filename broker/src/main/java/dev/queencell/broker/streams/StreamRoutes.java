@@ -26,11 +26,12 @@ import java.util.concurrent.atomic.LongAdder;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /streams/v1}: queries, their state, and cycles. A cycle that was undone is answered with
- * 200 and {@code success:false}.
+ * The HTTP routes of stream processing under {@code /streams/v1}: registering queries, reading
+ * their state, and committing their steps (cycles). A cycle that was rolled back gets 200 with
+ * {@code success:false}.
  */
 public final class StreamRoutes {
-  /** A read of state has no pages: a larger answer is refused, never cut. */
+  /** A read of state has no pages: a larger response is refused, never truncated. */
   private static final int STATE_ROWS_MAX = 50_000;
 
   private static final long STATE_BYTES_MAX =

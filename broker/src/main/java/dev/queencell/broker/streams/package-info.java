@@ -1,5 +1,6 @@
 /**
- * Streams: queries, their state for each partition, and the cycle that commits state, output and
- * acknowledgement together. Windows, joins and timing are the client library's.
+ * The broker's support for stream processing: registered queries, their state for each partition,
+ * and the cycle that commits state, output and acknowledgement atomically. Windows, joins and
+ * timing are implemented in the client library.
  */
 package dev.queencell.broker.streams;

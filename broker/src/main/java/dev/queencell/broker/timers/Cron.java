@@ -7,15 +7,16 @@ import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 
 /**
- * A cron expression of five fields in a time zone. Each field is kept as a set of bits, so that a
- * run needs no parser. Times are seconds since the epoch.
+ * A parsed five-field cron expression with its time zone, which computes the times of its runs.
+ * Each field is stored as a bit set, so that a run needs no parser. Times are seconds since the
+ * epoch.
  *
- * <p>Days and summer time follow cron(8). A field that begins with {@code *} is unrestricted. Two
- * restricted day fields mean either. An expression with a restricted minute and hour names fixed
- * times: one that summer time skips runs at the end of the gap, and one that is repeated runs only
- * the first time. Any other expression follows the clock.
+ * <p>Days and daylight saving time follow cron(8). A field that begins with {@code *} is
+ * unrestricted. If both day fields are restricted, a day matches either. An expression with a
+ * restricted minute and hour has fixed times: one that daylight saving skips runs at the end of the
+ * gap, and one that occurs twice runs only the first time. Any other expression follows the clock.
  *
- * @param expression with single blanks, as its tenant spelled it
+ * @param expression as the tenant wrote it, with single spaces
  * @param weekdays bit 0 is Sunday; see also {@link #nthWeekday}
  */
 record Cron(
@@ -45,16 +46,16 @@ record Cron(
   static final int LAST_WEEK = 6;
 
   /**
-   * The runs that are due together.
+   * The runs of a cron expression that have become due by some time.
    *
    * @param last the planned time of the latest
    */
   record Due(long count, long last) {}
 
   /**
-   * Reads an expression.
+   * Parses an expression.
    *
-   * @throws IllegalArgumentException with a text for the tenant
+   * @throws IllegalArgumentException with an error message for the tenant
    */
   static Cron parse(String text, ZoneId zone) {
     return CronSyntax.parse(text, zone);

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Parses the text of a {@link Cron}. The library cron-utils parses values, ranges and steps. It
- * evaluates {@code L} and {@code #} only for a given month, and refuses a step beyond a field's
- * range, so these parts are handled here.
+ * Parses the text of a cron expression into a {@link Cron}. The library cron-utils parses values,
+ * ranges and steps. It evaluates {@code L} and {@code #} only for a given month, and rejects a step
+ * beyond a field's range, so these parts are handled here.
  */
 final class CronSyntax {
   private static final int DAY = 2;
@@ -40,10 +40,11 @@ final class CronSyntax {
       new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
 
   /**
-   * One of the five fields.
+   * One of a cron expression's five fields, split by who parses its parts.
    *
-   * @param plain the parts that the library parses
-   * @param relativeBits the days of the other parts, which depend on the month
+   * @param plain the parts that the library cron-utils parses
+   * @param relativeBits the bits of the other parts, such as {@code L}, whose days depend on the
+   *     month
    */
   private record Field(List<String> plain, long relativeBits, boolean restricted) {
     String plainText() {

@@ -14,11 +14,11 @@ import java.util.Base64;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A due timer with its message. It is prepared beside the writer, since opening a payload and
- * counting the runs of a long outage take time.
+ * A timer that is due, with the message that it will push. It is prepared outside the writer
+ * thread, since decrypting a payload and counting a schedule's runs after a long outage take time.
  *
- * @param runs those of a schedule that are due; null for another timer
- * @param problem why it can't fire, and the message holds the payload as it is stored; or null
+ * @param runs the due runs of a schedule; null for a one-shot timer
+ * @param problem why it can't fire, in which case the message holds the undecoded payload; or null
  */
 record DueTimer(
     Entry entry,
@@ -60,7 +60,7 @@ record DueTimer(
     return problem == null ? context.refusal(message.queue()) : problem;
   }
 
-  /** The message to append or to file as a dead letter; encrypted again if its timer was. */
+  /** The message to append or to store as a dead letter; encrypted again if its timer was. */
   PushItem toStore(ParticipantContext context) {
     return decrypted ? context.keptEncrypted(message) : message;
   }

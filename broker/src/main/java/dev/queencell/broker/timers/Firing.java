@@ -20,13 +20,15 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Fires due timers of one tenant, in the order of their times. One commit appends a message and
- * removes its timer, or stores its schedule's next run, so that a crash neither loses nor doubles
- * the message. A timer that was cancelled or replaced since it was read stays as it is.
+ * Fires the due timers of one tenant, in order of due time. One commit appends a timer's message
+ * and deletes the timer, or stores a schedule's next run, so that a crash neither loses nor
+ * duplicates the message. A timer that was cancelled or replaced since it was read is left
+ * unchanged.
  *
- * <p>A timer's message was promised and paid for, so no limit refuses it, and it waits for room in
- * the ledger; a timer whose payload can't be opened is tried again, and becomes a dead letter in
- * the end. A schedule's run is a new push: whatever would refuse a push skips the run.
+ * <p>A one-shot timer's message was already accepted and billed, so no limit refuses it, and it is
+ * postponed while the broker lacks memory. A timer whose payload can't be decoded is retried, and
+ * finally becomes a dead letter. A schedule's run counts as a new push: whatever would refuse a
+ * push skips the run.
  */
 public final class Firing implements TransactionParticipant {
   private static final int ATTEMPTS_MAX = 5;
@@ -34,16 +36,16 @@ public final class Firing implements TransactionParticipant {
   /** Doubles with each attempt. */
   private static final long RETRY_MICROS = 500_000;
 
-  /** How long a timer waits when the ledger has no room for its queue or partition. */
+  /** How long a timer is postponed when there is no memory for its queue or partition. */
   private static final long CAPACITY_WAIT_MICROS = 10_000_000;
 
-  /** Unpacked payloads of one tenant in one commit; the other timers stay due. */
+  /** The uncompressed payload bytes of one tenant in one commit; the other timers stay due. */
   private static final long BATCH_BYTES = 2L * 1024 * 1024;
 
   /** How many groups the cause of a skipped run names. */
   private static final int GROUPS_NAMED_MAX = 3;
 
-  /** A run that makes no message, with the text for the schedule's {@code lastError}. */
+  /** Why a schedule's run was skipped, with the text for the schedule's {@code lastError}. */
   private record Skipped(Skip reason, String cause) {}
 
   private final UUID tenant;
@@ -223,7 +225,7 @@ public final class Firing implements TransactionParticipant {
     }
   }
 
-  /** Why a schedule's latest due run makes no message; null when it makes one. */
+  /** Why a schedule's latest due run is skipped; null when it pushes a message. */
   private Skipped skip(ParticipantContext context, DueTimer due) {
     var queue = due.message().queue();
     var schedule = due.timer().schedule();

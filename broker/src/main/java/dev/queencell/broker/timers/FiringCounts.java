@@ -5,7 +5,10 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What became of due timers and schedules since the broker started. Thread-safe. */
+/**
+ * Metric counters of fired and failed timers, and of schedules' runs and skips, since the broker
+ * started. Thread-safe.
+ */
 final class FiringCounts {
   final LongAdder fired;
   final LongAdder failed;

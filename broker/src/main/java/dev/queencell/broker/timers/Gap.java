@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A span of wall time in which a schedule has not run: the time before it was set, or that of
- * missed runs. The span may be an error of the clock. If the clock is set back into a gap, the
- * schedule runs there; it repeats no run outside of gaps.
+ * An interval of wall time in which a cron schedule has not run: the time before it was created, or
+ * a period of missed runs. Such an interval may result from a wrong clock. If the clock is set back
+ * into a gap, the schedule runs there; outside of gaps it never repeats a run.
  *
  * @param afterSeconds exclusive
  * @param beforeSeconds exclusive
  */
 record Gap(long afterSeconds, long beforeSeconds) {
-  /** A schedule remembers its newest gaps. */
+  /** The number of gaps that a schedule keeps, the newest ones. */
   private static final int KEPT_MAX = 3;
 
   boolean holds(long seconds) {

@@ -17,17 +17,17 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The attributes of a timer's entry, stored as the JSON of this record. The entry's value is the
- * payload.
+ * The metadata of a timer that has not fired yet, stored as this record's JSON in the attributes of
+ * the timer's {@link Entry}. The entry's value is the payload.
  *
- * @param txn the transaction id that the message will have; a schedule adds the planned instant
+ * @param txn the transaction id that the message will have; a schedule appends the planned instant
  * @param deliverAtMicros by the wall clock as it was when the timer was stored
  * @param encrypted the client has encrypted the payload itself
  * @param sealed the broker has encrypted the payload
- * @param producerSub null for nobody
- * @param attempts tries to fire that have failed
+ * @param producerSub the producer's token subject; null for none
+ * @param attempts failed attempts to fire
  * @param lastError null for none
- * @param headers the text of a JSON object, sealed if the payload is; null for none
+ * @param headers the text of a JSON object, encrypted if the payload is; null for none
  * @param schedule null for a timer that fires once
  */
 record PendingTimer(
@@ -63,7 +63,7 @@ record PendingTimer(
     return deliverAtMicros + timeline.offsetMicros();
   }
 
-  /** The timer after a try to fire has failed. */
+  /** The timer after a failed attempt to fire. */
   PendingTimer failed(String error) {
     return with(messageId, deliverAtMicros, attempts + 1, error, schedule);
   }
@@ -71,7 +71,7 @@ record PendingTimer(
   /**
    * The timer of a schedule's next run.
    *
-   * @param error why the last run was skipped; null when it made a message
+   * @param error why the last run was skipped; null when it pushed a message
    */
   PendingTimer setAgain(EntryKey key, Schedule next, UUID nextId, String error) {
     return with(nextId, next.deliverAtMicros(key), attempts, error, next);
@@ -94,13 +94,14 @@ record PendingTimer(
   }
 
   /**
-   * The message that was promised.
+   * The message that the timer pushes.
    *
-   * @param runs those of a schedule that are due; null for another timer
+   * @param runs the due runs of a schedule; null for a one-shot timer
    */
   PushItem message(String queue, Slice payload, Schedule.Due runs, PayloadCipher cipher) {
     var stored = headers == null ? null : Slice.utf8(headers);
-    // A tenant's own headers may look like an envelope, around bytes that are no headers.
+    // A tenant's own headers may look like an encryption envelope, around bytes that are no
+    // headers.
     var opened = sealed ? cipher.opened(stored) : stored;
     return new PushItem(
         queue,
@@ -138,9 +139,7 @@ record PendingTimer(
     return document;
   }
 
-  /**
-   * A timer as reads show it. The writer fires in one step, so that no timer is ever seen claimed.
-   */
+  /** A timer as responses show it. Firing is atomic, so {@code claimed} is always false. */
   static ObjectNode document(Entry entry, Timeline timeline) {
     var timer = of(entry);
     var document =

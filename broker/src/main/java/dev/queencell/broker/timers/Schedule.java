@@ -12,14 +12,14 @@ import java.util.stream.LongStream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The recurrence of a timer: its rule, its next run, and what became of its earlier runs. Stored as
- * JSON inside the {@link PendingTimer}. Its times are those of the wall clock.
+ * The state of a recurring (cron) timer: its rule, its next run, and counts of its earlier runs and
+ * skips. Stored as JSON inside the {@link PendingTimer}. Its times are those of the wall clock.
  *
  * @param plannedSeconds the instant of the next run without jitter, or {@link Cron#NEVER}
- * @param runs how many messages the schedule has made
+ * @param runs how many messages the schedule has pushed
  * @param lastRun null before the first message
  * @param followingSeconds the run after the next, while the next run is one that an edit has kept
- *     or one in a gap; else null
+ *     or one in a {@link Gap}; else null
  * @param streak null unless the latest run was skipped
  */
 record Schedule(
@@ -38,20 +38,21 @@ record Schedule(
   private static final long LATE_MICROS_MAX = 60 * SECOND_MICROS;
 
   /**
-   * Where, and at which broker time, a run's message was appended. A partition's name outlasts a
-   * move.
+   * The partition, offset and broker time of the message that a schedule last pushed. The partition
+   * is stored by name, since its id changes when the tenant moves to another cell.
    */
   record LastRun(String partition, long offset, long atMicros) {}
 
-  /** The runs that were skipped in a row, and the planned instant of the first one. */
+  /** How many consecutive runs of a schedule were skipped, and the planned instant of the first. */
   record Streak(long skips, long sinceSeconds) {}
 
   /**
-   * The runs that are due together. Only the latest can make a message.
+   * The runs of a schedule that are due at once, such as after an outage. Only the latest can push
+   * a message.
    *
    * @param plannedSeconds of the latest run
    * @param missed how many runs lie before the latest
-   * @param tooLate the rule makes up for none of these runs
+   * @param tooLate the schedule skips late runs, so even the latest is skipped
    * @param nextSeconds of the run that follows
    */
   record Due(long plannedSeconds, long missed, boolean tooLate, long nextSeconds) {}
@@ -61,11 +62,11 @@ record Schedule(
   }
 
   /**
-   * The schedule of a rule. An edit keeps the counts and the last run. It keeps the next run if the
-   * new times include that run, or if its planned instant has come.
+   * Creates or edits the schedule of a rule. An edit keeps the counts and the last run. It keeps
+   * the next run if the new times include that run, or if its planned instant has come.
    *
    * @param former null for none
-   * @param delayMs the first run of new times is not sooner
+   * @param delayMs the minimum delay before the first run of new times
    */
   static Schedule of(ScheduleRule rule, Schedule former, long nowMicros, long delayMs) {
     long afterMicros = Math.max(nowMicros, nowMicros + delayMs * 1_000 - 1);
@@ -112,9 +113,8 @@ record Schedule(
   }
 
   /**
-   * The schedule under a wall clock that may have been stepped. While the clock stands in or before
-   * a {@link Gap}, the next run is the first one there, and the regular plan waits as the following
-   * run.
+   * The schedule, adjusted to a wall clock that may have been stepped. While the clock is in or
+   * before a {@link Gap}, the next run is the first one there, and the regular run follows it.
    */
   Schedule following(EntryKey key, long nowMicros) {
     long lateMicros = nowMicros - deliverAtMicros(key);
@@ -165,13 +165,13 @@ record Schedule(
     return new Due(due.last(), due.count() - 1, tooLate, rule.cron().next(due.last()));
   }
 
-  /** The schedule after the latest due run has made a message. */
+  /** The schedule after the latest due run has pushed a message. */
   Schedule ran(Due due, LastRun run) {
     return new Schedule(
         rule, due.nextSeconds, runs + 1, run, withMissed(due), null, null, gapsAfter(due));
   }
 
-  /** The schedule after the latest due run was left out. */
+  /** The schedule after the latest due run was skipped. */
   Schedule left(Due due, Skip why) {
     var counts = withMissed(due);
     counts.merge(why, 1L, Long::sum);

@@ -8,18 +8,18 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * When a schedule runs, as its tenant has asked.
+ * The user's settings of a recurring timer: its cron expression, jitter, and which runs to skip.
  *
- * @param skipsMissed no run is made up for after an outage
- * @param skipsOverlap a run is left out while the last run is not completed
- * @param jitterSeconds the longest time by which a run follows its planned instant
+ * @param skipsMissed runs that an outage has missed are not made up for
+ * @param skipsOverlap a run is skipped while the previous run's message is not completed
+ * @param jitterSeconds the longest delay of a run after its planned instant
  */
 record ScheduleRule(Cron cron, boolean skipsMissed, boolean skipsOverlap, int jitterSeconds) {
   static final String SKIP = "skip";
   static final String MISSED_DEFAULT = "once";
   static final String OVERLAP_DEFAULT = "allow";
 
-  /** Room for a list of all values in each field. */
+  /** Enough for a list of all values in each field. */
   private static final int CRON_BYTES_MAX = 512;
 
   private static final int WORD_BYTES_MAX = 64;
@@ -67,7 +67,7 @@ record ScheduleRule(Cron cron, boolean skipsMissed, boolean skipsOverlap, int ji
     return (int) seconds;
   }
 
-  /** By how much every run of a schedule follows its planned instant; the same in every cell. */
+  /** The fixed delay of a schedule's runs after their planned instant; the same in every cell. */
   long jitterMicros(EntryKey key) {
     if (jitterSeconds == 0) {
       return 0;

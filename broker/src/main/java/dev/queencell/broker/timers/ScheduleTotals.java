@@ -7,17 +7,17 @@ import dev.queencell.platform.Json;
 import java.util.UUID;
 
 /**
- * What all schedules of a tenant have in common, stored as the JSON of one entry. The entry comes
- * with the first schedule and outlasts the last, whose runs may not be billed yet.
+ * Per-tenant totals of recurring timers (schedules), stored as the JSON of one {@link Entry}. The
+ * entry is created with the first schedule and outlives the last, whose runs may not be billed yet.
  *
  * @param schedules how many the tenant has
- * @param runs the messages that schedules have made since the entry was created
- * @param blocked a proxy has said that the tenant may not push
+ * @param runs the messages that schedules have pushed since the entry was created
+ * @param blocked a proxy has reported that the tenant may not push
  */
 record ScheduleTotals(long schedules, long runs, boolean blocked) {
   private static final ScheduleTotals NONE = new ScheduleTotals(0, 0, false);
 
-  /** A rider that reads or stores the totals must name this key. */
+  /** A transaction participant that reads or stores the totals must declare this key. */
   static EntryKey key(UUID tenant) {
     return new EntryKey(tenant, EntryKey.Kind.SCHEDULES, "", "totals");
   }

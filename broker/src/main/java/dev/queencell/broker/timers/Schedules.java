@@ -14,8 +14,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * What other routes do to a tenant's schedules: a queue's deletion cancels them, and an inventory
- * blocks them and reads their runs. A tenant that never had a schedule costs nothing. Thread-safe.
+ * Operations on a tenant's recurring timers (schedules) for other features. Deleting a queue
+ * cancels its schedules. The proxy's periodic inventory call blocks the schedules of tenants that
+ * may not push, and reads their run counts for billing. A tenant that never had a schedule causes
+ * no database access. Thread-safe.
  */
 public record Schedules(EntryStore store) {
 
@@ -50,7 +52,10 @@ public record Schedules(EntryStore store) {
     return store.sum(tenant, EntryKey.Kind.SCHEDULES).entries() > 0;
   }
 
-  /** Removes schedules, also those that have run since they were found. */
+  /**
+   * A transaction step that deletes the given schedules, even if they have run since they were
+   * listed, and updates the tenant's count of schedules.
+   */
   private record Removal(UUID tenant, List<EntryKey> found) implements TransactionParticipant {
     @Override
     public List<EntryKey> keys() {
@@ -68,7 +73,10 @@ public record Schedules(EntryStore store) {
     }
   }
 
-  /** Serves many tenants in the broker's own turn, and fills {@code runs}. */
+  /**
+   * A transaction step that updates the blocked flag of many tenants' schedules, and collects their
+   * run counts in {@code runs}. It is scheduled as the broker's own work, not a tenant's.
+   */
   private record Reconciling(List<UUID> tenants, Set<UUID> blocked, Map<UUID, ScheduledRuns> runs)
       implements TransactionParticipant {
     @Override

@@ -1,19 +1,19 @@
 package dev.queencell.broker.timers;
 
-/** Why a planned run of a schedule has made no message. */
+/** Why a planned run of a cron schedule pushed no message. */
 enum Skip {
   /** The run fell into an outage. */
   MISSED("missed"),
-  /** The last run is not completed. */
+  /** The previous run's message is not completed. */
   OVERLAP("overlap"),
   QUEUE_FULL("queueFull"),
   QUEUE_PAUSED("queuePaused"),
-  /** The tenant may not push, by its plan or for want of disk space or memory. */
+  /** The tenant may not push, because of its plan or for lack of disk space or memory. */
   BLOCKED("blocked"),
-  /** The payload can't be opened, or can't be encrypted. */
+  /** The payload can't be decoded, or can't be encrypted. */
   FAILED("failed");
 
-  /** The name in answers and metrics. */
+  /** The name in responses and metrics. */
   final String word;
 
   Skip(String word) {

@@ -11,12 +11,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds the schedules that keep skipping their runs. Memory knows only which tenants have had such
- * a skip lately; the schedules themselves are read from their entries. Thread-safe.
+ * Finds the cron schedules that keep skipping their runs. Memory holds only which tenants have
+ * recently had repeated skips; the schedules themselves are read from the database. Thread-safe.
  */
 public final class SkippingSchedules {
   /**
-   * A schedule whose latest runs were all skipped.
+   * A cron schedule whose latest runs were all skipped.
    *
    * @param cause why the latest run was skipped
    */
@@ -29,7 +29,7 @@ public final class SkippingSchedules {
 
   private final Map<UUID, Long> lastSkipMicros = new ConcurrentHashMap<>();
 
-  /** Notes that a schedule has just skipped a run. */
+  /** Records that a schedule has just skipped a run. */
   void note(UUID tenant, Schedule schedule, long nowMicros) {
     if (schedule.streak().skips() >= SKIPS_MIN && lastSkipMicros.size() < TENANTS_MAX) {
       lastSkipMicros.put(tenant, nowMicros);

@@ -20,7 +20,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The timer operations of one call or transaction, from their fields to their results. */
+/**
+ * The timer operations (schedule, cancel) of one request or transaction. It parses and validates
+ * them, applies them atomically in the writer, and produces their results.
+ */
 public final class TimerBatch implements TransactionParticipant {
   public static final int OPERATIONS_MAX = 256;
 
@@ -50,9 +53,9 @@ public final class TimerBatch implements TransactionParticipant {
   private Timeline timeline;
 
   /**
-   * Reads and checks all operations.
+   * Parses and validates all operations.
    *
-   * @param producer who schedules; null for nobody
+   * @param producer the authenticated producer; null for none
    * @param schedulesMax how many schedules the tenant may have
    */
   public TimerBatch(UUID tenant, Slice producer, int schedulesMax, List<Fields> asked) {
@@ -72,7 +75,7 @@ public final class TimerBatch implements TransactionParticipant {
     after = new PendingTimer[asked.size()];
   }
 
-  /** Whether any operation is no cancel. */
+  /** Whether any operation sets a timer. */
   public boolean schedules() {
     return operations.stream().anyMatch(Put.class::isInstance);
   }
@@ -156,7 +159,7 @@ public final class TimerBatch implements TransactionParticipant {
     return problem == null ? null : new Refusal(400, "timers_bad_request", problem);
   }
 
-  /** Why the batch has undone its transaction; null when it has not. */
+  /** Why the batch has rolled back its transaction; null when it has not. */
   public Refusal refusal() {
     return refusal;
   }
@@ -172,7 +175,7 @@ public final class TimerBatch implements TransactionParticipant {
     }
     if (!operations.isEmpty()) {
       var totals = ScheduleTotals.read(context, tenant).plus(moreSchedules, 0);
-      // A proxy lets no blocked tenant schedule.
+      // A proxy refuses a blocked tenant's scheduling, so this tenant is no longer blocked.
       totals.withBlocked(totals.blocked() && !schedules()).store(context, tenant);
     }
   }

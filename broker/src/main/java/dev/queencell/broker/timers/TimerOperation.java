@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** One operation of a call to the timers. */
+/** One parsed operation of a request to the timers API: setting a timer or cancelling one. */
 sealed interface TimerOperation {
   int KEY_BYTES_MAX = 512;
   int TXN_BYTES_MAX = 1_024;
   long HORIZON_MS = 90L * 24 * 3_600_000;
 
-  /** Fields that the broker decides, and spellings that a client must not believe to work. */
+  /**
+   * Fields that the broker sets itself, and spellings that a client might wrongly expect to work.
+   */
   Set<String> REFUSED =
       Set.of(
           "producerSub",
@@ -34,8 +36,8 @@ sealed interface TimerOperation {
           "claimedUntil");
 
   /**
-   * With the fields of a schedule that select nothing, which clients send that build all operations
-   * in one shape. A partition would read as a filter, and a cancel has none.
+   * Includes harmless fields of a schedule operation, for clients that send all operations in one
+   * shape. {@code partition} is left out: it would look like a filter, and a cancel has none.
    */
   List<String> CANCEL_FIELDS =
       List.of("op", "queue", "timerKey", "txn", "delayMs", "payload", "payloadZstd", "encrypted");
@@ -43,14 +45,14 @@ sealed interface TimerOperation {
   EntryKey key();
 
   /**
-   * Takes a pending timer away.
+   * Cancels a pending timer.
    *
    * @param txn is echoed when there is no such timer; null for none
    */
   record Cancel(EntryKey key, String txn) implements TimerOperation {}
 
   /**
-   * Makes a timer, or replaces the pending one of its key.
+   * Creates a timer, or replaces the pending one with the same key.
    *
    * @param rule null for a timer that fires once
    */

@@ -21,14 +21,17 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code /api/v1/timers}: schedule, cancel, look. No pause refuses a cancel. */
+/**
+ * The HTTP routes under {@code /api/v1/timers}, which schedule, cancel, show and list timers.
+ * Cancelling works even while an operator has paused timers.
+ */
 public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   private static final String ONE = "/api/v1/timers/{queue}/<timerKey>";
   private static final int PREFIX_BYTES_MAX = 128;
   private static final int QUEUES_MAX = 1_000;
   private static final int PARTITIONS_MAX = 1_000;
 
-  /** A place in the order of firing: the microsecond and the key of a timer. */
+  /** A page cursor in the order of firing: the microsecond and the key of a timer. */
   private static final Pattern DUE_CURSOR = Pattern.compile("(-?\\d{1,18}):([^\\x00]*)");
 
   public void register(ApiRoutes api) {
