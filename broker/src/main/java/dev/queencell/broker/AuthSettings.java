@@ -10,7 +10,10 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The settings that start with {@code JWT_}. */
+/**
+ * Reads the broker's authentication settings, the environment variables that start with {@code
+ * JWT_}.
+ */
 final class AuthSettings {
   private static final int SECONDS_MAX = 31_536_000;
   private static final int TIMEOUT_MS_MAX = 60_000;

@@ -81,17 +81,17 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * The broker's HTTP API on an engine. Messages, transactions and key-value calls go without a
- * thread, see {@link MessageRoutes}; every other one has a virtual thread, which blocks on the
- * engine until its answer is durable.
+ * Assembles and runs the broker's HTTP API. Message, transaction and key-value requests run on the
+ * selector threads, see {@link MessageRoutes}. Every other request has a virtual thread, which
+ * blocks on the engine until its result is durable.
  *
- * <p>{@link #close()} stops the listener and leaves the engine alone; close the engine first, so
- * that parked pops are answered.
+ * <p>{@link #close()} stops the listener but not the engine; close the engine first, so that
+ * waiting pops get their responses.
  */
 public final class BrokerApi implements AutoCloseable {
   private final HttpServer server;
 
-  /** Ends the parts that have threads or waiting requests of their own. */
+  /** Closes the components that have threads or waiting requests of their own. */
   private final List<Runnable> closers;
 
   private BrokerApi(HttpServer server, Runnable... closers) {
@@ -100,9 +100,9 @@ public final class BrokerApi implements AutoCloseable {
   }
 
   /**
-   * Starts serving on a port that is bound already, with the connections that wait there.
+   * Starts serving on a port that is bound already, including the connections that wait there.
    *
-   * @param calls the way to the writer, for what is not asked of the engine
+   * @param calls access to the writer, for operations that {@link Engine} lacks
    */
   public static BrokerApi start(
       ServerSocketChannel socket,
@@ -140,7 +140,7 @@ public final class BrokerApi implements AutoCloseable {
     Consumer<RoutesConfig> all =
         routes -> {
           beforeEveryRoute(routes, config, gates.access(), sqs);
-          // Routes are tried in this order: the busiest stand first.
+          // Routes are tried in this order: the busiest come first.
           messages.register(routes);
           transactions.register(routes);
           var api = new ApiRoutes(routes, engine, tenancy, bodies);
@@ -222,7 +222,7 @@ public final class BrokerApi implements AutoCloseable {
     Routing.refuseUnlisted(routes);
   }
 
-  /** The same gates before the routes that take no thread, over HTTP and over links. */
+  /** The same filters before the routes that run on a selector, over HTTP and over links. */
   private static HttpServer.Async gated(
       AsyncRoutes<AsyncExchange> routes, ApiConfig config, AccessControl access, SqsFront sqs) {
     var browsers = browserGate(config, access);
@@ -323,7 +323,7 @@ public final class BrokerApi implements AutoCloseable {
     closers.forEach(Runnable::run);
   }
 
-  /** The console stands in front of the access gate: its page is where a token is asked for. */
+  /** The console comes before the access check, since its page is where a user enters a token. */
   private static void console(RoutesConfig routes, AccessControl access) {
     var page =
         new ConsolePage(

@@ -29,7 +29,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** All settings of a broker, read from its environment and checked before the first socket. */
+/** All settings of a broker, read from its environment and validated before it opens a socket. */
 record BrokerConfig(
     ApiConfig api,
     EngineConfig engine,
@@ -58,7 +58,7 @@ record BrokerConfig(
   private static final int RETENTION_BATCH_MAX = 100_000;
   private static final int CLEANUP_DAYS_MAX = 36_500;
 
-  /** Running requests get this long when the broker stops; the engine has settled them before. */
+  /** Running requests get this long when the broker stops; the engine has ended them before. */
   private static final long STOP_TIMEOUT_MS = 2_000;
 
   /**
@@ -70,12 +70,12 @@ record BrokerConfig(
     return read(settings, CommitWatch.NONE);
   }
 
-  /** The same for a broker whose commits are watched. */
+  /** Reads the settings of a broker whose commits a test observes. */
   static BrokerConfig read(Settings settings, CommitWatch watch) {
     return read(settings, watch, Host.system());
   }
 
-  /** The same with another source of time and threads. */
+  /** Reads the settings of a broker with another source of time and threads. */
   static BrokerConfig read(Settings settings, CommitWatch watch, Host host) {
     int port = settings.integer("PORT", PORT, 0, PORT_MAX);
     var bindAddr = settings.text("QUEEN_BIND_ADDR", "127.0.0.1");
@@ -196,7 +196,7 @@ record BrokerConfig(
             "QUEENCELL_PUSH_HOLD_MS", PaceConfig.PUSH_HOLD_MS_DEFAULT, 0, PUSH_HOLD_MS_MAX));
   }
 
-  /** A key that can't be used ends the start: storing plain text instead would go unnoticed. */
+  /** An unusable key fails the start: storing plain text instead would go unnoticed. */
   private static PayloadCipher cipher(Settings settings) {
     var general = new ArrayList<String>();
     var ofQueues = new ArrayList<String>();

@@ -21,9 +21,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 
 /**
- * Starts a broker, or says in one line why it can't. It is ready when it owns its database, or
- * stands by because another broker does; until then requests wait. If the database is away or the
- * load takes long, pushes go to the spool.
+ * The broker's entry point: starts it, or prints in one line why it can't. The broker is ready when
+ * it owns its database, or is a standby because another broker does; until then requests wait. If
+ * the database is unavailable or loading takes long, pushes go to the on-disk spool.
  */
 public final class BrokerMain implements AutoCloseable {
   /** The requests that have waited in a proxy through a restart arrive within this time. */
@@ -48,7 +48,7 @@ public final class BrokerMain implements AutoCloseable {
 
   private BrokerMain() {}
 
-  /** Runs until the process is told to stop. */
+  /** Runs until the process is signalled to stop. */
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) throws InterruptedException {
     DnsCache.shorten();
@@ -72,8 +72,8 @@ public final class BrokerMain implements AutoCloseable {
   }
 
   /**
-   * Closes within a deadline: a database that hangs must not have the process killed from outside.
-   * Whatever is cut off was not answered; what was answered is durable already.
+   * Closes within a deadline, so that a hanging database does not get the process killed. Requests
+   * that are cut off had no response; those with a response are durable already.
    */
   private void stop() {
     var closing = Thread.ofPlatform().daemon().start(this::close);
@@ -132,7 +132,7 @@ public final class BrokerMain implements AutoCloseable {
     return part;
   }
 
-  /** Waits until the broker owns its database, or stands by. */
+  /** Waits until the broker owns its database, or is a standby. */
   void awaitReady() throws InterruptedException {
     while (engine.role() == Engine.Role.LOADING || !maintenance.known()) {
       engine.requireKnownSchema();
@@ -151,8 +151,8 @@ public final class BrokerMain implements AutoCloseable {
   }
 
   /**
-   * Stops in this order: refuses new requests, stops spooling, finishes the running commits, gives
-   * the ownership up, stops listening, and flushes the spool. Each step has its own deadline.
+   * Stops in this order: refuses new requests, stops spooling, finishes the running commits,
+   * releases the ownership, stops listening, and flushes the spool. Each step has its own deadline.
    */
   @Override
   public void close() {

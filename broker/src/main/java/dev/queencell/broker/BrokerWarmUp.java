@@ -52,8 +52,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * The broker's warm-up: a second listener on loopback, with its own engine, counters and temporary
- * tables. The real code runs from the socket to PostgreSQL, and leaves no row and no count.
+ * Warms up the broker's JIT compiler by sending sample traffic to a second listener on loopback,
+ * which has its own engine, counters and temporary tables. The real code runs from the socket to
+ * PostgreSQL, but leaves no row and no metric behind.
  */
 record BrokerWarmUp(BrokerConfig config, Gates gates)
     implements WarmUp.Workload, SampleTraffic.Credentials {
@@ -62,7 +63,7 @@ record BrokerWarmUp(BrokerConfig config, Gates gates)
 
   private static final int MEMORY_BYTES = 8 * 1024 * 1024;
 
-  /** The first compiler takes a method after some hundred calls. */
+  /** The first JIT compiler compiles a method after some hundred calls. */
   private static final int ROUNDS_MIN = 1_000;
 
   /** A longer time limit also allows more rounds, for the optimising compiler. */

@@ -7,13 +7,14 @@ import dev.queencell.broker.spool.OwnerClient;
 import dev.queencell.broker.spool.Pushes;
 
 /**
- * The parts that stand between a request and the engine. Their creator closes them, not the API.
+ * The services that the broker's HTTP routes use in front of the engine. Their creator closes them,
+ * not the API.
  *
- * @param access who may call what
- * @param maintenance what is paused
- * @param pushes where pushes go in
- * @param cipher opens payloads on their way out
- * @param owner asks the broker that owns the database, when this one does not
+ * @param access authorises requests
+ * @param maintenance the operator's pause switches
+ * @param pushes routes pushes to the engine or to the on-disk spool
+ * @param cipher decrypts payloads for responses
+ * @param owner the client for the broker that owns the database, when this one does not
  */
 public record Gates(
     AccessControl access,

@@ -12,25 +12,32 @@ import java.sql.SQLException;
 import java.util.Locale;
 
 /**
- * Examines a database before a broker serves it, after a restore or with another key. A broker
- * would make a missing schema anew, and would hand out payloads that it can't open as envelopes.
- * The backup may be of any release, so only tables that all releases have are read. Changes
- * nothing.
+ * Command that checks a database before a broker serves it, after a restore or a change of
+ * encryption keys. Without it, a broker would silently recreate a missing schema, and deliver
+ * payloads that it can't decrypt as ciphertext. The backup may be from any release, so the check
+ * relies only on tables that all releases have. Changes nothing.
  */
 public final class RestoreCheck {
   private static final Statements SQL = Statements.beside(RestoreCheck.class);
 
-  /** Where an envelope is taken for the broker's. Clients may push envelopes of their own. */
+  /**
+   * Which stored payloads the restore check expects the broker's keys to decrypt. It can't expect
+   * that of all encrypted-looking ones, since clients may push payloads that they encrypted
+   * themselves.
+   */
   enum Sealed {
-    /** Nowhere: the operator accepts that a key is lost. */
+    /** None: the operator accepts that a key is lost. */
     IGNORED,
-    /** In queues with encryption, and in entries. */
+    /** Those in queues with encryption, and in entries. */
     USUAL,
-    /** Also in queues whose encryption is off, since it may have been on. */
+    /** Also those in queues whose encryption is off, since it may have been on. */
     ANYWHERE
   }
 
-  /** A finding that the scripts tell from other failures by the exit status. */
+  /**
+   * Thrown when a restored database must not be served, for a missing key or schema. Its exit
+   * status lets the scripts distinguish that from other failures.
+   */
   private static final class Unfit extends IllegalStateException {
     private static final long serialVersionUID = 1;
     private static final int LACKS_KEY = 3;
@@ -91,7 +98,7 @@ public final class RestoreCheck {
             tx.number("restore/letter_count"));
   }
 
-  /** The query names the place of each payload in words. */
+  /** The query describes the location of each payload, for the error message. */
   private static void requireKeys(Connection session, PayloadCipher cipher, String query)
       throws SQLException {
     var place =

@@ -12,7 +12,10 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/** The metrics of what tenants share in the broker, and of what they store beside messages. */
+/**
+ * Registers the metrics of the resources that tenants share in the broker (memory budgets, permits,
+ * throttles), and of what tenants store besides messages.
+ */
 record ShareMeters(Meters meters, WriterCalls calls) {
   void register(BodyBudget bodies, HttpServer server) {
     var shares = calls.shares();
@@ -126,7 +129,7 @@ record ShareMeters(Meters meters, WriterCalls calls) {
     meters.gauge(name, text, ofTerm(term -> part.applyAsDouble(term.totals(null))));
   }
 
-  /** A value of the term that serves; 0 between terms. */
+  /** A value of the current term; 0 between terms. */
   private DoubleSupplier ofTerm(ToDoubleFunction<Term> value) {
     return () -> {
       var term = calls.termNow();

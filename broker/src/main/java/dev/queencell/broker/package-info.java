@@ -1,7 +1,7 @@
 /**
- * The broker as a process: its settings, its start, its warm-up and its stop, and the command that
- * checks a restored database.
+ * The broker process: its settings, start-up, warm-up and shutdown, and the command that checks a
+ * restored database.
  *
- * <p>Wires the engine, the routes and their metrics together; no other package knows this one.
+ * <p>Wires the engine, the routes and their metrics together; no other package depends on this one.
  */
 package dev.queencell.broker;

@@ -10,13 +10,14 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Authorizes requests: finds the level of the path, and verifies the token unless that level is
- * public. Admits every request while disabled. Thread-safe; blocks only to fetch published keys.
+ * Authorises the broker's requests: looks up the access level that a route requires and, unless it
+ * is public, verifies the request's JWT. Admits every request while authentication is disabled.
+ * Thread-safe; blocks only to fetch published keys.
  */
 public final class AccessControl implements AutoCloseable {
   private static final String BEARER = "bearer ";
 
-  /** Browsers and dashboards ask for these pages without a token; they are told 404, not 401. */
+  /** Browsers and dashboards request these pages without a token; they get 404, not 401. */
   private static final Set<String> PAGES = Set.of("/", "/auth/me", "/auth/login", "/auth/logout");
 
   private static final List<String> PAGE_PREFIXES = List.of("/assets/", "/favicon");
@@ -27,7 +28,7 @@ public final class AccessControl implements AutoCloseable {
   private final TokenVerifier verifier;
 
   /**
-   * @throws IllegalStateException when it is on and there is no key to verify a token with
+   * @throws IllegalStateException when it is enabled and there is no key to verify a token with
    */
   public AccessControl(AuthConfig config) {
     this(config, InstantSource.system(), System::nanoTime);
@@ -44,11 +45,11 @@ public final class AccessControl implements AutoCloseable {
   }
 
   /**
-   * Lets a request in.
+   * Authorises a request.
    *
    * @param authorization the header's value, or null
    * @return the subject of its token; null without one
-   * @throws HttpProblem 401 without a good token, 403 when its roles are not enough, 500 when this
+   * @throws HttpProblem 401 without a valid token, 403 when its roles are not enough, 500 when this
    *     broker lacks the key material
    */
   public String admit(String method, String path, String authorization) {
@@ -64,7 +65,7 @@ public final class AccessControl implements AutoCloseable {
   }
 
   /**
-   * Lets a request in if it needs no token, or if {@link #admit} has verified its token before.
+   * Admits a request if it needs no token, or if {@link #admit} has verified its token before.
    * Never blocks, and refuses nothing.
    *
    * @param onSubject is given the subject of the token
@@ -89,10 +90,10 @@ public final class AccessControl implements AutoCloseable {
   }
 
   /**
-   * The levels that a caller holds.
+   * The access levels that a caller has.
    *
    * @param authorization the header's value, or null
-   * @throws HttpProblem 401 for a token that is no good
+   * @throws HttpProblem 401 for an invalid token
    */
   public List<AccessLevel> levelsOf(String authorization) {
     if (!config.enabled()) {
@@ -104,26 +105,31 @@ public final class AccessControl implements AutoCloseable {
     return holderOf(authorization).levels();
   }
 
-  /** The subject of a token, which may be null, and the levels that its roles allow. */
+  /**
+   * An authenticated caller: its token's subject, which may be null, and the access levels that its
+   * roles allow.
+   */
   public record Holder(String subject, List<AccessLevel> levels) {}
 
   /**
-   * Who holds a token, for a call whose level does not follow from its path. Only while enabled.
+   * Authenticates a call whose access level does not follow from its path. Only while enabled.
    *
-   * @throws HttpProblem 401 without a good token
+   * @throws HttpProblem 401 without a valid token
    */
   public Holder holderOf(String authorization) {
     return verifier.verify(token(authorization));
   }
 
-  /** The same without blocking; null for a token that has not been verified before. */
+  /**
+   * Like {@link #holderOf} without blocking; null for a token that has not been verified before.
+   */
   public Holder cachedHolderOf(String authorization) {
     return verifier.cached(withoutScheme(authorization));
   }
 
   /**
-   * What a request must be allowed to do: the level of its row in the {@link RouteTable}. A path
-   * without a row asks for read-write at least, so that nobody learns without a token what exists.
+   * The access level that a request needs: that of its row in the {@link RouteTable}. A path
+   * without a row needs at least read-write, so that routes can't be discovered without a token.
    */
   static AccessLevel levelOf(String method, String path) {
     var route = RouteTable.find(method, path);

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The signature algorithms of RFC 7518 and RFC 8037 that are taken. Which of them a token may use
- * is the broker's setting and never the token's choice alone.
+ * The JWT signature algorithms of RFC 7518 and RFC 8037 that the broker accepts. The broker's
+ * setting decides which of them a token may use, never the token alone.
  */
 public final class Algorithms {
   static final String AUTO = "auto";
@@ -18,7 +18,7 @@ public final class Algorithms {
 
   private Algorithms() {}
 
-  /** Whether a broker set to {@code configured} takes a token signed with {@code used}. */
+  /** Whether a broker set to {@code configured} accepts a token signed with {@code used}. */
   static boolean accepts(String configured, String used) {
     return switch (configured) {
       case AUTO -> !used.equals(AUTO) && NAMES.contains(used);

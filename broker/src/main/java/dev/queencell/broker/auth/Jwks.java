@@ -79,7 +79,7 @@ final class Jwks implements AutoCloseable {
     return key;
   }
 
-  /** The same without blocking; null also when {@link #find} would fetch the keys first. */
+  /** Like {@link #find} without blocking; null also when that would fetch the keys first. */
   PublicKey findCached(String keyId, String algorithm) {
     long now = nanoTime.getAsLong();
     boolean isFetchDue = now - fetched.atNanos() >= refreshNanos && !wasJustTried(now);

@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * All key material of a broker, by what a token's algorithm needs. A secret is never used as a
- * public key nor the other way round. Thread-safe.
+ * The keys with which the broker verifies JWT signatures, selected by the token's algorithm. An
+ * HMAC secret is never used as a public key, nor the other way round. Thread-safe.
  */
 final class KeyRing implements AutoCloseable {
   private final Key secret;
@@ -20,7 +20,7 @@ final class KeyRing implements AutoCloseable {
   private final Jwks jwks;
 
   /**
-   * @throws IllegalStateException when nothing of it can verify a token of the configured algorithm
+   * @throws IllegalStateException when no key can verify a token of the configured algorithm
    */
   KeyRing(AuthConfig config, LongSupplier nanoTime) {
     secret =
@@ -62,7 +62,7 @@ final class KeyRing implements AutoCloseable {
   /**
    * The key that verifies a token.
    *
-   * @throws HttpProblem 500 without a key of the kind, 401 for an id that nobody publishes
+   * @throws HttpProblem 500 without a key of the kind, 401 for a key id that is not published
    */
   Key find(String algorithm, String keyId) {
     if (Algorithms.isHmac(algorithm)) {

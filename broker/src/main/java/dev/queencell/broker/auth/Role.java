@@ -2,7 +2,7 @@ package dev.queencell.broker.auth;
 
 import dev.queencell.api.route.AccessLevel;
 
-/** A role that a token gives its bearer. */
+/** A role in a JWT, which decides the access levels that its bearer has. */
 public enum Role {
   ADMIN,
   READ_WRITE,

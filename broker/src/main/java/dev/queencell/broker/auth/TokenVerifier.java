@@ -18,13 +18,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Verifies a JSON Web Token in its compact form (RFC 7515, RFC 7519): the broker must accept its
- * algorithm, then the signature must be good, and only then is a claim believed. The texts of the
- * refusals are part of the API.
+ * Verifies a JSON Web Token in its compact form (RFC 7515, RFC 7519): first that the broker accepts
+ * its algorithm, then its signature, and only then its claims. The error messages are part of the
+ * API.
  *
  * <p>A verified token is cached by its hash, so that its next request needs neither a signature
- * check nor a fetch of keys, and can be admitted on a selector's thread. Its times, and whether its
- * key is still published, are checked at every use. Thread-safe.
+ * check nor a fetch of keys, and can be admitted on a selector's thread. Its validity period, and
+ * whether its key is still published, are checked at every use. Thread-safe.
  */
 final class TokenVerifier {
   /** A full cache is emptied, which costs each token in use one more verification. */
@@ -35,11 +35,14 @@ final class TokenVerifier {
   private final InstantSource clock;
   private final Map<String, Verified> cache = new ConcurrentHashMap<>();
 
-  /** A token with a good signature, issuer and audience, and what may still invalidate it. */
+  /**
+   * A cached JWT whose signature, issuer and audience are verified, with what must be rechecked at
+   * each use: its validity period and its key.
+   */
   private record Verified(
       Holder holder, Validity validity, Key key, String algorithm, String keyId) {}
 
-  /** The claims {@code exp}, {@code nbf} and {@code iat} in seconds; infinite where absent. */
+  /** A JWT's claims {@code exp}, {@code nbf} and {@code iat} in seconds; infinite where absent. */
   private record Validity(double expires, double notBefore, double issued) {}
 
   TokenVerifier(AuthConfig config, KeyRing keys, InstantSource clock) {
@@ -49,9 +52,9 @@ final class TokenVerifier {
   }
 
   /**
-   * Whom a token stands for. May block to fetch published keys.
+   * Verifies a token and returns its holder. May block to fetch published keys.
    *
-   * @throws HttpProblem 401 when it is not good, 500 when this broker lacks the key material
+   * @throws HttpProblem 401 when it is invalid, 500 when this broker lacks the key material
    */
   Holder verify(String token) {
     var cached = cached(token);
@@ -79,9 +82,7 @@ final class TokenVerifier {
     return holder;
   }
 
-  /**
-   * Whom a token stands for that was verified before and is still good; else null. Never blocks.
-   */
+  /** The holder of a token that was verified before and is still valid; else null. Never blocks. */
   Holder cached(String token) {
     var known = cache.get(Sha256.hex(token));
     boolean isGood =
@@ -111,7 +112,7 @@ final class TokenVerifier {
     return validity.issued() <= now + skew ? null : "Token issued in the future";
   }
 
-  /** Not a number when it is none, which no comparison lets pass. */
+  /** NaN for a claim that is not a number, which fails every comparison. */
   private static double number(JsonNode node) {
     return node.isNumber() ? node.doubleValue() : Double.NaN;
   }

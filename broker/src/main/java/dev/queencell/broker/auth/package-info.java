@@ -1,8 +1,8 @@
 /**
- * Controls access: the levels of paths, the roles of tokens, and the verification of JSON Web
- * Tokens.
+ * The broker's access control: the access levels of routes, the roles of tokens, and the
+ * verification of JSON Web Tokens.
  *
  * <p>{@link dev.queencell.broker.auth.AccessControl} is the entry point. A token is not tied to a
- * tenant; the tenancy header names the tenant.
+ * tenant; the tenancy header selects the tenant.
  */
 package dev.queencell.broker.auth;

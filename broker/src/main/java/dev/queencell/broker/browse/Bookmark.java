@@ -12,20 +12,22 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Where a message list continues: a response's {@code next}, and a request's {@code after}. The
- * broker stores nothing for it, and a forged one can only choose among the caller's own messages.
+ * The pagination cursor of the message list: a response's {@code next}, and a request's {@code
+ * after}. The broker stores nothing for it, and a forged one can only select among the caller's own
+ * messages.
  *
  * @param before the next message is older than this
- * @param range null among the partitions that were written last
+ * @param range the range of partitions being scanned; null while the list is still among the most
+ *     recently written partitions
  */
 record Bookmark(MessageOrder before, Range range) {
-  /** A partition in the order of a {@link PartitionScan}. */
+  /** A partition's sort key in a {@link PartitionScan}: the queue's name, then the partition's. */
   record PartitionKey(String queue, String partition) {
     static final PartitionKey NONE = new PartitionKey("", "");
   }
 
   /**
-   * The partitions whose messages are being merged.
+   * A range of partitions, by name, whose messages the message list is merging by time.
    *
    * @param ceiling the messages from here on were listed before the scan began
    * @param last {@link PartitionKey#NONE} until the scan has chosen it

@@ -14,7 +14,10 @@ import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.LogCalls;
 import java.util.Optional;
 
-/** {@code GET /api/v1/messages}: looks at messages without taking them. */
+/**
+ * The HTTP routes under {@code GET /api/v1/messages}, which list and show stored messages without
+ * consuming them.
+ */
 public record BrowseRoutes(WriterCalls calls, PayloadCipher cipher) {
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/messages", this::list);

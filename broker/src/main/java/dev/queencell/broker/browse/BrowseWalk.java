@@ -15,24 +15,24 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Walks over the segments of several partitions, newest first over all of them, from an instant
- * back to an instant. Merges the partitions by their next segment, so that it reads little more
- * than what is asked of it; where the instant lies in the past, each partition is entered by a
- * search, since time grows with the offset. Reads no frames. Each statement is a read of its own.
- * For one thread.
+ * Iterates over the segments (stored batches of messages) of several partitions within a time
+ * range, newest first. It merges the partitions by their next segment, so it reads little more than
+ * the caller consumes. If the range ends in the past, a binary search finds each partition's start,
+ * since time grows with the offset. Reads only metadata, no messages. Each statement takes its own
+ * read permit. Used by one thread.
  */
 final class BrowseWalk {
   private static final Statements SQL = Statements.beside(BrowseWalk.class);
 
-  /** Segments that are read of a partition at once when its turn comes again. */
+  /** The segments that are read at once when a partition has none left in memory. */
   private static final int STEP_SEGMENTS = 64;
 
-  /** That read also brings a few segments of the other partitions whose turn is near. */
+  /** That read also fetches a few segments of the other partitions that come next in the merge. */
   private static final int NEAR_PARTITIONS = 256;
 
   private static final int NEAR_STEP_SEGMENTS = 4;
 
-  /** Stragglers that are read at once. */
+  /** The stragglers (copies of messages whose segments are deleted) that are read at once. */
   private static final int STEP_STRAGGLERS = 5_000;
 
   private final WriterCalls calls;
@@ -154,7 +154,7 @@ final class BrowseWalk {
         partitions.get(row.getLong(1)), row.getLong(2), row.getInt(3), row.getLong(4), 0);
   }
 
-  /** One partition's span in the search for its newest segment before an instant. */
+  /** The state of the binary search in one partition for its newest segment before an instant. */
   private static final class Search {
     private final long partitionId;
     private long low;
@@ -166,7 +166,7 @@ final class BrowseWalk {
       partitionId = partition.id();
       low = partition.firstOffset();
       high = partition.nextOffset() - 1;
-      // The end is looked at first: most often nothing is newer than the instant.
+      // The end is probed first: most often nothing is newer than the instant.
       probe = high;
     }
 

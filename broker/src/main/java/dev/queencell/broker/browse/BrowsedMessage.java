@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A message and its status, which follows from its offset alone. Its documents carry the payload,
- * opened where it is sealed.
+ * A stored message as the message browser shows it. Its status (pending, processing, completed or
+ * dead letter) is derived from its offset and the consumer groups' positions. Its JSON includes the
+ * decrypted payload.
  */
 record BrowsedMessage(PartitionState partition, Readers readers, long offset, boolean dead) {
   static final List<String> STATUSES = List.of("pending", "processing", "completed", "dead_letter");
@@ -39,7 +40,9 @@ record BrowsedMessage(PartitionState partition, Readers readers, long offset, bo
         : "pending";
   }
 
-  /** Only the queue mode completes a message; a lease of any of the groups holds it. */
+  /**
+   * Only the default group completes a message; a lease of any of the groups makes it processing.
+   */
   private String statusAmong(List<ReadPosition> groups) {
     if (groups.stream().filter(ReadPosition::isQueueMode).anyMatch(this::isConsumedBy)) {
       return "completed";

@@ -26,16 +26,16 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Gatherers;
 
 /**
- * One request to list messages without taking them, newest first. Each status is that of the moment
- * of the request. Its work is bounded by the limits here, whatever is stored: a page that ends at a
- * limit says so, and gives a {@link Bookmark}.
+ * Executes one request to list stored messages without consuming them, newest first and with their
+ * current status. The limits here bound its work, however much is stored: a page that ends at a
+ * limit says so, and returns a {@link Bookmark} to continue from.
  *
- * <p>The partitions that were written last hold every message down to some horizon, and those
+ * <p>The most recently written partitions hold every message newer than some horizon, and those
  * messages come first. Older ones may be in any partition, and no index orders them. So a {@link
  * PartitionScan} finds them, newest first within each range of partitions.
  *
- * <p>Browses beside the writer, in short reads, so that other tenants' reads come between. Only a
- * {@link PayloadSearch} reads messages that are left out.
+ * <p>It reads the database directly, in short reads, so that other tenants' reads interleave. Only
+ * a {@link PayloadSearch} reads the contents of messages that the page does not show.
  */
 final class MessageBrowser {
   private static final Statements SQL = Statements.beside(MessageBrowser.class);
@@ -44,22 +44,22 @@ final class MessageBrowser {
   /** Partitions whose messages are merged by time. */
   static final int PARTITIONS_MAX = 1_000;
 
-  /** Segments for whose statuses one page asks, which pages their partitions in. */
+  /** The most segments whose statuses one page looks up, which pages their partitions in. */
   private static final int SEGMENTS_MAX = 5_000;
 
-  /** Messages that one page looks at, those included that it leaves out or skips. */
+  /** The most messages that one page examines, including those that it filters out or skips. */
   private static final int MESSAGES_MAX = 200_000;
 
-  /** Segments whose readers and dead letters are asked for at once. */
+  /** Segments whose groups' positions and dead letters are looked up at once. */
   private static final int STATUS_SEGMENTS = 64;
 
   /** Segments that are searched at once. */
   private static final int CHUNK_SEGMENTS = 256;
 
-  /** A page scans partitions for so long, waits included. */
+  /** A page scans partitions for at most this long, waits included. */
   private static final long SCAN_NANOS_MAX = 5_000_000_000L;
 
-  /** A page looks at no further segment after this time. */
+  /** A page examines no further segment after this time. */
   private static final long NANOS_MAX = 15_000_000_000L;
 
   private final WriterCalls calls;
@@ -81,7 +81,7 @@ final class MessageBrowser {
   private int seenMessages;
   private int statusSegments;
 
-  /** Messages that fit, those before the page included. */
+  /** The matching messages so far, including those before the page. */
   private int fitting;
 
   MessageBrowser(
@@ -125,7 +125,7 @@ final class MessageBrowser {
     var next = start.range() == null ? pickNewest(newest) : start;
     long scanNanos = System.nanoTime();
     BooleanSupplier isLate = () -> System.nanoTime() - scanNanos >= SCAN_NANOS_MAX;
-    // A page always gets beyond its start.
+    // A page always makes progress beyond its start.
     while (next != null
         && !isFull()
         && (next.equals(start) || !(isSpent() || isLate.getAsBoolean()))) {
@@ -173,7 +173,7 @@ final class MessageBrowser {
             floor.isBefore(older) ? Bookmark.scanning(older, Bookmark.PartitionKey.NONE) : null);
   }
 
-  /** The same for one range of the scan. */
+  /** Picks from one range of the scan. Returns where the list continues; null at its end. */
   private Bookmark pickScanned(Bookmark from, BooleanSupplier isLate) {
     var found =
         new PartitionScan(calls, scope, partitionName, floor.micros(), search)
@@ -182,7 +182,7 @@ final class MessageBrowser {
         .orElse(found.rest());
   }
 
-  /** Picks among the messages of some partitions. Returns where a bound has stopped that. */
+  /** Picks among the messages of some partitions. Returns where a limit has stopped that. */
   private Optional<Bookmark> pick(
       List<PartitionState> partitions, MessageOrder oldest, Bookmark from) {
     var before = from.before().min(ceiling);
@@ -204,7 +204,7 @@ final class MessageBrowser {
     return Optional.empty();
   }
 
-  /** Picks among the messages of a segment, and returns the last one that it has looked at. */
+  /** Picks among the messages of a segment, and returns the last one that it has examined. */
   private MessageOrder pick(
       SegmentHead head, MessageOrder before, Statuses statuses, Bookmark.Range range) {
     boolean isStatusWanted = status != null || overallStatus != null;
@@ -212,8 +212,7 @@ final class MessageBrowser {
     while (at > head.first() && !isFull() && seenMessages < MESSAGES_MAX) {
       if (head.orderOf(--at).isBefore(before)) {
         seenMessages++;
-        // A status may page a partition in, and searched bytes are billed: each is asked for only
-        // if needed.
+        // A status may page a partition in, and searched bytes are billed, so both are lazy.
         var message = isStatusWanted || search.fits(head, at) ? statuses.of(head, at) : null;
         if (message != null
             && hasWantedStatus(message)
@@ -226,7 +225,10 @@ final class MessageBrowser {
     return head.orderOf(at);
   }
 
-  /** The readers and dead letters of some segments, which are read at the first question. */
+  /**
+   * Lazily loads what determines the status of the messages in some segments: the consumer groups'
+   * positions, and the dead letters.
+   */
   private final class Statuses {
     private final List<SegmentHead> heads;
     private Map<Long, Readers> readers;

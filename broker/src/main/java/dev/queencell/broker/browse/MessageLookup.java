@@ -17,18 +17,21 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 
-/** Finds one message of a partition by its transaction id without taking it, beside the writer. */
+/**
+ * Finds one message of a partition by its transaction id, without consuming it. Reads the database
+ * directly, newest segments first.
+ */
 record MessageLookup(
     PartitionState partition, Readers readers, PayloadCipher cipher, Timeline timeline) {
   private static final Statements SQL = Statements.beside(MessageLookup.class);
 
-  /** One message is looked for in no more segments than this, newest first. */
+  /** A search for one message reads at most this many segments, newest first. */
   private static final int FIND_SEGMENTS_MAX = 5_000;
 
   private static final int FIND_STEP_SEGMENTS = 50;
   private static final long FIND_STEP_BYTES = 2L * 1024 * 1024;
 
-  /** Why a message is a dead letter. */
+  /** The error and retry count with which a message became a dead letter. */
   record Failure(String error, int retryCount) {}
 
   /** The newest message with a key, at or below an offset; other reads come between the steps. */

@@ -15,9 +15,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Finds the partitions of a scope that may hold a wanted message, however many it has. PostgreSQL
- * filters their rows by time and by transaction id. The scan goes by queue and name, because no
- * push changes that order: a scan that a later request continues misses no partition.
+ * Finds the partitions of the selected queues that may hold a message for the message list, in
+ * bounded steps however many there are. PostgreSQL filters their rows by time and by transaction
+ * id. The scan is ordered by queue and partition name, because no push changes that order, so a
+ * scan that a later request continues misses no partition.
  *
  * @param partitionName null for all
  * @param fromMicros of the oldest wanted message
@@ -30,24 +31,27 @@ record PartitionScan(
   private static final int STEP_PARTITIONS = 2_000;
 
   /**
-   * A range ends after so many statements, or once it has {@link MessageBrowser#PARTITIONS_MAX}
+   * A range ends after this many statements, or once it has {@link MessageBrowser#PARTITIONS_MAX}
    * candidates.
    */
   private static final int STEPS_MAX = 100;
 
-  /** A range that is scanned again may have grown, up to so many times those bounds. */
+  /** A range that is scanned again may have grown, up to this many times those limits. */
   private static final int GROWTH_MAX = 10;
 
   /**
-   * The candidates of a range.
+   * The partitions in one scanned range that may hold a matching message.
    *
-   * @param rest where the next range begins; null at the end of the scope
+   * @param rest where the next range begins; null when all partitions are scanned
    */
   record Found(List<PartitionState> partitions, Range range, Bookmark rest) {}
 
   /**
-   * @param isLoaded the row may lag behind the writer's memory
-   * @param isLast of a full step; such a row comes even if it does not fit
+   * A partition's row as the scan reads it.
+   *
+   * @param isLoaded the partition is in the writer's memory, so the row may be stale
+   * @param fits the partition passes the scan's filter
+   * @param isLast the last row of a full step, which is returned even if it does not pass
    */
   private record Row(
       long id,

@@ -20,9 +20,9 @@ import java.util.Set;
 import tools.jackson.core.JacksonException;
 
 /**
- * The search of one request for a text in payloads or a transaction id, within a budget of bytes
- * and time. A payload fits when its JSON has the text as it was sent, or when one of its strings
- * has it without the escapes. Used by one thread.
+ * Searches stored messages for a text in their payloads or for a transaction id, for one list
+ * request and within a budget of bytes and time. A payload matches when its JSON contains the text
+ * as it was sent, or when one of its strings does after unescaping. Used by one thread.
  */
 final class PayloadSearch {
   private static final Statements SQL = Statements.beside(PayloadSearch.class);
@@ -31,7 +31,8 @@ final class PayloadSearch {
   private static final long NANOS_MAX = 5_000_000_000L;
 
   /**
-   * PostgreSQL looks for a transaction id in the partitions that have had at most so many messages.
+   * PostgreSQL looks for a transaction id in the partitions that have had at most this many
+   * messages.
    */
   private static final long SHORT_MESSAGES_MAX = 32;
 
@@ -42,20 +43,20 @@ final class PayloadSearch {
   private long readBytes;
   private long spentNanos;
 
-  /** The segments that come next, and the one that was asked about last. */
+  /** The segments that come next, and the one that was checked last. */
   private ReadAhead<Searched> expected;
 
   private SegmentHead current;
   private BitSet fitting;
 
-  /** The messages of a segment that fit, and the segment's unpacked size. */
+  /** The result of searching one segment: which messages match, and its uncompressed size. */
   private record Searched(BitSet fitting, int bytes) {}
 
   /**
    * Begins a search.
    *
-   * @param text null: every payload fits
-   * @param transactionId null: every id fits; without both, no segment is read
+   * @param text null: every payload matches
+   * @param transactionId null: every id matches; without both, no segment is read
    */
   PayloadSearch(String text, String transactionId, PayloadCipher cipher) {
     if (text != null && Utf8.encodedLength(text) > TEXT_BYTES_MAX) {
@@ -68,7 +69,7 @@ final class PayloadSearch {
     this.cipher = cipher;
   }
 
-  /** The unpacked bytes that were searched. */
+  /** The uncompressed bytes that were searched. */
   long readBytes() {
     return readBytes;
   }
@@ -78,9 +79,7 @@ final class PayloadSearch {
     return readBytes >= READ_BYTES_MAX || spentNanos >= NANOS_MAX;
   }
 
-  /**
-   * Leaves out the partitions of which one statement can tell that they lack the transaction id.
-   */
+  /** Leaves out the partitions for which one statement can rule out the transaction id. */
   List<PartitionState> mayHoldId(WriterCalls calls, List<PartitionState> partitions) {
     var ids =
         partitions.stream().filter(PayloadSearch::isShort).mapToLong(PartitionState::id).toArray();
@@ -111,9 +110,7 @@ final class PayloadSearch {
         && (partition.firstOffset() == 0 || partition.options().leasesSpans());
   }
 
-  /**
-   * Names the segments that {@link #fits} may be asked about next, so that they are read together.
-   */
+  /** Announces the segments that {@link #fits} may check next, so that they are read together. */
   void expect(WriterCalls calls, List<SegmentHead> heads) {
     expected =
         new ReadAhead<>(
@@ -159,7 +156,7 @@ final class PayloadSearch {
       }
       return false;
     } catch (JacksonException e) {
-      // The payload is deeper or longer than the parser takes; it has been searched as it was sent.
+      // The payload exceeds the parser's limits; it has been searched as it was sent.
       return false;
     }
   }

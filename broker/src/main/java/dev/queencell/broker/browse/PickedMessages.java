@@ -14,11 +14,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The messages of a page, which are read from their segments piece by piece. No segment is held
- * between two pieces. Used by one thread.
+ * The messages that were selected for one page of the message list. Their contents are read from
+ * their segments in chunks while the response is sent, and no segment is held between two chunks.
+ * Used by one thread.
  */
 final class PickedMessages implements StoredPage.Rows {
-  /** A picked message with its segment's head, or a group's position without its open messages. */
+  /** The heap of a picked message with its segment's head, or of a group's position alone. */
   private static final long ENTRY_BYTES = 128;
 
   private record Picked(SegmentHead head, BrowsedMessage message, Bookmark.Range range) {}
@@ -33,7 +34,7 @@ final class PickedMessages implements StoredPage.Rows {
   /**
    * Begins an empty page.
    *
-   * @param payloadBytesMax the page ends behind the message whose payload passes this
+   * @param payloadBytesMax the page ends after the message whose payload exceeds this
    */
   PickedMessages(WriterCalls calls, PayloadCipher cipher, long payloadBytesMax) {
     this.calls = calls;
@@ -69,7 +70,7 @@ final class PickedMessages implements StoredPage.Rows {
         continue;
       }
       long offset = picked.message.offset();
-      // A copy, so that the piece does not hold whole segments.
+      // A copy, so that the chunk does not hold whole segments.
       var alone = segment.only(offset);
       rows.add(picked.message.listRow(alone, segment.base(), cipher, calls.timeline()));
       // A row shows its payload twice.

@@ -5,9 +5,11 @@ import dev.queencell.broker.engine.PartitionState;
 import dev.queencell.broker.store.ReadAhead;
 
 /**
- * A segment without its frames; or a straggler whose segment is gone, as a segment of one message.
+ * The metadata of a segment (a stored batch of messages): partition, offsets and time, without the
+ * messages. It can also stand for a consumer group's copy of one message whose segment retention
+ * has deleted.
  *
- * @param copyGroupId the group that has the straggler's copy; 0 for a segment
+ * @param copyGroupId the group that has the copy; 0 for a segment
  */
 record SegmentHead(
     PartitionState partition, long base, int count, long createdAtMicros, long copyGroupId) {

@@ -1,6 +1,7 @@
 /**
- * Lists messages with their status, and finds a message by its address.
+ * The message browser: lists stored messages with their status, and finds a message by partition
+ * and transaction id.
  *
- * <p>Reads beside the writer, in bounded pages. Changes nothing.
+ * <p>Reads the database directly, in bounded pages. Changes nothing.
  */
 package dev.queencell.broker.browse;

@@ -21,19 +21,20 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * AES-256-GCM over payloads, in Queen MQ's envelope: {@code {"encrypted":…,"iv":…,"authTag":…}},
- * each in base64, the initialisation vector 16 bytes long of which the first 12 are used.
+ * Encrypts (seals) and decrypts (opens) payloads with AES-256-GCM, in Queen MQ's JSON envelope:
+ * {@code {"encrypted":…,"iv":…,"authTag":…}}. Each field is in base64. The initialisation vector
+ * has 16 bytes, of which the first 12 are used.
  *
- * <p>New envelopes are sealed with the first key; an envelope is opened with whichever key fits, so
- * that a key can be replaced while what it has sealed is still there. What has the shape of an
- * envelope but does not open is passed on as it is, as Queen MQ does. Without a key nothing is
- * sealed and nothing opened.
+ * <p>Encryption uses the first key and decryption tries all keys, so a key can be rotated while its
+ * data is still stored. A payload that looks like an envelope but can't be decrypted is passed on
+ * unchanged, as Queen MQ does. Without a key nothing is encrypted or decrypted.
  *
- * <p>A <em>general</em> key also seals what belongs to no queue: key-value state and the spool. A
- * <em>queue key</em> seals only for queues that ask for it. General keys come first. Thread-safe.
+ * <p>A <em>general</em> key also encrypts data that belongs to no queue: key-value state and the
+ * spool. A <em>queue key</em> encrypts only for queues that enable encryption. General keys come
+ * first. Thread-safe.
  */
 public final class PayloadCipher {
-  /** Seals nothing and opens nothing. */
+  /** Encrypts and decrypts nothing. */
   public static final PayloadCipher NONE = new PayloadCipher(List.of(), 0);
 
   private static final int KEY_CHARS = 64;
@@ -42,7 +43,7 @@ public final class PayloadCipher {
   private static final int TAG_BYTES = 16;
   private static final int TAG_BITS = 128;
 
-  /** Of 16 bytes. */
+  /** The base64 length of 16 bytes. */
   private static final int BASE64_CHARS = 24;
 
   private static final String CIPHER = "AES/GCM/NoPadding";
@@ -52,7 +53,7 @@ public final class PayloadCipher {
   private static final byte[] AUTH_TAG = ascii("\",\"authTag\":\"");
   private static final byte[] END = ascii("\"}");
 
-  /** What an envelope can begin with, behind its brace and quote. */
+  /** What an envelope can begin with, after its brace and quote. */
   private static final List<byte[]> FIRST_NAMES =
       List.of(ascii("encrypted\""), ascii("iv\""), ascii("authTag\""));
 
@@ -66,7 +67,7 @@ public final class PayloadCipher {
   }
 
   /**
-   * A cipher with these keys, the first of which seals. Each is exactly 64 hexadecimal characters.
+   * A cipher with these keys, the first of which encrypts. Each is 64 hexadecimal characters.
    *
    * @throws IllegalArgumentException saying what is wrong, without showing a key
    */
@@ -84,12 +85,12 @@ public final class PayloadCipher {
     return keys.isEmpty() ? NONE : new PayloadCipher(List.copyOf(keys), generalKeys.size());
   }
 
-  /** Whether there is a key, so that something can be sealed. */
+  /** Whether there is a key to encrypt with. */
   public boolean loaded() {
     return !keys.isEmpty();
   }
 
-  /** Whether there is a general key, so that what belongs to no queue is sealed too. */
+  /** Whether there is a general key, so that data that belongs to no queue is encrypted too. */
   public boolean hasGeneralKey() {
     return generalCount > 0;
   }
@@ -104,7 +105,7 @@ public final class PayloadCipher {
     return new PayloadCipher(keys.subList(generalCount, keys.size()), 0);
   }
 
-  /** The envelope of a payload. */
+  /** Encrypts a payload into an envelope. */
   public byte[] seal(byte[] array, int offset, int length) {
     var iv = new byte[IV_BYTES];
     random.nextBytes(iv);
@@ -123,10 +124,9 @@ public final class PayloadCipher {
   }
 
   /**
-   * What an envelope holds.
+   * Decrypts an envelope.
    *
-   * @return null when this is no envelope, or none that a key of ours opens: it is passed on as it
-   *     is then
+   * @return null when this is not an envelope, or no loaded key decrypts it
    */
   public byte[] open(byte[] array, int offset, int length) {
     if (!loaded() || !mayBeEnvelope(array, offset, length)) {
@@ -144,25 +144,25 @@ public final class PayloadCipher {
     return openWithAnyKey(parts.iv(), sealed, 0, sealed.length);
   }
 
-  /** What an envelope holds; anything else, also null, is returned as it is. */
+  /** Decrypts an envelope; anything else, also null, is returned unchanged. */
   public Slice opened(Slice stored) {
     var plain = stored == null ? null : open(stored.array(), stored.offset(), stored.length());
     return plain == null ? stored : Slice.of(plain);
   }
 
-  /** Whether this is an envelope as {@link #seal} writes it, and no key of ours opens it. */
+  /** Whether this is an envelope as {@link #seal} writes it, and no loaded key decrypts it. */
   public boolean lacksKeyOf(Slice stored) {
     return canonical(stored.array(), stored.offset(), stored.length()) != null && !opens(stored);
   }
 
-  /** Whether this is an envelope that a key of ours opens. */
+  /** Whether this is an envelope that a loaded key decrypts. */
   public boolean opens(Slice stored) {
     return open(stored.array(), stored.offset(), stored.length()) != null;
   }
 
   private record Parts(byte[] body, byte[] iv, byte[] tag) {}
 
-  /** An envelope as {@link #seal} writes it, of any length and without a tree; else null. */
+  /** Splits an envelope as {@link #seal} writes it, without a JSON parser; else null. */
   private static Parts canonical(byte[] array, int offset, int length) {
     int bodyAt = offset + ENCRYPTED.length;
     int tagAt = offset + length - END.length - BASE64_CHARS;
@@ -186,7 +186,7 @@ public final class PayloadCipher {
     }
   }
 
-  /** An envelope with blanks or its fields in another order; else null. */
+  /** Parses an envelope with white space or its fields in another order; else null. */
   private static Parts parsed(byte[] array, int offset, int length) {
     try {
       var envelope = Json.mapper().readTree(array, offset, length);
@@ -208,7 +208,7 @@ public final class PayloadCipher {
         && Arrays.equals(array, at, at + text.length, text, 0, text.length);
   }
 
-  /** Nonce, ciphertext and tag without the envelope's base64, for files of our own. */
+  /** Encrypts to nonce, ciphertext and tag without the envelope, for the broker's own files. */
   public byte[] sealRaw(byte[] array, int offset, int length) {
     var nonce = new byte[NONCE_BYTES];
     random.nextBytes(nonce);
@@ -218,14 +218,14 @@ public final class PayloadCipher {
     return raw;
   }
 
-  /** For each key, bytes that {@link #openRaw} opens only where that key is loaded. */
+  /** For each key, bytes that {@link #openRaw} decrypts only where that key is loaded. */
   public List<byte[]> keyProofs() {
     return keys.stream()
         .map(key -> new PayloadCipher(List.of(key), 0).sealRaw(END, 0, END.length))
         .toList();
   }
 
-  /** What {@link #sealRaw} was given; null when no key of ours opens it. */
+  /** Decrypts the output of {@link #sealRaw}; null when no loaded key does. */
   public byte[] openRaw(byte[] raw) {
     if (raw.length < NONCE_BYTES + TAG_BYTES) {
       return null;
@@ -243,7 +243,7 @@ public final class PayloadCipher {
     return null;
   }
 
-  /** Null when the tag does not fit, which says that the key does not. */
+  /** Null when the authentication tag does not match, which means a wrong key. */
   private static byte[] crypt(
       int mode, SecretKey key, byte[] iv, byte[] array, int offset, int length) {
     try {
@@ -257,7 +257,7 @@ public final class PayloadCipher {
     }
   }
 
-  /** A look at the first bytes, so that ordinary payloads are never parsed. */
+  /** Checks the first bytes, so that ordinary payloads are never parsed. */
   private static boolean mayBeEnvelope(byte[] array, int offset, int length) {
     int end = offset + length;
     int at = offset;

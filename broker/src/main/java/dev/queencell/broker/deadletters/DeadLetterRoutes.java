@@ -24,9 +24,9 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Dead letters: {@code /api/v1/dlq} lists, purges and replays them by row, {@code /api/v1/messages}
- * deletes and retries them by their message's address. A live message can be neither deleted nor
- * retried.
+ * The HTTP routes for dead letters. {@code /api/v1/dlq} lists and purges them, and replays one by
+ * its id. {@code /api/v1/messages} deletes or retries them by the original message's partition and
+ * transaction id. A live message can be neither deleted nor retried.
  */
 public record DeadLetterRoutes(
     DeadLetters deadLetters, Maintenance maintenance, PayloadCipher cipher) {
@@ -128,7 +128,7 @@ public record DeadLetterRoutes(
     return text;
   }
 
-  /** The cause to filter by; the empty text is the cause of letters with an empty error. */
+  /** The error signature to filter by; the empty text matches dead letters with an empty error. */
   private static String signature(Query query) {
     return DeadLetters.checkedSignature(query.textOrEmpty("signature"));
   }

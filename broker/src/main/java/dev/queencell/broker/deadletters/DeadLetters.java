@@ -29,25 +29,25 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * Messages that a group gave up on. They stay until somebody deletes them, moves them back or
- * deletes their queue. Thread-safe.
+ * Lists, deletes and replays dead letters, the messages that a consumer group failed to process.
+ * They are kept until they are deleted or replayed, or their queue is deleted. Thread-safe.
  *
- * <p>Reads dead letters beside the writer, and removes them through it. One removal at a time per
- * tenant and term: so what was read of a row is still true when the writer decides, and no row is
- * moved twice.
+ * <p>Reads go directly to the database, and removals go through the writer. A tenant's removals are
+ * serialised, so a row that was read is still current when the writer removes it, and no dead
+ * letter is replayed twice.
  */
 public record DeadLetters(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(DeadLetters.class);
 
   /**
-   * A dead letter.
+   * A stored dead letter: a message that a consumer group failed to process, with its error.
    *
-   * @param partition null when the partition is gone
-   * @param signature its cause: the error without ids, numbers and stack frames
-   * @param payload as it is stored: perhaps sealed
+   * @param partition null when the partition is deleted
+   * @param signature the error without ids, numbers and stack frames, for grouping by cause
+   * @param payload as it is stored, possibly encrypted
    * @param traceId null for none
-   * @param producer null for nobody
-   * @param headers as they are stored: perhaps sealed; null for none
+   * @param producer null for none
+   * @param headers as they are stored, possibly encrypted; null for none
    */
   public record DeadLetter(
       UUID id,
@@ -93,9 +93,9 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
-   * The dead letters of a page, not read yet.
+   * The ids and sizes of the dead letters on one page of a list, before their rows are read.
    *
-   * @param complete false when the page has ended at its bytes
+   * @param complete false when the page was cut short by its size limit
    */
   public record Letters(List<RowsById.Key> keys, boolean complete) {}
 
@@ -107,7 +107,7 @@ public record DeadLetters(WriterCalls calls) {
 
   private static final int PURGE_ROWS = 1_000;
 
-  /** When a queue got its newest dead letter. */
+  /** A queue's name, and when it got its newest dead letter. */
   public record Newest(String queue, long failedAtMicros) {}
 
   /** The tenant's queues that have dead letters, the queue with the newest one first. */
@@ -118,13 +118,13 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
-   * Chooses a page of a tenant's dead letters, newest first; it ends behind the one whose payload
-   * passes {@code bytesMax}.
+   * Selects a page of a tenant's dead letters, newest first; it ends after the one whose payload
+   * exceeds {@code bytesMax}.
    *
    * @param queue null for all
    * @param group null for all
    * @param signature null for all
-   * @param errorContains a text of the error, in any case; null for all
+   * @param errorContains a substring of the error, ignoring case; null for all
    * @param fromMicros the earliest time of a failure
    * @param toMicros the latest one
    */
@@ -166,7 +166,7 @@ public record DeadLetters(WriterCalls calls) {
         rows.isEmpty() || rows.getFirst().all == rows.size());
   }
 
-  /** Reads the dead letters that still exist of some ids, newest first. */
+  /** Reads the dead letters with the given ids that still exist, newest first. */
   public List<DeadLetter> read(UUID tenant, List<UUID> ids) {
     return calls.read(SQL, tx -> tx.list("dead_letters_by_id", DeadLetter::of, ids, tenant));
   }
@@ -203,11 +203,11 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
-   * Appends the dead letter's message to a partition, under an id of its own, and removes the row:
-   * both or neither.
+   * Atomically appends the dead letter's message to a partition, under a new id, and removes its
+   * row.
    *
-   * @param queue null for the letter's own queue; likewise the partition
-   * @return the answer, also of a failure; empty when there is no such row
+   * @param queue null for the dead letter's own queue; likewise the partition
+   * @return the response, also of a failure; empty when there is no such row
    */
   Optional<Document> replay(UUID tenant, UUID id, String queue, String partition, QueueCaps caps) {
     Supplier<Optional<DeadLetter>> read = () -> read(tenant, List.of(id)).stream().findFirst();
@@ -223,7 +223,7 @@ public record DeadLetters(WriterCalls calls) {
     }
   }
 
-  /** Moves a row; null when it is gone with its queue. */
+  /** Replays a dead letter; null when it was deleted with its queue. */
   private Document move(
       DeadLetterCalls writer,
       UUID tenant,
@@ -286,7 +286,7 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
-   * Deletes what a queue has when this is called; returns how many.
+   * Deletes the dead letters that a queue has when this is called; returns how many.
    *
    * @param group null for all
    * @param signature null for all
@@ -309,7 +309,7 @@ public record DeadLetters(WriterCalls calls) {
     }
   }
 
-  /** The message that a dead letter becomes; its transaction id names the letter. */
+  /** The message that a dead letter is replayed as; its transaction id has the dead letter's id. */
   static PushItem replayed(
       UUID letter, String queue, String partition, Slice producer, Slice payload, Slice headers) {
     return new PushItem(
@@ -317,9 +317,9 @@ public record DeadLetters(WriterCalls calls) {
   }
 
   /**
-   * Returns a client's filter by cause, without stack frames; null stays null.
+   * Returns a client's signature filter without stack frames; null stays null.
    *
-   * @throws HttpProblem 400 when no letter can have this cause
+   * @throws HttpProblem 400 when no dead letter can have this signature
    */
   static String checkedSignature(String filter) {
     if (filter == null) {

@@ -27,23 +27,24 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Starts, advances and ends replay jobs. A job lives in its row alone. Every change reads the row
- * and writes it within one {@linkplain DeadLetterCalls#inTurn turn}, so nothing moves after a stop
- * was answered, and no other replay takes the same letter. Thread-safe.
+ * Starts, advances and ends the jobs that replay dead letters in bulk. A job's state is stored only
+ * in its row. Every change reads and writes that row under the tenant's {@linkplain
+ * DeadLetterCalls#inTurn lock}, so nothing is replayed after a stop was confirmed, and no two
+ * replays take the same dead letter. Thread-safe.
  */
 record ReplayJobs(WriterCalls calls) {
-  /** Jobs that one tenant may run at a time. */
+  /** The most jobs that one tenant may run at a time. */
   static final int RUNNING_MAX = 4;
 
-  /** A step ends behind the payload that passes this. */
+  /** A step ends after the payload that exceeds this. */
   private static final long STEP_BYTES_MAX = 2L * 1024 * 1024;
 
   private static final Statements SQL = Statements.beside(ReplayJobs.class);
 
   /**
-   * Starts a job over the oldest letters that fit the order now.
+   * Starts a job over the oldest dead letters that match now.
    *
-   * @throws HttpProblem 404 without the queue, 409 when running jobs are in the way
+   * @throws HttpProblem 404 without the queue, 409 for an overlapping job or too many jobs
    */
   ReplayJob start(UUID tenant, Order order, int limit, QueueCaps caps) {
     long queueId =
@@ -63,7 +64,7 @@ record ReplayJobs(WriterCalls calls) {
                     order.before(),
                     limit));
     var job = ReplayJob.begin(tenant, queueId, order, extent.orElse(Extent.NONE));
-    // A term that ended without an answer may have written the job.
+    // A term that ended without a response may have written the job.
     return inTurn(
         tenant, writer -> find(tenant, job.id()).orElseGet(() -> admit(writer, job, caps)));
   }
@@ -102,11 +103,11 @@ record ReplayJobs(WriterCalls calls) {
     return calls.read(SQL, tx -> tx.list("replay_jobs_of_tenant", ReplayJob::of, tenant, queue));
   }
 
-  /** The running jobs of all tenants, read after every start that is under way has ended. */
+  /** The running jobs of all tenants, read after every start in progress has ended. */
   List<ReplayJob> running(DeadLetterCalls writer) {
     writer.awaitTurns();
     var jobs = calls.read(SQL, tx -> tx.list("replay_jobs_running", ReplayJob::of));
-    // A single replay that the term before has handed over holds no turn: the jobs come behind it.
+    // A single replay carried over from the previous term holds no lock, so the jobs wait for it.
     jobs.forEach(job -> writer.awaitQueuedCommand(job.tenant()));
     return jobs;
   }
@@ -120,7 +121,7 @@ record ReplayJobs(WriterCalls calls) {
                 .map(job -> job.isRunning() ? writer.writeJob(job.ended(state, error)) : job));
   }
 
-  /** Moves the next letters of a job; empty when the job has ended or is gone with its queue. */
+  /** Replays a job's next dead letters; empty when the job has ended or its queue is deleted. */
   Optional<Step> step(DeadLetterCalls writer, UUID tenant, UUID id, int lettersMax) {
     return writer.inTurn(
         tenant,

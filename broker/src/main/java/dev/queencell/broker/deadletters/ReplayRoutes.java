@@ -18,7 +18,10 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code /api/v1/dlq/replay}: starts, shows and stops jobs that replay many dead letters. */
+/**
+ * The HTTP routes under {@code /api/v1/dlq/replay}, which start, show and stop the background jobs
+ * that push many dead letters back into a queue.
+ */
 public record ReplayRoutes(ReplayRunner runner) {
   private static final String ALL = "/api/v1/dlq/replay";
   private static final String ONE = ALL + "/{job}";
@@ -44,7 +47,7 @@ public record ReplayRoutes(ReplayRunner runner) {
     try {
       return document(runner.jobs.start(tenant, order, limit, caps)).withStatus(202);
     } finally {
-      // A start that is in doubt may have happened too.
+      // A start whose commit is in doubt may have succeeded too.
       runner.wake();
     }
   }

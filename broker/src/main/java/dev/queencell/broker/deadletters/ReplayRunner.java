@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread that gives each running replay job a step in turn, while this broker owns the
- * database. It reads the running jobs at the start of every term, so a job goes on after a crash or
- * a take-over. Without a job it asks the database nothing. Thread-safe.
+ * Background thread that runs the jobs that replay dead letters in bulk. It advances the jobs round
+ * robin while this broker owns the database. It reads the running jobs whenever the broker becomes
+ * the owner, so a job resumes after a crash or a failover. Without a job it does not query the
+ * database. Thread-safe.
  */
 public final class ReplayRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplayRunner.class);
@@ -30,10 +31,10 @@ public final class ReplayRunner implements AutoCloseable {
   /** How long a blocked job backs off. */
   private static final long BACK_OFF_NANOS = 1_000_000_000L;
 
-  /** Letters in one commit. */
+  /** The most dead letters in one commit. */
   private static final int STEP_LETTERS_MAX = 1_000;
 
-  /** A job fails with so many faults in a row. A database that is away is no fault. */
+  /** A job fails after this many consecutive errors. An unavailable database does not count. */
   private static final int FAULTS_MAX = 3;
 
   final ReplayJobs jobs;
@@ -48,7 +49,10 @@ public final class ReplayRunner implements AutoCloseable {
   /** The epoch of the term whose jobs have been read; -1 for none. */
   private long knownEpoch = -1;
 
-  /** The in-memory state of a running job. */
+  /**
+   * The in-memory state of a running dead-letter replay job: its rate limiter, its consecutive
+   * errors, and what blocks it.
+   */
   private static final class Run {
     final UUID tenant;
     final Throttle pace;
@@ -78,7 +82,7 @@ public final class ReplayRunner implements AutoCloseable {
     wake.run();
   }
 
-  /** Why a running job stands still; null when nothing is in its way. */
+  /** Why a running job is blocked; null when it is not. */
   String waitsFor(UUID id) {
     if (maintenance.pushPaused()) {
       return "pushes are paused for the whole cell";
@@ -139,7 +143,7 @@ public final class ReplayRunner implements AutoCloseable {
         runs.remove(id);
       }
     } catch (EngineUnavailableException e) {
-      // The refusal may be of this tenant alone.
+      // The refusal may apply to this tenant alone.
       run.waitsFor = e.getMessage();
     } catch (IllegalStateException e) {
       LOG.warn("a step of replay job {} failed", id, e);

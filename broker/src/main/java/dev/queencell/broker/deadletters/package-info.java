@@ -1,5 +1,5 @@
 /**
- * Lists, replays and deletes dead letters, the messages that a group gave up on.
+ * Lists, replays and deletes dead letters, the messages that a consumer group failed to process.
  *
  * <p>The writer decides when a message becomes a dead letter.
  */

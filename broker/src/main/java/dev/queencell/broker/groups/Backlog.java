@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The backlog of a group, as a sample of the metrics page.
+ * One sample of a consumer group's backlog for the Prometheus page, with its labels.
  *
- * @param group with the cursors that lag most; null for a queue that no group reads, and for the
- *     sums of the groups that a bounded page leaves out
+ * @param group the group, with the cursors that lag most; null for a queue that no group reads, and
+ *     for the sums of the groups that a bounded page leaves out
  */
 record Backlog(List<String> labels, long messages, GroupView group) {
   /** Whether the backlog's age is known; it is looked up only for a bounded number of groups. */

@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The series of consumer groups on the Prometheus page. A scrape starts a measurement and waits a
- * moment for it, so the page also comes while the database hangs. After a measurement the series
- * rest for many times its duration: no rate of scrapes keeps the writer busy. Thread-safe.
+ * Writes the consumer groups' backlog and lag series of the Prometheus page. A scrape starts a
+ * measurement and waits only briefly for it, so the page is served even while the database hangs. A
+ * result is reused for many times the measurement's duration, so frequent scrapes can't keep the
+ * writer busy. Thread-safe.
  */
 public final class BacklogSeries {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogSeries.class);

@@ -15,13 +15,14 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The position of a group in one partition, and the delivery of its next message. {@link Groups}
- * adds the due time where it has to be read.
+ * A consumer group's position in one partition, as the management API shows it: its lag, the
+ * delivery state of its next message, and any alarm. {@link Groups} adds the message's due time
+ * where that has to be read from the database.
  */
 public final class CursorView {
   private static final double SECONDS_PER_HOUR = 3600.0;
 
-  /** A due message that has waited so long raises an alarm. */
+  /** A due message that has waited this long raises an alarm. */
   private static final long BEHIND_SECONDS = 60;
 
   public final GroupView group;
@@ -30,7 +31,7 @@ public final class CursorView {
   /** When the next message was, or is, due; null when there is none. */
   public Instant dueAt;
 
-  /** The same for the first message that was never delivered; null while unknown. */
+  /** The due time of the first message that was never delivered; null while unknown. */
   private Instant undeliveredDueAt;
 
   /** Null when no error is known. */
@@ -41,7 +42,7 @@ public final class CursorView {
   /** Null when the next message is the oldest one. */
   private final GroupState.Oldest oldest;
 
-  /** Why a cursor's next message is not completed yet. */
+  /** Why a consumer group has not yet completed its next message in a partition. */
   enum Reason {
     LEASED,
     RETRYING,
@@ -55,7 +56,10 @@ public final class CursorView {
     }
   }
 
-  /** Why a person should look at a cursor; the most urgent first. */
+  /**
+   * A problem with a consumer group's progress in a partition that needs attention; the most urgent
+   * first.
+   */
   public enum Alarm {
     NO_CONSUMER,
     FAILING,
@@ -102,12 +106,12 @@ public final class CursorView {
         .filter(Objects::nonNull);
   }
 
-  /** Takes a due time from when the message was written, and from its queue's delay. */
+  /** Sets a due time from when the message was written, and from its queue's delay. */
   void takeDueTime(long offset, long writtenMicros, Timeline timeline) {
     takeDueTime(offset, timeline.instant(writtenMicros + Visibility.delayMicros(group.options)));
   }
 
-  /** Takes a due time from the message's segment, which knows a message's own delay. */
+  /** Sets a due time from the message's segment, which has the message's own delay. */
   void takeDueTime(long offset, Segment segment, Timeline timeline) {
     takeDueTime(offset, timeline.instant(Visibility.dueMicros(segment, offset, group.options)));
   }
@@ -221,7 +225,7 @@ public final class CursorView {
         .put("lastError", lastError());
   }
 
-  /** A job of a work queue that a consumer holds, and for how long since its pop. */
+  /** A work queue's message that a consumer has leased, and the seconds since its pop. */
   record RunningJob(String partition, long offset, long seconds, Caller holder) {
     Document document() {
       return Document.of("partition", partition)

@@ -17,8 +17,8 @@ import java.util.Locale;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/v1/consumer-groups}: lists groups with their lag, moves their cursors, and deletes
- * them.
+ * The HTTP routes under {@code /api/v1/consumer-groups}, which list consumer groups with their lag,
+ * move their cursors (seek), and delete them.
  */
 public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance maintenance) {
   private static final String ALL = "/api/v1/consumer-groups";
@@ -28,7 +28,7 @@ public record GroupRoutes(Groups groups, GroupCalls commands, Maintenance mainte
 
   public void register(ApiRoutes routes) {
     routes.get(ALL, this::list);
-    // Stands before the next route, which would read "lagging" as a group's name.
+    // Must precede the next route, which would read "lagging" as a group's name.
     routes.get(ALL + "/lagging", this::lagging);
     routes.get(ONE, this::detail);
     routes.delete(ONE, request -> delete(request, null));

@@ -12,12 +12,15 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** A consumer group on one queue as answers show it: its lag, and why it stands still. */
+/**
+ * A consumer group on one queue, as the management API shows it: its lag, and why it is not
+ * advancing.
+ */
 public final class GroupView {
   /** A group that is further behind than this is said to lag. */
   private static final long LAGGING_SECONDS = 300;
 
-  /** A group without a sign of life for so long is said to have no consumer. */
+  /** A group without consumer activity for this long counts as having no consumer. */
   private static final long ABSENT_SECONDS = 30;
 
   public final String name;
@@ -117,7 +120,7 @@ public final class GroupView {
     return oldest(lagging().filter(cursor -> cursor.alarm() != null));
   }
 
-  /** The word for the {@link CursorView#alarm} of the oldest cursor that has one. */
+  /** The name of the {@link CursorView#alarm} of the oldest cursor that has one. */
   public Optional<String> alarm() {
     return alarming().map(cursor -> cursor.alarm().word());
   }
@@ -134,7 +137,7 @@ public final class GroupView {
         .put("head", cursor.delivery());
   }
 
-  /** The group's row in the list, with the reason why it stands still and the facts behind that. */
+  /** The group's row in the list, with the reason why it is not advancing, and the details. */
   Document document(boolean cellPaused) {
     var due = oldest(lagging());
     var head =

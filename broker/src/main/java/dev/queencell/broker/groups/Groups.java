@@ -23,14 +23,14 @@ import java.util.stream.Stream;
  * Reads a tenant's consumer groups, with the age of their backlogs. Thread-safe; throws like {@link
  * Engine}.
  *
- * <p>The age of a message that is not in the writer's memory is read on the request's thread, so
- * that the writer does not wait for it.
+ * <p>The age of a message that is not in the writer's memory is read from the database on the
+ * request's thread, so that the writer does not wait for it.
  */
 public record Groups(WriterCalls calls) {
   /** Ages that one statement reads. */
   private static final int TIMES_PER_READ = 10_000;
 
-  /** A group reads so many messages for their own delays; further ones count the queue's delay. */
+  /** The most messages of a group that are read for their own delays; others count the queue's. */
   private static final int DELAYS_PER_GROUP = 4_000;
 
   /**
@@ -102,8 +102,8 @@ public record Groups(WriterCalls calls) {
   }
 
   /**
-   * Reads the due times that the writer did not have in memory. Cursors that stand at the same
-   * message share a read.
+   * Reads the due times that the writer did not have in memory. Cursors at the same message share a
+   * read.
    */
   void readDueTimes(List<GroupView> groups) {
     var unknown = new HashMap<Place, List<CursorView>>();

@@ -9,7 +9,10 @@ import dev.queencell.broker.http.Uuids;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.platform.HttpProblem;
 
-/** Gets a group past one message: sends the message to the dead letters, or ends its lease. */
+/**
+ * The management routes that unblock a consumer group that is stuck on one message: they turn the
+ * message into a dead letter, or end its lease.
+ */
 public record InterventionRoutes(GroupCalls groups) {
   private static final String CURSOR =
       "/api/v1/consumer-groups/{group}/queues/{queue}/partitions/{partition}";

@@ -7,8 +7,8 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * An alarm of a group that has lasted, and that neither a pause between two polls, a long job nor a
- * limit of the queue explains.
+ * A consumer group's lasting failure to make progress: an alarm that neither a pause between two
+ * polls, a long job nor a rate or concurrency limit of the queue explains.
  *
  * @param since when the waiting message became due
  */
@@ -46,7 +46,7 @@ public record Stall(Alarm cause, Instant since) {
     return waits ? Optional.of(Alarm.BEHIND) : Optional.empty();
   }
 
-  /** Whether the stall stays as it is until somebody acts. */
+  /** Whether the stall can end only through an intervention. */
   public boolean isSettled() {
     return cause == Alarm.NO_CONSUMER || cause == Alarm.PAUSED;
   }

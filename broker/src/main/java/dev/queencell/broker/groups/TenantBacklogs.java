@@ -19,21 +19,21 @@ import java.util.function.ToLongFunction;
  * tenant that has any, for the operator's list of tenants. The numbers come from memory. The writer
  * adds them up in short steps, and serves requests between the steps.
  *
- * <p>The tenant-state service also reads the list, to choose the tenants that it asks for
+ * <p>The tenant-state service also reads the list, to choose the tenants that it checks for
  * incidents.
  *
- * @param lastSkipMicros gives, for the present time, when a schedule of each tenant last kept
- *     skipping
+ * @param lastSkipMicros supplies, for the present time, when a cron schedule of each tenant last
+ *     kept skipping its runs
  */
 public record TenantBacklogs(WriterCalls calls, LongFunction<Map<UUID, Long>> lastSkipMicros) {
   /**
-   * One tenant's row.
+   * One tenant's row in the operator's list of backlogs.
    *
-   * @param backlog of each queue's slowest group
+   * @param backlog the sum over each queue's slowest group
    * @param backlogOfAllGroups also changes when a faster group catches up or falls behind
    * @param unattended some group has a backlog and no consumer, whether or not a message is due; or
    *     its next message has waited until it left the cache
-   * @param lastSkipMicros 0 for none
+   * @param lastSkipMicros when a cron schedule last kept skipping its runs; 0 for none
    */
   public record Sum(
       UUID tenant,

@@ -1,6 +1,6 @@
 /**
- * Shows the subscriptions and lag of consumer groups, also as metrics; moves their cursors, gets a
- * group past one message, and deletes groups.
+ * The management API of consumer groups: shows their subscriptions and lag, also as metrics; moves
+ * their cursors, unblocks a group that is stuck on one message, and deletes groups.
  *
  * <p>The writer decides a group's start at its first pop.
  */

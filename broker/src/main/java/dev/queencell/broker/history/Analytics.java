@@ -19,20 +19,20 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The history and the present contents of queues. History comes from counts per minute, hour or
- * day, never from counting rows; answers include what the writer has counted but not written yet.
- * Thread-safe.
+ * Queries the historical statistics and the current contents of queues. History comes from counters
+ * per minute, hour or day, never from counting rows. Thread-safe.
  *
- * <p>Reads history beside the writer and adds what it has not written yet. A write between the two
- * readings would make a minute count twice or not at all: then both are done again.
+ * <p>A query reads the stored counters, and adds those that the writer still holds in memory. If
+ * the writer stores counters between the two reads, a minute would count twice or not at all, so
+ * both reads are retried.
  */
 public final class Analytics implements AutoCloseable {
   static final Statements SQL = Statements.beside(Analytics.class);
 
-  /** The writer writes a queue's counts once a minute, so a repetition is rare. */
+  /** The writer stores a queue's counters once a minute, so a retry is rare. */
   private static final int ATTEMPTS_MAX = 4;
 
-  /** The most intervals in one answer; the newest are kept. */
+  /** The most intervals in one response; the newest are kept. */
   private static final int INTERVALS_MAX = 100_000;
 
   final WriterCalls calls;
@@ -47,8 +47,8 @@ public final class Analytics implements AutoCloseable {
   }
 
   /**
-   * The window for which a scope's history has an exact answer: the one asked for, or whole hours
-   * or days where the counts have been added up to those.
+   * The time range for which a scope's history is exact: the requested one, widened to whole hours
+   * or days where the counters have been downsampled to those.
    */
   Window fitted(Scope scope, Window asked) {
     var minutesFrom = Instant.now().minus(HistoryTiers.MINUTES_KEPT);
@@ -152,7 +152,7 @@ public final class Analytics implements AutoCloseable {
     return sums;
   }
 
-  /** Names the one broker that serves: this one. */
+  /** Identifies the one broker that serves: this one. */
   Document worker() {
     return Document.of("hostname", hostName).put("workerId", 0);
   }

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** {@code /api/v1/analytics}: what happened to a tenant's queues. */
+/**
+ * The HTTP routes under {@code /api/v1/analytics}, which report a tenant's queue statistics over
+ * time: traffic, lag, retention and the causes of dead letters.
+ */
 public record AnalyticsRoutes(Analytics analytics) {
   private static final String PATH = "/api/v1/analytics/";
   private static final int SIGNATURES_DEFAULT = 200;
@@ -25,7 +28,7 @@ public record AnalyticsRoutes(Analytics analytics) {
   private static final int LIVENESS_DEFAULT = 20;
   private static final int LIVENESS_MAX = 200;
 
-  /** A report on some of a tenant's queues over a span of time. */
+  /** Builds a statistics report on some of a tenant's queues over a time range. */
   private interface Report {
     Object of(Scope scope, Window window, Query query);
   }

@@ -8,7 +8,10 @@ import java.time.Instant;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has the writer sample the backlogs once a minute. Thread-safe. */
+/**
+ * Background task that has the writer record each queue's backlog once a minute, for charts.
+ * Thread-safe.
+ */
 final class BacklogSampler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogSampler.class);
 

@@ -16,11 +16,11 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The routes about the cell: the broker's CPU, memory and traffic, and PostgreSQL's statistics. One
- * broker serves, so a query for another host or worker finds nothing.
+ * The HTTP routes for cell-wide statistics: the broker's CPU, memory and traffic, and PostgreSQL's
+ * statistics. Only one broker serves, so a query for another host or worker finds nothing.
  */
 public record CellRoutes(Analytics analytics) {
-  /** The statistics of a gauge over an interval. */
+  /** The mean, minimum, maximum and last value of a gauge over an interval. */
   record Spread(double avg, double min, double max, double last) {}
 
   public void register(ApiRoutes routes) {
@@ -100,7 +100,7 @@ public record CellRoutes(Analytics analytics) {
         .put("settings", Database.settings(session));
   }
 
-  /** Writes what is counted so far, though the minute is not over. */
+  /** Stores the current minute's counters, although the minute is not over. */
   private Document refresh() {
     int queues = analytics.history.flush();
     analytics.backlogs.sample();

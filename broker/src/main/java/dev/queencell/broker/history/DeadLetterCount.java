@@ -11,10 +11,12 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The dead letters of a queue that have a value in common. Two errors that differ in ids and
- * numbers only are one signature, which PostgreSQL stores with each letter.
+ * One row of a queue's dead-letter statistics: the count and size of the dead letters that share a
+ * value, such as their consumer group or error signature. Errors that differ only in ids and
+ * numbers have one signature, which PostgreSQL stores with each dead letter.
  *
- * @param kind {@code signature}, {@code group}, {@code retryCount}, {@code day}, or {@code all}
+ * @param kind what is grouped by: {@code signature}, {@code group}, {@code retryCount}, {@code
+ *     day}, or {@code all}
  * @param oldest null when there are none; so is newest
  * @param kindValues how many different values of this kind there are
  */
@@ -42,7 +44,7 @@ record DeadLetterCount(
     return time == null ? null : time.toInstant();
   }
 
-  /** Sums up the counts of a queue; of each kind the most frequent values come first in them. */
+  /** Summarises a queue's counts, in which the most frequent values of each kind come first. */
   static Document summary(String queue, List<DeadLetterCount> counts, int signaturesMax) {
     var all = ofKind(counts, "all").findFirst().orElseThrow();
     var causes = ofKind(counts, "signature").limit(signaturesMax).toList();

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The name of a queue under which its counts are summed. */
+/** How queue statistics are grouped: all together, or by queue, namespace or task. */
 enum GroupBy {
   ALL,
   QUEUE,

@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * The counts of one key in one interval, or a sum of such, and the ways in which answers show them.
- * Rates are taken over a number of minutes.
+ * The traffic counters of one time bucket for one grouping key, such as a queue's name, or a sum of
+ * several. Also renders them for the statistics responses, with rates over a given number of
+ * minutes.
  *
- * @param minute the first one, since the epoch
+ * @param minute the bucket's first minute, since the epoch
  */
 record Interval(String key, int minute, QueueCounts counts) {
   private static final double SECONDS_PER_MINUTE = 60;
@@ -33,7 +34,7 @@ record Interval(String key, int minute, QueueCounts counts) {
     return intervals.stream().reduce(new Interval("", 0, new QueueCounts()), Interval::plus);
   }
 
-  /** Sorts intervals, and sums those that the order can't tell apart. */
+  /** Sorts intervals, and sums those that compare as equal. */
   static List<Interval> summed(List<Interval> intervals, Comparator<Interval> order) {
     var sums = new TreeMap<Interval, Interval>(order);
     intervals.forEach(interval -> sums.merge(interval, interval, Interval::plus));
@@ -113,7 +114,7 @@ record Interval(String key, int minute, QueueCounts counts) {
     return (double) counts.get(QueueCount.LAG_MILLIS) / counts.get(QueueCount.POPS);
   }
 
-  /** A lag that nobody sampled is null, never 0. */
+  /** A lag without samples is null, never 0. */
   Document lag() {
     return Document.of("avgLagMs", hasLag() ? meanLagMs() : null)
         .put("maxLagMs", hasLag() ? counts.get(QueueCount.LAG_MILLIS_MAX) : null);

@@ -17,15 +17,15 @@ import java.util.function.BiFunction;
 import java.util.stream.DoubleStream;
 
 /**
- * The routes that sum up all queues of a tenant. The tenant of requests that name none is the
- * cell's operator here: it is shown the sums of the whole cell, where an answer has such sums.
+ * The HTTP routes that summarise all queues of a tenant. A request without a tenant header counts
+ * as the operator's, and gets the totals of the whole cell where a route has such totals.
  */
 public record OverviewRoutes(Engine engine, Analytics analytics) {
   private static final int RATE_MINUTES = 5;
   private static final Map<String, Integer> UNIT_MINUTES =
       Map.of("minute", 1, "hour", 60, "day", 24 * 60);
 
-  /** The spread of a number over queues; all null without any. */
+  /** The mean, median, minimum and maximum of a value over queues; all null without any queue. */
   record Spread(Double avg, Double median, Double min, Double max) {
     static Spread of(DoubleStream numbers) {
       var sorted = numbers.sorted().toArray();
@@ -72,7 +72,7 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
         .put("lag", Document.of("time", Spread.of(lagSeconds)).put("offset", Spread.of(pending)))
         .put("throughput", Interval.total(recent).rates(RATE_MINUTES))
         .put("timestamp", time)
-        // Watermarks are read now: there is no snapshot that could be old.
+        // The counts are current: there is no snapshot that could be stale.
         .put("statsAge", 0);
   }
 

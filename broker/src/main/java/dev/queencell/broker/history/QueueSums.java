@@ -9,17 +9,20 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/** The contents of some queues at this moment, by watermark arithmetic. */
+/**
+ * Adds up the current message, partition and lease counts of a set of queues. The counts are
+ * derived from offsets in memory, not by counting rows.
+ */
 final class QueueSums {
   final List<QueueView> queues = new ArrayList<>();
 
   /** Live leases of all groups. */
   long leases;
 
-  /** Consumers that wait. */
+  /** Consumers that wait in a long poll. */
   long parked;
 
-  /** Of the whole cell: what the tenants have whose queues are not among these. */
+  /** For the whole cell: the totals of the unloaded tenants, whose queues are not listed here. */
   History.Unloaded unloaded = History.Unloaded.NONE;
 
   void add(History.Activity activity) {
@@ -53,7 +56,7 @@ final class QueueSums {
         sum(QueueView::deadLetters) + unloaded.deadLetters());
   }
 
-  /** Counts the names that are there; the empty name is none. */
+  /** Counts the distinct non-empty names. */
   long distinct(Function<QueueView, String> nameOf) {
     return queues.stream().map(nameOf).filter(name -> !name.isEmpty()).distinct().count();
   }

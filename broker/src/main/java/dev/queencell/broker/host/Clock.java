@@ -5,15 +5,15 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * The engine's only source of time. A broker runs on the system's clock; a simulation moves time by
- * itself. Thread-safe.
+ * The engine's only source of time. A broker uses the system's clock; a simulation substitutes its
+ * own. Thread-safe.
  */
 public interface Clock {
 
   /** Monotonic time, like {@link System#nanoTime}: only differences have a meaning. */
   long nanoTime();
 
-  /** Names the origin of {@link #nanoTime}; processes with the same id share that origin. */
+  /** Identifies the origin of {@link #nanoTime}; processes with the same id share that origin. */
   String bootId();
 
   /** Wall time, which may jump in both directions. */

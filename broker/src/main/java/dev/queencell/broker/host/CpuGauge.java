@@ -1,6 +1,6 @@
 package dev.queencell.broker.host;
 
-/** Tells whether the cell has CPU to spare. For one thread at a time. */
+/** Reports whether the cell's CPU is saturated. Used by one thread at a time. */
 @FunctionalInterface
 public interface CpuGauge {
   /** Whether the cell has used nearly all the CPU that it can get, since the previous call. */

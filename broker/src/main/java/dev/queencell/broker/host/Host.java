@@ -4,8 +4,8 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 
 /**
- * The sources of a writer's nondeterminism: time, threads, chance and the load of the CPU. A
- * simulation supplies them all, and so repeats a run exactly.
+ * The writer's sources of nondeterminism: time, threads, randomness and CPU load. A simulation
+ * substitutes them all, and so can reproduce a run exactly.
  */
 public interface Host {
   /** The process that the broker runs in. */
@@ -30,15 +30,15 @@ public interface Host {
   /** The CPU time that the calling thread has used. */
   long threadCpuNanos();
 
-  /** Tells a term whether the cell has CPU to spare. */
+  /** A gauge of whether the cell has CPU to spare, for one term. */
   CpuGauge newCpuGauge();
 
-  /** How many rows of a tenant a pass of the writer takes into memory: some milliseconds' worth. */
+  /** How many rows of a tenant one pass of the writer loads: some milliseconds' worth. */
   default int loadStepRows() {
     return 5_000;
   }
 
-  /** From so many changed cursors on, a commit appends them to the cursor log. */
+  /** A commit with at least this many changed cursors appends them to the cursor log. */
   default int loggedCursorsMin() {
     return 8;
   }
@@ -47,14 +47,14 @@ public interface Host {
     return Boolean.getBoolean("queencell.pageOutAtOnce") ? PagingSizes.AT_ONCE : PagingSizes.USUAL;
   }
 
-  /** For tests: whether a tenant is unloaded as soon as nothing of it is under way. */
+  /** For tests: whether a tenant is unloaded as soon as it has nothing in progress. */
   default boolean unloadsAtOnce() {
     return Boolean.getBoolean("queencell.unloadAtOnce");
   }
 
   /**
-   * Work was put into the writer's inbox. A writer with a thread of its own wakes by itself; one
-   * that is stepped may be run here, before the caller blocks for its answer.
+   * A command was put into the writer's inbox. A writer with its own thread wakes by itself; one
+   * that a test steps may be run here, before the caller blocks for its result.
    */
   default void workArrived() {}
 }

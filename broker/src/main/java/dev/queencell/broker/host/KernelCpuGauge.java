@@ -17,10 +17,10 @@ import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 
 /**
- * Reads from the kernel how much of the cell's CPU is used. Two bounds count: the cap of any
- * control group above the broker, in version 1 or 2, and the CPUs that the broker may run on, which
- * a cpuset can make fewer than the machine's. Every user may read the files; a bound whose files
- * are missing is never reached. For one thread, whose waits for a CPU it reads.
+ * Detects CPU saturation from Linux's {@code /proc} and cgroup files. Two limits count: the CPU cap
+ * of any control group above the broker, in version 1 or 2, and the CPUs that the broker may run
+ * on, which a cpuset can restrict. The files need no privileges; a limit whose files are missing is
+ * never reached. Used by one thread, whose time waiting for a CPU it also reads.
  */
 final class KernelCpuGauge implements CpuGauge {
   /** A capped group is throttled in some periods well before it averages its whole quota. */
@@ -28,7 +28,7 @@ final class KernelCpuGauge implements CpuGauge {
 
   private static final double MACHINE_SHARE_FULL = 0.9;
 
-  /** On a machine that others keep busy, a broker that takes fewer CPUs is not what fills it. */
+  /** On a machine that others keep busy, a broker that uses fewer CPUs is not the cause. */
   private static final double BROKER_CPUS_MIN = 0.2;
 
   /**
@@ -70,10 +70,10 @@ final class KernelCpuGauge implements CpuGauge {
   private double waitedMicrosBefore;
 
   /**
-   * Makes a gauge without reading anything.
+   * Creates a gauge without reading anything.
    *
    * @param root holds {@code proc} and {@code sys}
-   * @param brokerMicros tells the CPU time of this process
+   * @param brokerMicros supplies the CPU time of this process
    */
   KernelCpuGauge(Path root, LongSupplier nanoTime, LongSupplier brokerMicros) {
     this.root = root;
@@ -91,7 +91,7 @@ final class KernelCpuGauge implements CpuGauge {
     readAtNanos = now;
     long broker = brokerMicros.getAsLong();
     double waitedMicros = number(words(root.resolve("proc/thread-self/schedstat")), 1) / 1_000;
-    // Shares of the time since the last reading; NaN where the kernel does not tell.
+    // Shares of the time since the last reading; NaN where the kernel reports none.
     double cap = capShare(passedMicros);
     double machine = machineShare();
     double waited = (waitedMicros - waitedMicrosBefore) / passedMicros;

@@ -1,18 +1,20 @@
 package dev.queencell.broker.host;
 
 /**
- * How many partitions of one queue stay in memory, and how many are read at a time. Tests make
- * these small.
+ * Thresholds for paging a queue's partitions out of the broker's memory and back in: how many stay
+ * in memory, and how many are read at a time. Tests make these small.
  *
  * @param kept idle partitions that are never paged out
- * @param waiting idle partitions that may wait for their time to leave; further ones leave at once
- * @param keepsRecurring partitions that have had work more than once wait in any number
- * @param slack with so many idle partitions beyond {@code waiting}, the queue is overfull
- * @param fresh partitions with a backlog of new messages that stay without a consumer
+ * @param waiting idle partitions that may wait for their page-out delay; further ones are paged out
+ *     at once
+ * @param keepsRecurring partitions that have been active more than once may wait in any number
+ * @param slack with this many idle partitions beyond {@code waiting}, the queue is overfull
+ * @param fresh partitions with a backlog of new messages that stay in memory without a consumer
  * @param ready idle partitions that keep their places in the ready list of a consuming group
  * @param page the partitions of one read
- * @param windowStep a pop finds so many partitions in a replay's window, and a refill adds as many
- * @param shortMax bounds {@code waiting}, {@code slack} and {@code fresh} while memory is short
+ * @param windowStep a pop finds this many partitions in a replay's window, and a refill adds as
+ *     many
+ * @param shortMax limits {@code waiting}, {@code slack} and {@code fresh} while memory is short
  */
 public record PagingSizes(
     int kept,

@@ -12,24 +12,24 @@ public final class ProcessUse {
   private static final Path HOST_NAME = Path.of("/proc/sys/kernel/hostname");
   private static final long PAGE_BYTES = 4096;
 
-  /** Linux counts CPU time for its readers in hundredths of a second, on every machine. */
+  /** Linux reports CPU time in hundredths of a second, on every machine. */
   private static final long MICROS_PER_TICK = 10_000;
 
-  /** Fields of the status behind the program's name, which may hold blanks. */
+  /** Field indexes in the status after the program's name, which may hold spaces. */
   private static final int USER_TICKS = 11;
 
   private static final int SYSTEM_TICKS = 12;
 
   /**
-   * CPU time since the start.
+   * The process's CPU time since its start.
    *
-   * @param userMicros 0 where the system does not tell; so is systemMicros
+   * @param userMicros 0 where the system reports none; so is systemMicros
    */
   public record Cpu(long userMicros, long systemMicros) {}
 
   private ProcessUse() {}
 
-  /** Resident memory; 0 where the system does not tell. */
+  /** Resident memory; 0 where the system reports none. */
   public static long residentBytes() {
     try {
       return Long.parseLong(Files.readString(MEMORY).split(" ", 3)[1]) * PAGE_BYTES;

@@ -15,7 +15,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** The operating system's clock, threads, entropy and CPU time. One thread polls all waits. */
+/**
+ * The production {@link Host}: the operating system's clock, threads, entropy and CPU time. One
+ * background thread checks all pending timeouts.
+ */
 final class SystemHost implements Host, Clock {
   static final SystemHost INSTANCE = new SystemHost();
 

@@ -7,7 +7,10 @@ import java.sql.SQLException;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** The switches in the table {@code queen.maintenance}, over one session that is kept. */
+/**
+ * Reads and writes the operator's pause switches in the table {@code queen.maintenance}, over one
+ * long-lived connection.
+ */
 public final class DatabaseSwitches implements Switches {
   private static final Statements SQL = Statements.beside(DatabaseSwitches.class);
 

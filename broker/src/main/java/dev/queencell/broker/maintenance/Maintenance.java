@@ -10,15 +10,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pause switches as this broker knows them: its own changes at once, those of another broker
- * within {@link #REREAD_MS}. While the database is away, the last known state holds. Until the
- * first read pushes count as paused, so they go to the spool, which is safe in either state.
- * Thread-safe.
+ * This broker's cached view of the switches with which an operator pauses pushes, pops and other
+ * features. Its own changes apply at once, and another broker's within {@link #REREAD_MS}. While
+ * the database is unavailable, the last known state applies. Until the first read, pushes count as
+ * paused, so they go to the on-disk spool, which is safe in either state. Thread-safe.
  */
 public final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);
 
-  /** How late another broker's change may be noticed, while the database answers. */
+  /** The longest delay until another broker's change is noticed, while the database responds. */
   public static final long REREAD_MS = 2_000;
 
   private static final long FIRST_READ_MS = 50;
@@ -30,7 +30,7 @@ public final class Maintenance implements AutoCloseable {
   private final Housekeeping reader = new Housekeeping("maintenance");
   private volatile Set<Kind> state;
 
-  /** Starts to follow the switches. */
+  /** Starts polling the switches. */
   public Maintenance(Switches switches) {
     this.switches = switches;
     var _ =
@@ -71,7 +71,7 @@ public final class Maintenance implements AutoCloseable {
     return now == null || now.contains(Kind.PUSH);
   }
 
-  /** Whether pops are answered with nothing. */
+  /** Whether pops get empty responses. */
   public boolean popPaused() {
     return paused(Kind.POP);
   }
@@ -87,7 +87,7 @@ public final class Maintenance implements AutoCloseable {
     return now != null && now.contains(kind);
   }
 
-  /** Refuses a call with 503 while its kind, which the refusal calls {@code what}, is paused. */
+  /** Refuses a call with 503 while its kind is paused; {@code what} names it in the error. */
   public void refuseIfPaused(Kind kind, String what) {
     if (paused(kind)) {
       throw new HttpProblem(503, "an operator has paused " + what, kind.rowName() + "_disabled", 1);
@@ -97,7 +97,7 @@ public final class Maintenance implements AutoCloseable {
   /**
    * Changes a switch for all brokers.
    *
-   * @throws HttpProblem 503 when the database does not take it; nothing has changed then
+   * @throws HttpProblem 503 when the database does not store it; nothing has changed then
    */
   public synchronized void set(Kind kind, boolean enabled) {
 

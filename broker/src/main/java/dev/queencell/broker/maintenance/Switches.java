@@ -4,10 +4,13 @@ import java.sql.SQLException;
 import java.util.Locale;
 import java.util.Set;
 
-/** Where the switches are kept, for all brokers of a database. Used by one thread at a time. */
+/**
+ * Durable storage of the operator's pause switches, shared by all brokers of a database. Used by
+ * one thread at a time.
+ */
 public interface Switches extends AutoCloseable {
 
-  /** The switches that are on. */
+  /** The features that are paused. */
   Set<Kind> read() throws SQLException;
 
   /** Changes one switch, durably. */
@@ -16,7 +19,7 @@ public interface Switches extends AutoCloseable {
   @Override
   void close();
 
-  /** What can be paused. */
+  /** A feature of the broker that an operator can pause. */
   enum Kind {
     PUSH,
     POP,

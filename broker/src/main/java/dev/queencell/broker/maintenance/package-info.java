@@ -1,6 +1,6 @@
 /**
- * Keeps the operator's pauses of pushes, pops, fetches, key-value state, timers, streams and
- * ephemeral queues.
+ * Stores the switches with which an operator pauses pushes, pops, fetches, key-value state, timers,
+ * streams and ephemeral queues.
  *
  * <p>{@link dev.queencell.broker.maintenance.Maintenance} reports a pause; its callers enforce it.
  */

@@ -17,8 +17,9 @@ import java.time.Duration;
 import java.util.stream.Collectors;
 
 /**
- * {@code GET /api/v1/system/incidents}: a tenant's stalled consumer groups, new dead letters and
- * skipping schedules, for the tenant-state service. Loads the tenant if it is unloaded.
+ * Handles {@code GET /api/v1/system/incidents}, which reports a tenant's stalled consumer groups,
+ * new dead letters and cron schedules that keep skipping their runs, for the tenant-state service.
+ * Loads the tenant into memory if it is unloaded.
  */
 public record IncidentRoute(
     Engine engine, WriterCalls calls, EntryStore store, Maintenance maintenance) {

@@ -15,12 +15,13 @@ import java.util.PriorityQueue;
 import java.util.stream.Stream;
 
 /**
- * Collects one tenant's incidents at one instant, and when time alone can change them. Not
- * thread-safe.
+ * Collects one tenant's current incidents (stalled consumer groups, recent dead letters, skipping
+ * schedules), and computes when to check again because time alone may change them. Not thread-safe.
  */
 final class IncidentScan {
   /**
-   * Something that the tenant's admins should look at.
+   * A problem that a tenant's admins should look at: a stalled consumer group, recent dead letters,
+   * or a schedule that skips its runs.
    *
    * @param name of the consumer group or the schedule; null for dead letters
    * @param reason a group's alarm, or the cause of a schedule's latest skip; null for dead letters

@@ -10,11 +10,11 @@ import java.util.UUID;
 import java.util.function.ToLongFunction;
 
 /**
- * {@code GET /api/v1/metrics}: the caller's own queues and consumer groups in Prometheus' text
- * format.
+ * Handles {@code GET /api/v1/metrics}, which shows the backlogs of the calling tenant's queues and
+ * consumer groups in Prometheus' text format.
  */
 public record TenantMetrics(Engine engine, Groups groups) {
-  /** A page has at most so many queues, and so many groups: those with the most messages. */
+  /** A page has at most this many queues, and as many groups: those with the most messages. */
   private static final int ROWS_MAX = 1_000;
 
   private static final String CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8";

@@ -1,5 +1,5 @@
 /**
- * What a tenant's monitoring reads: its metrics and its incidents. Stores nothing and notifies
- * nobody.
+ * The HTTP routes for a tenant's monitoring: its metrics and its incidents. Stores nothing and
+ * sends no notifications.
  */
 package dev.queencell.broker.monitor;

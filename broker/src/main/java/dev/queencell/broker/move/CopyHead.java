@@ -8,14 +8,15 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The beginning of a {@link TenantCopy}'s stream.
+ * The header of the stream ({@link TenantCopy}) in which one broker sends a tenant's rows to
+ * another cell.
  *
- * @param after where the copy before this one has ended
- * @param epoch of the source's term
+ * @param after where the previous copy of this move ended
+ * @param epoch the source's ownership epoch
  * @param untilMicros the stream has the segments from {@code after} to before this time
- * @param version no entry that the source has written has a higher one
+ * @param version the highest version of any entry that the source has written
  * @param clockMicros no message or entry of the snapshot is newer
- * @param highestPartition the last number that the source has given to a partition
+ * @param highestPartition the last partition id that the source has allocated
  */
 record CopyHead(
     Part part,
@@ -26,11 +27,13 @@ record CopyHead(
     long clockMicros,
     long highestPartition) {
 
-  /** Which of a tenant's rows a stream has. */
+  /**
+   * Which of a tenant's rows one copy contains, when the tenant moves to another cell in phases.
+   */
   enum Part {
-    /** Segments and their transaction keys, while the source serves the tenant. */
+    /** Segments and their deduplication keys, while the source still serves the tenant. */
     AHEAD,
-    /** All that was not copied ahead, but for the history. */
+    /** All that was not copied ahead, except the history. */
     REST,
     /** The history, while the target serves the tenant. */
     HISTORY,
@@ -49,20 +52,21 @@ record CopyHead(
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Whether the tenant is shut out during this copy, and arrives with it. */
+    /** Whether the tenant is locked during this copy, which completes its data at the target. */
     boolean pauses() {
       return this == REST || this == WHOLE;
     }
   }
 
   /**
-   * The time before which the target has all of the tenant's segments. A mark holds only within the
-   * two terms that made it: after a failover, either database may lack commits.
+   * The resume point of a tenant's move to another cell: the target has all segments from before
+   * {@code micros}. It is valid only while both brokers keep their ownership epochs, since after a
+   * failover either database may lack commits.
    */
   record Mark(long sourceEpoch, long targetEpoch, long micros) {
     static final Mark NONE = new Mark(0, 0, 0);
 
-    /** The mark that {@link #text} has written; none for null. */
+    /** Parses the output of {@link #text}; {@link #NONE} for null. */
     static Mark of(String text) {
       if (text == null) {
         return NONE;
@@ -100,7 +104,7 @@ record CopyHead(
     out.writeLong(highestPartition);
   }
 
-  /** Whether the copies before this one were made by the present terms of both cells. */
+  /** Whether the earlier copies were made in the current terms of both cells. */
   boolean continuesIn(long targetEpoch) {
     return after.equals(Mark.NONE)
         || (after.sourceEpoch() == epoch && after.targetEpoch() == targetEpoch);

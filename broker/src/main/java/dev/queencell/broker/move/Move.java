@@ -31,16 +31,18 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * One call's view of a tenant's move, on a fenced session of its own. The tenant's state is
+ * Executes this broker's steps of moving a tenant between cells, as the source or as the target. An
+ * instance serves one step's request, on its own fenced database session. The tenant's stored state
+ * is:
  *
  * <pre>
  * at the source   here, leaving, then gone (or here again)
  * at the target   expected, arrived, then here (or gone)
  * </pre>
  *
- * Every step can be repeated; a repeated copy is refused, or ignored if it is the history's. A late
- * step of an older or undone move changes nothing. The caller lets one step at a time change a
- * tenant.
+ * Every step can be retried; a repeated copy is refused, or ignored if it has only the statistics
+ * history. A late step of an older or rolled-back move changes nothing. The caller serialises the
+ * steps that change a tenant.
  */
 final class Move implements AutoCloseable {
   private static final String HERE = "here";
@@ -61,9 +63,10 @@ final class Move implements AutoCloseable {
   private record Last(long move, String state) {}
 
   /**
-   * What an import has stored.
+   * The result of importing one copy of a moving tenant: the rows stored, by table.
    *
-   * @param next where the next copy goes on; null unless this one was made ahead
+   * @param next where the next copy resumes; null unless this one was made ahead of the tenant's
+   *     pause
    */
   record Stored(Map<String, Long> rows, Mark next) {}
 
@@ -97,7 +100,7 @@ final class Move implements AutoCloseable {
     }
   }
 
-  /** The tables that move, as a text that is the same in cells that fit each other. */
+  /** A description of the tables that move, which is equal in compatible cells. */
   String layout() throws SQLException {
     return MovedTable.all(session).stream()
         .map(MovedTable::toString)
@@ -105,9 +108,9 @@ final class Move implements AutoCloseable {
   }
 
   /**
-   * Proofs of the keys that the target needs: the general keys, and the queue keys if this tenant
-   * uses them. Stored data is searched only before the tenant is shut out, so that it waits no
-   * longer for that.
+   * Proofs of the encryption keys that the target needs: the general keys, and the queue keys if
+   * this tenant uses them. Stored data is searched only before the tenant is locked, so that the
+   * search does not prolong its pause.
    *
    * @param sinceMicros older segments have been searched before
    */
@@ -121,8 +124,8 @@ final class Move implements AutoCloseable {
   }
 
   /**
-   * Whether one of these keys opens something of the tenant. Options can't tell: a message stays
-   * sealed when its queue's encryption is turned off, and when it moves to another queue.
+   * Whether one of these keys decrypts any of the tenant's data. Options don't show that: a message
+   * stays encrypted when its queue's encryption is turned off, or it moves to another queue.
    */
   private boolean hasSealed(PayloadCipher keys, long sinceMicros) throws SQLException {
     allowTime();
@@ -163,14 +166,14 @@ final class Move implements AutoCloseable {
     become(LEAVING);
   }
 
-  /** The history is sent in any state: the target knows whether it still lacks it. */
+  /** The history is sent in any state: the target decides whether it still needs it. */
   void export(Part part, Mark after, OutputStream out) throws SQLException, IOException {
     require(part == Part.HISTORY || (part == Part.AHEAD ? isUntouched() : is(LEAVING)));
     allowTime();
     new TenantCopy(writer, session, part, pace::rest).write(after, out);
   }
 
-  /** Stores a part. The writer learns of it when the tenant is let in. */
+  /** Stores a part. The writer sees it once the tenant is admitted. */
   Stored store(InputStream stream) throws SQLException, IOException, InterruptedException {
     var in = new DataInputStream(new BufferedInputStream(stream, TenantCopy.BUFFER_BYTES));
     var head = CopyHead.read(in);
@@ -195,13 +198,13 @@ final class Move implements AutoCloseable {
     return new Stored(rows, null);
   }
 
-  /** What turns the source's broker time into this cell's; the same for all parts of a move. */
+  /** The offset from the source's broker time to this cell's; the same for all parts of a move. */
   private long shiftMicros(CopyHead head) throws SQLException {
     long apart = term.nowMicros() - head.clockMicros();
     return tx.number("moves/shift", Math.abs(apart) > UNSHIFTED_MICROS_MAX ? apart : 0, tenant);
   }
 
-  /** Waits until the writer stamps messages above all those of the source. */
+  /** Waits until the writer's timestamps are later than all those of the source. */
   private void awaitClock(long sourceMicros) throws InterruptedException {
     long aheadMicros = sourceMicros - term.nowMicros();
     if (aheadMicros > CLOCK_WAIT_MICROS_MAX) {
@@ -239,7 +242,7 @@ final class Move implements AutoCloseable {
     Commits.requireConfirmed(session.getWarnings());
   }
 
-  /** Lets the tenant in; false when the database has lost the copy, by a failover or a restore. */
+  /** Starts serving the tenant; false when a failover or a restore has lost the copy. */
   boolean admit() throws SQLException {
     if (is(ARRIVED)) {
       writer.unload(tenant);
@@ -273,7 +276,7 @@ final class Move implements AutoCloseable {
     }
   }
 
-  /** Takes the tenant out of memory first, so that the writer changes no row that is deleted. */
+  /** Unloads the tenant first, so that the writer changes no row that is being deleted. */
   private void delete() throws SQLException {
     become(GONE);
     writer.discard(tenant);
@@ -285,7 +288,7 @@ final class Move implements AutoCloseable {
     storedRows.leaveRestToRetention(term);
   }
 
-  /** Has the writer and the broker's other parts take the tenant's rows as they are now. */
+  /** Makes the writer and the broker's other components reread the tenant's rows. */
   private void refresh() throws SQLException {
     writer.refresh(tenant, session);
     onMoved.accept(tenant);

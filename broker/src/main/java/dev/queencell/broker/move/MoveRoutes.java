@@ -29,8 +29,9 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The route by which the tenant-state service has the owner take the steps of a {@link Move}. A
- * standby does not forward them. Thread-safe.
+ * The internal HTTP route through which the tenant-state service runs the steps of a tenant's
+ * {@link Move} between cells. Only the broker that owns the database serves it; a standby does not
+ * forward it. Thread-safe.
  */
 public final class MoveRoutes {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRoutes.class);
@@ -44,7 +45,7 @@ public final class MoveRoutes {
   private final Set<UUID> busy = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param onMoved is told of a tenant whose rows came or went, while the tenant is shut
+   * @param onMoved is notified when a tenant's rows have arrived or gone, while it is still locked
    */
   public MoveRoutes(
       WriterCalls calls, Tenancy tenancy, PayloadCipher cipher, Consumer<UUID> onMoved) {
@@ -54,7 +55,7 @@ public final class MoveRoutes {
     this.onMoved = onMoved;
   }
 
-  /** The deletion of tenants, which excludes the steps of their moves. */
+  /** The deleter of tenants, whose calls are mutually exclusive with the steps of their moves. */
   public TenantDeletion deletion() {
     return new TenantDeletion(calls, onMoved, busy);
   }
@@ -73,7 +74,7 @@ public final class MoveRoutes {
     if (!tenancy.isEnabled()) {
       throw refusal("the broker runs without tenants (QUEEN_TENANCY_HEADER)");
     }
-    // An export that hangs must not keep its tenant shut out.
+    // An export that hangs must not keep its tenant locked.
     boolean changes = !step.equals("export");
     if (changes && !busy.add(tenant)) {
       throw new HttpProblem(503, "another step for this cluster is in progress", "moving", 1);
@@ -133,7 +134,7 @@ public final class MoveRoutes {
         default -> throw HttpProblem.badRequest("there is no such step of a move");
       }
     }
-    // The server sends this answer behind the handler, when the tenant is free for the next step.
+    // The server sends this response after the handler, when the tenant is free for the next step.
     ctx.contentType("application/json").result(Json.bytes(response));
   }
 

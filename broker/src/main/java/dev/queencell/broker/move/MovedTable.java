@@ -11,14 +11,20 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A {@link TenantTable} as a move copies it. */
+/**
+ * Builds the SQL that copies one {@link TenantTable} when a tenant moves to another cell, including
+ * the conversion of ids and timestamps for the target.
+ */
 record MovedTable(TenantTable stored) {
   static final Statements SQL = Statements.beside(MovedTable.class);
 
-  /** The tables whose {@code id} each cell counts by itself. */
+  /** The tables whose {@code id} each cell allocates by itself. */
   static final List<String> NUMBERED = List.of("queues", "partitions", "groups");
 
-  /** When a table's rows are copied. Each stage needs the new numbers of the stages before it. */
+  /**
+   * The order in which tables are copied when a tenant moves to another cell. Each stage refers to
+   * the ids that the target assigned in earlier stages.
+   */
   enum Stage {
     QUEUES,
     GROUPS,
@@ -74,9 +80,7 @@ record MovedTable(TenantTable stored) {
     };
   }
 
-  /**
-   * The statement that sends the rows of the session's tenant or page; of a log, those of its span.
-   */
+  /** The COPY of the session's tenant or page of partitions; for a log table, of its time range. */
   String copyOut() {
     if (!stored.isLog()) {
       var rows = stage() == Stage.PARTITIONS ? SQL.named("tables/of_page") : stored.condition();
@@ -100,7 +104,7 @@ record MovedTable(TenantTable stored) {
     return TimeColumns.shifted(name(), column);
   }
 
-  /** The SQL values of an arriving row, with this cell's numbers and the session's tenant. */
+  /** The SQL values of an arriving row, with this cell's ids and the session's tenant. */
   String renumbered() {
     return stored.columns().stream().map(this::renumbered).collect(Collectors.joining(", "));
   }

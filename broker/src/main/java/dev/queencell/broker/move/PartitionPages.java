@@ -11,11 +11,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 
 /**
- * Steps through the stored partitions of the session's tenant. The session names the current page,
- * since COPY takes no parameters. Small queues share a page.
+ * Iterates over a tenant's stored partitions in bounded pages, for a move between cells. The
+ * current page is put into a setting of the database session, since COPY takes no parameters. Small
+ * queues share a page.
  */
 final class PartitionPages {
-  /** A page has fewer than twice so many partitions. */
+  /** A page has fewer than twice this many partitions. */
   private static final int STEP_PARTITIONS = 2_000;
 
   private final Connection session;
@@ -30,7 +31,7 @@ final class PartitionPages {
     tx.change("moves/use_indexes");
   }
 
-  /** Names the next page in the session; false after the last one. */
+  /** Selects the next page in the session; false after the last one. */
   boolean next() throws SQLException {
     var ids = new ArrayList<Long>();
     while (ids.size() < STEP_PARTITIONS && !queues.isEmpty()) {

@@ -12,7 +12,10 @@ import java.sql.SQLException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** The rows of the session's tenant, in every {@link TenantTable}. */
+/**
+ * Checks for and deletes one tenant's rows in every {@link TenantTable}. A setting of the database
+ * session selects the tenant.
+ */
 record StoredRows(Connection session, MovePace pace) {
   boolean exist() throws SQLException {
     for (var table : TenantTable.all(session)) {
@@ -26,8 +29,8 @@ record StoredRows(Connection session, MovePace pace) {
   }
 
   /**
-   * Deletes the rows of a tenant whose requests are refused, a bounded number in each statement.
-   * Queues are left to the writer, and their groups and partitions to retention.
+   * Deletes the rows of a locked tenant, a bounded number in each statement. Queues are left to the
+   * writer, and their groups and partitions to retention.
    *
    * @return false if the time ran out first
    */

@@ -20,32 +20,32 @@ import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyManager;
 
 /**
- * A {@linkplain Part part} of a tenant's rows as a stream between two brokers. The source reads one
- * snapshot and the target writes one transaction, so the target finds the tenant as the source
- * would after a crash. Timers, retention and leases may go on at the source meanwhile: the target
- * does the same work again.
+ * Streams a {@linkplain Part part} of a tenant's rows to the broker of another cell, for a move;
+ * {@link TenantImport} stores the stream. The source reads one snapshot and the target writes one
+ * transaction, so the target sees the tenant as the source would after a crash. Timers, retention
+ * and leases may continue at the source meanwhile: the target redoes that work.
  *
- * <p>Segments and their transaction keys never change, so each stream has only those that are newer
- * than the stream before. They go straight into their tables, under their partitions' new numbers.
- * Until the tenant arrives, each such partition has a <em>placeholder</em>: a row that is named by
- * its former number, and whose queue is the move's id, negated. No such queue exists, so the writer
- * ignores the row; but no later term gives its number again, and retention removes what a move has
- * left like the partitions of any deleted queue.
+ * <p>Segments and their deduplication keys never change, so each stream has only those that are
+ * newer than the previous stream. They go straight into their tables, under their partitions' new
+ * ids. Until the tenant arrives, each such partition has a <em>placeholder</em>: a row that is
+ * named by its former id, and whose queue is the move's id, negated. No such queue exists, so the
+ * writer ignores the row. But its id is never reused, and retention removes a move's leftovers like
+ * the partitions of any deleted queue.
  *
  * <p>The stream has a {@link CopyHead}, then for each table its description and its binary COPY,
- * each row behind its length. The length 0 ends a table. The tables follow each other by their
- * {@link Stage}. Partitions and the tables under them are repeated for each of the {@link
- * PartitionPages}, so no statement and no list spans a queue. This class writes the stream, and
- * {@link TenantImport} stores it. Payloads stay packed and sealed.
+ * each row prefixed with its length. The length 0 ends a table. Tables are ordered by {@link
+ * Stage}. Partitions and the tables under them are repeated for each of the {@link PartitionPages},
+ * so no statement or list has to hold a whole queue. Payloads stay compressed and encrypted.
  */
 final class TenantCopy {
   static final int BUFFER_BYTES = 64 * 1024;
 
-  /** Cells fit each other only with the same format of the stream. */
+  /** The stream's format version; a move needs the same one in both cells. */
   static final int FORMAT = 4;
 
   /**
-   * The tenant waits for the part that pauses it, so that part is paced only beyond these pages.
+   * The tenant waits for the part that pauses it, so that part is throttled only beyond these
+   * pages.
    */
   static final int UNPACED_PAGES = 10;
 
@@ -59,8 +59,8 @@ final class TenantCopy {
   private int pages;
 
   /**
-   * @param session names its tenant
-   * @param rest paces the copy
+   * @param session has the tenant in its settings
+   * @param rest throttles the copy
    */
   TenantCopy(MoveCalls writer, Connection session, Part part, Runnable rest) throws SQLException {
     this.writer = writer;
@@ -74,7 +74,7 @@ final class TenantCopy {
 
   void write(Mark after, OutputStream stream) throws SQLException, IOException {
     var out = new DataOutputStream(new BufferedOutputStream(stream, BUFFER_BYTES));
-    // Every older segment is durable once the writer has answered, and so is in the snapshot.
+    // Every older segment is durable once the writer has responded, and so is in the snapshot.
     long untilMicros = part == Part.AHEAD ? writer.clockMicros() : Long.MAX_VALUE;
     tx.change("moves/name_span", after.micros(), untilMicros);
     var timeline = writer.term().timeline();

@@ -18,17 +18,18 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Deletes a tenant as the source of a move does: beside the writer, which refuses the tenant's
- * requests meanwhile. So the tenant need not be loaded, and a call can be repeated. Thread-safe.
+ * Deletes a tenant's data in the same way as a move does at its source: by SQL outside the writer
+ * thread, while the tenant's requests are refused. So the tenant need not be loaded into memory,
+ * and a call can be retried. Thread-safe.
  *
- * @param onDeleted is told of a tenant whose rows have all gone
+ * @param onDeleted is notified when all of a tenant's rows are deleted
  * @param busy the tenants that a deletion or a step of a move is changing
  */
 public record TenantDeletion(WriterCalls calls, Consumer<UUID> onDeleted, Set<UUID> busy) {
-  /** A call responds after this time, and the next one goes on. */
+  /** A call responds after this time, and the next call continues. */
   private static final long CALL_NANOS = 5_000_000_000L;
 
-  /** The tables by tenant that describe its queues. */
+  /** The tables, keyed by tenant, that describe its queues. */
   private static final Set<String> OF_QUEUES =
       Set.of("ephemeral_queues", "former_partitions", "absent_tenants");
 
@@ -62,7 +63,7 @@ public record TenantDeletion(WriterCalls calls, Consumer<UUID> onDeleted, Set<UU
         });
   }
 
-  /** Deletes what a tenant has beside its queues; false if the call must be repeated. */
+  /** Deletes a tenant's data other than its queues; false if the call must be repeated. */
   public boolean deleteBesideQueues(UUID tenant) {
     new QueueCalls(calls).requireLoadable(tenant);
     return whileShut(

@@ -25,14 +25,15 @@ import org.postgresql.copy.CopyIn;
 import org.postgresql.copy.CopyManager;
 
 /**
- * Stores the stream of a {@link TenantCopy} in one transaction. Rows are staged in temporary
- * tables, a bounded number at a time, and get this cell's numbers and times on their way from
- * there. Memory holds the numbers of one page of partitions.
+ * Imports a tenant that moves here from another cell: stores the stream of a {@link TenantCopy} in
+ * one transaction. Rows are staged in temporary tables, a bounded number at a time, and get this
+ * cell's ids and timestamps as they are copied from there. Memory holds the id mapping of one page
+ * of partitions.
  */
 final class TenantImport {
   /**
-   * The former ids of a loaded tenant take heap. Beyond so many partitions, only those that are not
-   * paged out keep theirs.
+   * The former ids of a loaded tenant take heap. Beyond this many partitions, only those that are
+   * not paged out keep theirs.
    */
   private static final int FORMER_IDS_MAX = 100_000;
 
@@ -40,8 +41,9 @@ final class TenantImport {
   private static final int COPY_HEADER_BYTES = 19;
 
   /**
-   * One COPY at the target ends behind so many bytes. PostgreSQL gathers a thousand binary rows of
-   * any size in memory and then stores them in one burst, which no rest between rows would pace.
+   * One COPY at the target ends after this many bytes. PostgreSQL gathers a thousand binary rows of
+   * any size in memory and then stores them in one burst, which no pause between rows would
+   * throttle.
    */
   private static final int COPY_BYTES = 512 * 1024;
 
@@ -49,12 +51,12 @@ final class TenantImport {
   private static final int ROW_HEADER_BYTES = 6;
 
   /**
-   * More than the source creates during a move. The new numbers of partitions lie so far above the
+   * More partitions than the source creates during a move. New partition ids lie this far above the
    * former ones, so that no id means two partitions.
    */
   private static final long PARTITION_GAP = 1_000_000_000;
 
-  /** The writer may still add to the history of so many minutes. */
+  /** The writer may still add to the history of this many recent minutes. */
   private static final int OPEN_MINUTES = 5;
 
   private final MoveCalls writer;
@@ -73,15 +75,15 @@ final class TenantImport {
   /** What is added to the arriving rows' broker times. */
   private final long shiftMicros;
 
-  /** The new number of each partition of the current page, by its former number. */
+  /** The new id of each partition of the current page, by its former id. */
   private Map<Long, Long> page = Map.of();
 
   private int pages;
 
   /**
-   * @param session names its tenant
-   * @param in stands behind the head
-   * @param rest paces the copy, and takes the bytes stored since its last call
+   * @param session has the tenant in its settings
+   * @param in is positioned after the header
+   * @param rest throttles the copy, and receives the bytes stored since its last call
    */
   TenantImport(
       MoveCalls writer,
@@ -213,7 +215,7 @@ final class TenantImport {
     }
   }
 
-  /** Passes one row on. The row of a log gets its partition's new number, and its new time. */
+  /** Passes one row on. A row of a log table gets its partition's new id, and its new time. */
   private void pass(TenantTable table, boolean isLog, int length, CopyIn copy)
       throws SQLException, IOException {
     for (int left = length; left > 0; left -= BUFFER_BYTES) {
@@ -320,7 +322,7 @@ final class TenantImport {
     for (var table : history) {
       addHistory(table, queues, open, Integer.MAX_VALUE);
     }
-    // Retention may be done with a deleted queue, and its number may be given again.
+    // Retention may be done with a deleted queue, and its id may be reused.
     if (tx.number("copy/hold_queues") < queues.size()) {
       throw refusal("a queue was deleted while its history arrived");
     }

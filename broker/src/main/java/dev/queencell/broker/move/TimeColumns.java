@@ -3,9 +3,9 @@ package dev.queencell.broker.move;
 import static dev.queencell.broker.move.MovedTable.SQL;
 
 /**
- * Knows where a tenant's rows hold broker time. Each cell has a broker time of its own, so a move
- * shifts these values, and every age and deadline stays as it was. A column whose name ends in
- * {@code _micros} is shifted by default.
+ * Builds the SQL that converts a tenant's stored timestamps when it moves to another cell. Each
+ * cell has its own monotonic clock (broker time), so a move shifts these values to preserve every
+ * age and deadline. A column whose name ends in {@code _micros} is shifted by default.
  */
 final class TimeColumns {
   private TimeColumns() {}
@@ -29,7 +29,7 @@ final class TimeColumns {
       // A delay counts from the age of its message.
       case "partitions.last_due_micros", "partitions.paged_last_due_micros" ->
           micros(column, "oldest_at_micros", "true");
-      // Billing knows a tenant's count of runs by its time of creation.
+      // Billing identifies a tenant's counter of runs by its time of creation.
       case "entries.created_at_micros" -> micros(column, column, "kind <> 'schedules'");
       default -> column.endsWith("_micros") ? micros(column, column, "true") : column;
     };

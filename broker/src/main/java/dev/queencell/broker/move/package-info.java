@@ -1,6 +1,6 @@
 /**
- * A broker's steps in the move of a tenant between cells: shutting the tenant out, copying its
- * rows, letting it in, and deleting it, which is also how a tenant is deleted for good. Never
- * decides on a move: the tenant-state service does.
+ * The broker's part in moving a tenant between cells: locking the tenant, copying its rows,
+ * admitting it at the target, and deleting it at the source. The same code deletes a tenant for
+ * good. The tenant-state service decides on moves and drives their steps.
  */
 package dev.queencell.broker.move;

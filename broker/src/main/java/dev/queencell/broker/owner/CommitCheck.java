@@ -9,10 +9,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Finds out whether a primary that answers can also commit. The check writes every second while
- * commits depend on a synchronous standby; otherwise only while the writer's commit is overdue, so
- * that an idle cell on one server writes nothing. Its session is not the one that renews the
- * ownership: another broker could not commit either. Not thread-safe.
+ * Health check that a reachable PostgreSQL primary can also commit. It writes every second while
+ * commits depend on a synchronous standby. Otherwise it writes only while the writer's commit is
+ * overdue, so that an idle cell on one server writes nothing. It does not use the session that
+ * renews the broker's ownership, since another broker could not commit either. Not thread-safe.
  */
 final class CommitCheck implements AutoCloseable {
   private static final Statements SQL = Statements.beside(CommitCheck.class);
@@ -20,7 +20,7 @@ final class CommitCheck implements AutoCloseable {
   private static final long INTERVAL_MS = 1_000;
   private static final int TIMEOUT_SECONDS = 10;
 
-  /** A commit is overdue after so many checks. They are counted, since this process may pause. */
+  /** A commit is overdue after this many checks. They are counted, since this process may pause. */
   private static final int OVERDUE_CHECKS = 3;
 
   private final Database database;

@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measures the database's disk every second, and tells {@link Disk} whose data may not grow. Holds
- * the {@link Reserve} while this broker owns the database, and releases it at the second mark.
+ * Background thread that measures the free space of the database's disk every second, and updates
+ * {@link Disk} with the tenants that may not add data. It holds the {@link Reserve} of disk space
+ * while this broker owns the database, and releases it at the second watermark.
  */
 public final class DiskWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
@@ -30,7 +31,9 @@ public final class DiskWatch implements AutoCloseable {
   /** An attempt to fill the reserve may take the disk's last block for a moment. */
   private static final int LOOKS_BETWEEN_FILLS = 10;
 
-  /** Unless the disk is between the marks, the tenants' bytes are read only so often. */
+  /**
+   * Unless the disk is between the watermarks, tenants' bytes are read once in this many checks.
+   */
   private static final int LOOKS_BETWEEN_FITS = 300;
 
   private final OwnerEngine engine;
@@ -43,7 +46,8 @@ public final class DiskWatch implements AutoCloseable {
   private String failureTold;
 
   /**
-   * How the disk is measured. Without folder and size it is full when PostgreSQL says so.
+   * Settings for measuring the database's free disk space. With neither folder nor size, the disk
+   * counts as full only when PostgreSQL reports that.
    *
    * @param folder on the file system of a PostgreSQL on this machine; or null
    * @param sizeBytes that the database may reach, if there is no folder; or 0
@@ -56,7 +60,7 @@ public final class DiskWatch implements AutoCloseable {
     this.disk = engine.disk();
   }
 
-  /** Looks at the disk from a thread of its own, until {@link #close}. */
+  /** Starts the thread that checks the disk until {@link #close}. */
   public void start() {
     Thread.ofPlatform().name("disk").daemon().start(this::run);
   }
@@ -71,7 +75,7 @@ public final class DiskWatch implements AutoCloseable {
     }
   }
 
-  /** Measures once and acts on it. What can't be measured now stays as it was. */
+  /** Measures once and acts on the result. A value that can't be measured now is left unchanged. */
   public void look() {
     try {
       if (engine.role() == Role.STANDBY) {
@@ -100,7 +104,7 @@ public final class DiskWatch implements AutoCloseable {
       return;
     }
     long free = folder == null ? Math.max(0, size - disk.databaseBytes()) : folder.getUsableSpace();
-    // A released reserve is no room for growth.
+    // The space of a released reserve is not available for growth.
     long available = free + disk.reserve.heldBytes() - Reserve.BYTES;
     var marks = WaterMarks.of(size);
     int passed = marks.passed(available, disk.level().marksPassed());
@@ -122,7 +126,7 @@ public final class DiskWatch implements AutoCloseable {
     return uses().map(uses -> marks.refused(available, uses)).orElse(disk.level().refused());
   }
 
-  /** Measures what the tenants store; empty while this broker can't tell. */
+  /** Measures what the tenants store; empty while this broker can't determine that. */
   private Optional<Map<UUID, DiskUsage.Use>> uses() {
     try {
       if (engine.role() == Role.OWNER) {

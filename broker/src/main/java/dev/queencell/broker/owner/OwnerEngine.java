@@ -14,11 +14,12 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * The engine over one database: hands every request to the writer of the term that lives now, and
- * waits for the answer. Between terms it refuses, see {@link OwnerLoop}.
+ * The broker's queue engine on its PostgreSQL database. It passes every request to the current
+ * writer thread, and returns the result. A writer exists only while this broker owns the database
+ * (see {@link OwnerLoop}); without one, requests wait or are refused.
  */
 public final class OwnerEngine extends EngineCalls {
-  /** A database that says nothing for so long does not answer. */
+  /** A database that is silent for this long counts as unavailable. */
   private static final int HEALTH_TIMEOUT_SECONDS = 3;
 
   private static final long CLOSE_MS = 10_000;
@@ -55,7 +56,7 @@ public final class OwnerEngine extends EngineCalls {
     loop.requireKnownSchema();
   }
 
-  /** Requests of both kinds since the start. */
+  /** The number of push and pop requests since the start. */
   public long pushesAndPops() {
     var stats = stats();
     return stats.pushRequests() + stats.popRequests();
@@ -69,7 +70,7 @@ public final class OwnerEngine extends EngineCalls {
   @Override
   public boolean databaseResponds() {
     if (role() == Role.LOADING && primary().unreachable() != null) {
-      // The owner's loop is searching; a probe need not wait for a silent host too.
+      // The owner loop is searching for the primary; a probe need not wait for a silent host too.
       return false;
     }
     var roundTrip = loop.nextRoundTrip();

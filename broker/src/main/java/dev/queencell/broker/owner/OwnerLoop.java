@@ -23,11 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Becomes the owner of the database when nobody is, stays it, and begins anew after every failure:
- * take the owner row (a new epoch), end the sessions of the epoch before, have one commit confirmed
- * by the synchronous standby, load, settle the commits in doubt, serve until something breaks.
- * While another broker owns the database this one waits as a standby. One thread; a second one
- * renews the owner row while a term lives.
+ * Leader election and recovery loop: makes this broker the single owner of the database when there
+ * is none, and starts over after every failure. Each attempt takes the owner row (a new epoch),
+ * terminates the previous epoch's sessions, has one commit confirmed by the synchronous standby,
+ * loads the state, resolves commits with an unknown outcome, and serves until something fails.
+ * While another broker is the owner, this one waits as a standby. Runs on one thread; a second one
+ * renews the ownership meanwhile.
  */
 final class OwnerLoop implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerLoop.class);
@@ -43,7 +44,7 @@ final class OwnerLoop implements Runnable {
 
   private static final int PREDECESSOR_POLLS_MAX = 200;
 
-  /** A primary that is silent for so long is given up, with all sessions on it. */
+  /** A primary that is silent for this long is abandoned, with all sessions on it. */
   private static final int CONTROL_TIMEOUT_SECONDS = 6;
 
   private static final long RETRY_MS = 250;
@@ -101,7 +102,7 @@ final class OwnerLoop implements Runnable {
     }
   }
 
-  /** Whether the next renewal, or a standby's next look at the owner, reaches the database. */
+  /** Whether the next renewal, or a standby's next poll of the owner row, reaches the database. */
   CompletableFuture<Boolean> nextRoundTrip() {
     return roundTrip
         .get()
@@ -113,7 +114,7 @@ final class OwnerLoop implements Runnable {
     roundTrip.getAndSet(new CompletableFuture<>()).complete(responded);
   }
 
-  /** Ends the term in order and gives the ownership up; the thread ends soon after. */
+  /** Ends the term cleanly and releases the ownership; the thread ends soon after. */
   void close() {
     closing.countDown();
     var term = serving;
@@ -228,7 +229,7 @@ final class OwnerLoop implements Runnable {
       database.primary().cutSessions();
     }
     runner.end();
-    // Last, because retention's thread may wait for a work that the end has refused.
+    // Last, because retention's thread may wait for a command that the term's end refuses.
     retention.close();
     if (standbyAway) {
       runner.refusePushesInDoubt();

@@ -28,7 +28,7 @@ public record ConfigureRoute(Engine engine) {
   private static final List<String> SINK_HOLDS =
       List.of("retentionSinkHold", "retentionSinkHoldMaxSeconds");
 
-  /** Top-level keys that are no options when the options stand at the top level. */
+  /** Top-level keys that are not options, for a body that has its options at the top level. */
   private static final List<String> NO_OPTIONS = List.of("queue", "options", "mode", "replace");
 
   public void register(ApiRoutes routes) {
@@ -93,7 +93,9 @@ public record ConfigureRoute(Engine engine) {
                 + (expiring.exact() ? "" : " or more; the queue is too large to count them all"));
   }
 
-  /** The names that have no effect: unknown options, and options beside the object of options. */
+  /**
+   * The names that have no effect: unknown options, and options outside the object {@code options}.
+   */
   private static List<String> ignoredOptions(ObjectNode request, ObjectNode options) {
     var unknown =
         options.propertyNames().stream().filter(name -> OptionTable.named(name).isEmpty());
@@ -137,8 +139,8 @@ public record ConfigureRoute(Engine engine) {
 
   /**
    * The queue's namespace or task; a value at the top level wins over one among the options. Null
-   * keeps what is stored, an empty text resets it. Taken out of {@code options}, since it is no
-   * option of the store.
+   * keeps the stored value, and an empty text resets it. Removes the key from {@code options},
+   * since it is not stored as an option.
    */
   private static String label(ObjectNode request, ObjectNode options, String key) {
     var name = request.path(key).stringValue("");
@@ -149,7 +151,7 @@ public record ConfigureRoute(Engine engine) {
     return name == null ? null : Names.text(name, "bad body: " + key);
   }
 
-  /** The two options whose refusal has a shape of its own; null when they are fine. */
+  /** Validates the two options whose error has its own format; null when they are valid. */
   private static Document sinkHoldRefusal(ObjectNode options) {
     for (var name : SINK_HOLDS) {
       var option = OptionTable.named(name).orElseThrow();

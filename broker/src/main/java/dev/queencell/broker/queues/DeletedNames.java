@@ -5,9 +5,10 @@ import dev.queencell.platform.sql.Statements;
 import java.util.UUID;
 
 /**
- * The stored names of deleted queues whose path also reads as a call on another queue, see {@link
- * QueueRemovals}. A tenant's list is bounded, and a full list counts as holding every name, which
- * errs on the side of deleting nothing. Retention removes old names. Thread-safe.
+ * Stores the names of deleted queues whose URL path could also mean an operation on another queue,
+ * so that a retried deletion never hits that other queue; see {@link QueueRemovals}. A tenant's
+ * list is bounded, and a full list counts as holding every name, which errs on the side of deleting
+ * nothing. Retention removes old names. Thread-safe.
  */
 public record DeletedNames(WriterCalls calls) {
   private static final int NAMES_MAX = 1_000;

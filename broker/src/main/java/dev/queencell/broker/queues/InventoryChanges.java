@@ -12,23 +12,26 @@ import java.util.UUID;
 import java.util.stream.Gatherers;
 
 /**
- * Finds the tenants whose queues, partitions or stored bytes have changed. Each call compares a
- * fingerprint of every tenant with that of the previous call, so pushes pay nothing for it and no
- * way of changing can be forgotten. The fingerprints come from counts in memory, 500 tenants in
- * each turn of the writer.
+ * A change feed for proxies: lists the tenants whose queues, partitions or stored bytes have
+ * changed since a cursor. Each call compares a fingerprint of every tenant with that of the
+ * previous call, so pushes pay nothing for it and no kind of change can be missed. The fingerprints
+ * come from counts in memory, 500 tenants per command to the writer.
  *
- * <p>Thread-safe. Any number of proxies may ask, each with its own cursor.
+ * <p>Thread-safe. Any number of proxies may poll, each with its own cursor.
  */
 final class InventoryChanges {
   /**
-   * The tenants that have changed since a cursor.
+   * The tenants whose queues or storage have changed since a polling cursor.
    *
    * @param next the cursor for the next call
-   * @param reset the cursor is not of this term: any tenant may have changed, and none is listed
+   * @param reset the cursor is no longer valid: any tenant may have changed, and none is listed
    */
   record Changes(String next, boolean reset, List<UUID> tenants) {}
 
-  /** A tenant's fingerprint, and the round of polling that first lists it. */
+  /**
+   * The last fingerprint of a tenant's queues and storage, and the polling round that first lists
+   * it.
+   */
   private record Seen(long fingerprint, long round) {}
 
   private static final int STEP_TENANTS = 500;
@@ -49,7 +52,7 @@ final class InventoryChanges {
     this.calls = calls;
   }
 
-  /** The changes since a cursor of an earlier answer; null or any other text gives a reset. */
+  /** The changes since a cursor of an earlier response; null or any other text gives a reset. */
   synchronized Changes since(String cursor) {
     return calls.inOneTerm(term -> compare(term, cursor));
   }

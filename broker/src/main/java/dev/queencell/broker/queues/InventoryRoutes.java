@@ -20,16 +20,17 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * {@code /internal/api/inventory}: the queues and stored bytes of many tenants in one call, and
- * which tenants' have changed. A proxy calls it without naming a tenant. The same call tells which
- * tenants' schedules are blocked, and returns their runs for billing. Thread-safe.
+ * The routes under {@code /internal/api/inventory}, by which a proxy reads the queues and stored
+ * bytes of many tenants in one call, and polls which tenants have changed. The call carries no
+ * tenant header. The proxy also sends which tenants' cron schedules are blocked, and gets their run
+ * counts for billing. Thread-safe.
  */
 public final class InventoryRoutes {
   private static final String PATH = "/internal/api/inventory";
   private static final int TENANTS_MAX = 500;
   private static final int UUID_BYTES = 36;
 
-  /** An answer ends behind the tenant that brings it to so many queues and partition names. */
+  /** A response ends after the tenant that brings it to this many queues and partition names. */
   private static final int ROWS_MAX = 10_000;
 
   /** A queue with more partitions is listed without their names. */
@@ -72,7 +73,7 @@ public final class InventoryRoutes {
     return new Document().rows("tenants", found, one -> document(one, runs.get(one.tenant())));
   }
 
-  /** Notes the plans' codes, only for tenants with queues, which bounds the broker's memory. */
+  /** Records the plans' codes, only for tenants with queues, which bounds the broker's memory. */
   private void notePlans(List<Inventory> found, List<String> plans) {
     var codes = new HashMap<UUID, String>();
     for (int i = 0; i < Math.min(found.size(), plans.size()); i++) {

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The documents of the management routes. A key of Queen MQ's API whose value nobody counts here is
- * {@code null}, never a made-up number.
+ * Builds the JSON with which the management API shows one queue. A field of Queen MQ's API that
+ * this broker does not count is {@code null}, never a made-up number.
  */
 record QueueDocuments(QueueView queue) {
   Document configured() {
@@ -108,7 +108,9 @@ record QueueDocuments(QueueView queue) {
         .put("partitions", partitions.map(Depth::of));
   }
 
-  /** The options that are stored with a default which is not enforced, and that were asked for. */
+  /**
+   * The options that a configure call has set, of those whose default is shown but not enforced.
+   */
   private List<String> enforced() {
     var names = new ArrayList<String>();
     if (queue.options().ttlEnforced()) {

@@ -13,16 +13,17 @@ import dev.queencell.platform.HttpProblem;
 import java.util.UUID;
 
 /**
- * Deletes and purges queues. {@code POST /api/v1/purge} names its queue in the body, where a name
- * has one reading. A name in a path can have two, because clients leave slashes unencoded:
+ * The HTTP routes that delete and purge queues. {@code POST /api/v1/purge} has the queue's name in
+ * the body, where it is unambiguous. A name in a path can have two meanings, because clients leave
+ * slashes unencoded:
  *
  * <ul>
  *   <li>{@code chat/messages} is a queue, or the purge of {@code chat};
  *   <li>{@code App/Jobs} is a queue, or {@code App\Jobs} as a browser's URL spells it.
  * </ul>
  *
- * <p>The second reading is never taken by itself where the queue of the first one exists or has
- * existed. So a repeated deletion destroys no other queue's messages.
+ * <p>The second meaning is never assumed if a queue with the literal name exists or has existed. So
+ * a retried deletion destroys no other queue's messages.
  */
 public record QueueRemovals(
     Engine engine, QueueCalls purges, DeletedNames deletedNames, Schedules schedules) {
@@ -32,7 +33,7 @@ public record QueueRemovals(
   public void register(ApiRoutes routes) {
     routes.post("/api/v1/purge", this::purgeByBody);
     routes.delete(ONE, request -> delete(request.tenant(), meant(request)));
-    // Older versions let the empty name in.
+    // Older versions accepted the empty name.
     routes.delete("/api/v1/resources/queues/", request -> delete(request.tenant(), ""));
     routes.delete(ONE + PURGE_SUFFIX, this::purgeByPath);
   }

@@ -19,8 +19,8 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * {@code /api/v1/resources/queues} and {@code /api/v1/status/queues}: lists queues, and shows their
- * backlogs.
+ * The HTTP routes under {@code /api/v1/resources/queues} and {@code /api/v1/status/queues}, which
+ * list queues and show their backlogs.
  *
  * @param stateBytes the stored bytes of a tenant's keys, timers and streams
  */
@@ -74,7 +74,7 @@ public record QueueRoutes(
     return withPartitions(request, group, (queue, partitions) -> queue.depth(group, partitions));
   }
 
-  /** A document that lists partitions. With paged-out partitions it is sent in pieces. */
+  /** A document that lists partitions. With paged-out partitions it is streamed in chunks. */
   private Object withPartitions(
       ApiRequest request,
       String group,

@@ -1,5 +1,5 @@
 /**
- * Creates, configures, shows, purges and deletes queues, and gives proxies the inventory of what
- * each tenant stores.
+ * The HTTP routes that create, configure, show, purge and delete queues, and that report to proxies
+ * what each tenant stores (its inventory).
  */
 package dev.queencell.broker.queues;

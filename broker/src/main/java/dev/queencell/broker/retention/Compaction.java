@@ -19,13 +19,14 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * Gives space back to a disk that is filling. With room, dead segments wait for their slot's end,
- * and deleted rows leave gaps for later rows. A round deletes the dead rows of all slots, shrinks
- * the tables of tenants' data, and tells {@link DiskUsage}.
+ * Returns disk space to the file system when the database's disk is filling up. While there is
+ * enough space, expired segments stay until their child table (slot) is truncated, and deleted rows
+ * leave gaps for later rows. A round of compaction deletes the dead rows of all slots, shrinks the
+ * tables of tenants' data, and reports the result to {@link DiskUsage}.
  *
- * <p>Beyond the first water mark, rounds follow each other. Before it, a round begins only when the
- * free space has fallen further or a snapshot has held the last round back, so a disk that stays at
- * its level costs nothing. Used by retention's thread.
+ * <p>Below the first free-space watermark, rounds run continually. Above it, a round begins only
+ * when the free space has fallen further or an old snapshot held the last round back, so a disk
+ * with stable usage costs nothing. Used by the retention thread.
  */
 final class Compaction {
   private static final Statements SQL = Statements.beside(Compaction.class);
@@ -33,11 +34,11 @@ final class Compaction {
   private static final long PAUSE_NANOS_MIN = 3_000_000_000L;
   private static final long PAUSE_NANOS_MAX = 300_000_000_000L;
 
-  /** The pause between two rounds is so many times as long as the last round. */
+  /** The pause between two rounds is this many times as long as the last round. */
   private static final int PAUSE_FACTOR = 4;
 
   /**
-   * Before the first mark, a round is due when the free space has fallen by this part of the mark.
+   * Above the first watermark, a round is due when free space falls by that mark divided by this.
    */
   private static final int FALL_DIVISOR = 4;
 
@@ -91,7 +92,7 @@ final class Compaction {
     return !round.isEmpty();
   }
 
-  /** Notes the free space, and returns whether a round should begin. */
+  /** Records the free space, and returns whether a round should begin. */
   boolean isDue() {
     var level = disk.level();
     var marks = WaterMarks.of(level.sizeBytes());

@@ -15,16 +15,17 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Deletes what deleted tenants have left in the slots of rings, whose truncation can be weeks away.
- * Those rows no longer name a tenant, so a round deletes the rows of all deleted partitions. It
- * begins after the {@link Reclaimer} has deleted the partitions, and serves all tenants that were
- * deleted before. Used by retention's thread.
+ * Deletes the remaining rows of deleted tenants from the rotating child tables (slots) of segments
+ * and deduplication keys, whose truncation can be weeks away. Those rows no longer identify a
+ * tenant, so a round deletes the rows of all deleted partitions. A round begins after the {@link
+ * Reclaimer} has deleted the partitions, and covers all tenants that were deleted before. Used by
+ * the retention thread.
  */
 final class DeletedTenants {
   private static final Statements SQL = Statements.beside(DeletedTenants.class);
   private static final int TENANTS_MAX = 20_000;
 
-  /** The pause after a round is so many times as long as its steps took, up to a bound. */
+  /** The pause after a round is this many times as long as its steps took, up to a limit. */
   private static final int PAUSE_FACTOR = 50;
 
   private static final long PAUSE_NANOS_MAX = Duration.ofHours(4).toNanos();
@@ -34,7 +35,7 @@ final class DeletedTenants {
   private final int batchSize;
   private final ArrayDeque<Sweep> round = new ArrayDeque<>();
 
-  /** The deletions that the next or current round serves. */
+  /** The deletions that the next or current round covers. */
   private List<Deletion> deletions = List.of();
 
   private boolean isReclaimed;
@@ -43,7 +44,10 @@ final class DeletedTenants {
 
   private record Deletion(UUID tenant, long revision) {}
 
-  /** The steps on one table; a step returns false when it was the last. */
+  /**
+   * The stepwise deletion of dead rows from one table; {@code step} returns false after the last
+   * step.
+   */
   private record Sweep(String table, SqlFunction<Connection, Boolean> step) {}
 
   DeletedTenants(Term term, Disk disk, int batchSize) {
@@ -54,7 +58,7 @@ final class DeletedTenants {
   }
 
   /**
-   * Reads the waiting deletions, unless some are being served. Call it before the reclaimer runs.
+   * Reads the pending deletions, unless some are in progress. Call it before the reclaimer runs.
    */
   void read(Connection session) throws SQLException {
     if (deletions.isEmpty()) {
@@ -63,7 +67,7 @@ final class DeletedTenants {
     }
   }
 
-  /** Notes that the reclaimer has found nothing left. */
+  /** Records that the reclaimer has found nothing left. */
   void reclaimed() {
     isReclaimed = true;
   }
@@ -80,7 +84,7 @@ final class DeletedTenants {
     disk.deletionAgeSeconds.set(new Tx(session, SQL).number("deleted_tenants/age"));
   }
 
-  /** Stores for the operator what holds the deletions up. */
+  /** Stores the error that blocks the deletions, for the operator. */
   void failed(Connection session, String what, SQLException failure) throws SQLException {
     if (arePending() && !session.isClosed() && !disk.notice(failure)) {
       // Further lines of PostgreSQL's text quote a tenant's row.
@@ -90,8 +94,7 @@ final class DeletedTenants {
   }
 
   /**
-   * Takes one step; false between two rounds. A table whose step fails comes again after the
-   * others.
+   * Takes one step; false between two rounds. A table whose step fails is retried after the others.
    */
   boolean step(Connection session) throws SQLException {
     long beginNanos = term.clock.nanoTime();

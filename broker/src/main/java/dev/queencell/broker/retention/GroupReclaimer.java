@@ -10,16 +10,19 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Deletes the rows of deleted groups, in steps. One walk over a queue's partitions serves all
- * groups that were gone when it began. A walk over very many partitions is set aside and goes on
- * slowly, so that a tenant who keeps deleting groups delays no other deletion.
+ * Deletes the rows of deleted consumer groups, in bounded steps. One walk over a queue's partitions
+ * covers all groups that were deleted before it began. A walk over very many partitions is set
+ * aside and continues at a low rate, so that a tenant that keeps deleting groups delays no other
+ * deletion.
  */
 final class GroupReclaimer {
   private static final Statements SQL = Statements.beside(GroupReclaimer.class);
   private static final int PAGE_PARTITIONS = 1_000;
   private static final int WALK_GROUPS_MAX = 1_000;
 
-  /** A walk is set aside after so many pages, and then takes as many steps in each of its turns. */
+  /**
+   * A walk is set aside after this many pages, and then takes as many steps in each of its turns.
+   */
   private static final int TURN_PAGES = 10;
 
   private final int batchSize;
@@ -44,7 +47,7 @@ final class GroupReclaimer {
   boolean step(Connection session, List<TenantTable> tables) throws SQLException {
     var tx = new Tx(session, SQL);
     var walk = current;
-    // A walk that fails begins anew, since one of its tables may have been dropped.
+    // A failed walk restarts, since one of its tables may have been dropped.
     current = null;
     if (walk == null) {
       var queue =

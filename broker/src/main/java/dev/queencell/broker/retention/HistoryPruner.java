@@ -12,9 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ages the history beside the writer, at the start of a term and then once an hour. A run that
- * finds nothing expired writes nothing. A run changes no sum, so it needs no fence. Used by
- * retention's thread.
+ * Downsamples and deletes expired rows of the statistics history on a background thread, when this
+ * broker takes over the database and then once an hour. A run that finds nothing expired writes
+ * nothing. Downsampling preserves all sums, so it needs no fencing against a former owner. Used by
+ * the retention thread.
  */
 final class HistoryPruner {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryPruner.class);

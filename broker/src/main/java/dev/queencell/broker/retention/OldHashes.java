@@ -9,19 +9,21 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Deletes the transaction keys that no truncation reaches: those of windows longer than a week, and
- * those that a move has brought. Each clean-up takes the next page of their partitions. Used by
- * retention's thread.
+ * Deletes the expired deduplication keys that are in a table that is never truncated: those of
+ * deduplication windows longer than a week, and those that arrived with a tenant's move. Each
+ * clean-up handles the next page of their partitions. Used by the retention thread.
  */
 final class OldHashes {
   private static final Statements SQL = Statements.beside(OldHashes.class);
   private static final int PARTITIONS_MAX = 1_000;
   private static final int STEP_BYTES = 256 * 1024;
 
-  /** Keys outlive their window by so long, in case the window is lengthened again. */
+  /** Keys outlive their window by this long, in case the window is lengthened again. */
   private static final long GRACE_MICROS = Duration.ofDays(7).toNanos() / 1_000;
 
-  /** A partition, and the time before which its keys have expired; null when none has. */
+  /**
+   * A partition, and the time before which its deduplication keys have expired; null when none has.
+   */
   private record Partition(long id, Long beforeMicros) {}
 
   private long afterId;

@@ -16,15 +16,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Deletes the rows of deleted queues, groups and partitions, in steps of a bounded number of rows.
- * The database lists the remaining work, so a restart resumes it; memory holds only the position
- * among a queue's partitions. Each {@link TenantTable} takes part by its columns. Used by
- * retention's thread.
+ * Deletes the rows that belong to deleted queues, groups and partitions, a bounded number per step.
+ * The remaining work is listed in the database, so it resumes after a restart; memory holds only
+ * the position among a queue's partitions. The affected tables are found by their columns (see
+ * {@link TenantTable}). Used by the retention thread.
  */
 public final class Reclaimer {
   private static final Statements SQL = Statements.beside(Reclaimer.class);
 
-  /** Partitions that one step looks at. */
+  /** The most partitions that one step handles. */
   private static final int PARTITIONS_MAX = 1_000;
 
   private final int batchSize;
@@ -36,15 +36,15 @@ public final class Reclaimer {
   final GroupReclaimer groups;
   private long partitionsDoneTo;
 
-  /** Read anew after each time that nothing was left. */
+  /** Read again each time that no work is left. */
   private List<TenantTable> tables = List.of();
 
-  /** The position among a queue's partitions, for one deleted queue. */
+  /** The position of a paged scan over the partitions of one deleted queue. */
   private static final class Walk {
     private long id;
     private String name = "";
 
-    /** The next partitions; starts anew for another deleted queue. */
+    /** The next page of partitions; restarts for another deleted queue. */
     PartitionIds next(Connection session, long queueId) throws SQLException {
       name = id == queueId ? name : "";
       id = queueId;

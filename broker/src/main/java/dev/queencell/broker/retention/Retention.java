@@ -16,24 +16,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes expired rows beside the writer: reads the oldest segments for the writer's decision,
- * deletes the segments that the writer has expired, truncates table slots, and deletes the rows of
- * deleted partitions. It has one thread and one fenced session, so a deposed owner deletes nothing.
- * Every statement is bounded, so none holds a request up.
+ * Background thread that deletes expired data, so that the writer thread does not have to. It reads
+ * the oldest segments for the writer to decide what has expired, deletes those segments, truncates
+ * dead child tables (slots), and deletes the rows of deleted partitions. It uses one fenced
+ * session, so a broker that has lost the database deletes nothing. Every statement is bounded, so
+ * none delays a request.
  *
- * <p>It deletes only rows that a commit has made dead: rows below the first offset that the writer
- * has committed, rows of partitions that are gone. So a crash at any moment leaves at worst dead
- * rows, and those are found again.
+ * <p>It deletes only rows that a commit has made unreachable: those below a partition's committed
+ * first offset, and those of deleted partitions. So a crash leaves at worst dead rows, which are
+ * found again.
  */
 public final class Retention implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
-  /** Partitions that are looked at together. */
+  /** The most partitions that are checked together. */
   private static final int PARTITIONS_MAX = 100;
 
   private static final long CLEANUP_INTERVAL_NANOS = 60_000_000_000L;
 
-  /** One kind of clean-up runs for so long before retention turns to the next. */
+  /** One kind of clean-up runs for this long before retention turns to the next. */
   private static final long RECLAIM_NANOS = 1_000_000_000L;
 
   /** The wait for the next page of partitions that are paged out and due. */
@@ -87,7 +88,7 @@ public final class Retention implements Runnable {
     this.deletedTenants = new DeletedTenants(term, disk, config.batchSize());
   }
 
-  /** Opens the session of a term that is being loaded, and tells the writer where to write. */
+  /** Opens the session of a term that is being loaded, and gives the writer its table slots. */
   public static Retention open(Term term, EngineConfig engine) throws SQLException {
     var retention = new Retention(term, engine);
     retention.connection = enter(term);
@@ -167,7 +168,7 @@ public final class Retention implements Runnable {
         break;
       }
     }
-    // In every cycle, since a tenant that was loaded for this may leave again within seconds.
+    // In every cycle, since a tenant that was loaded for this may be unloaded within seconds.
     inSteps(() -> cleanUp(store));
     if (term.clock.nanoTime() - nextCleanupNanos >= 0) {
       boolean more = inSteps(() -> store.tidy(config.batchSize()));
@@ -264,15 +265,15 @@ public final class Retention implements Runnable {
   }
 
   /**
-   * Rests for as long as a step took, so that requests come first; false when the term is over. A
-   * rest lasts a second at most, also after a leap of the clock.
+   * Pauses for as long as a step took, so that requests come first; false when the term is over. A
+   * pause lasts a second at most, even after a jump of the clock.
    */
   private boolean rest(long stepBeginNanos) throws InterruptedException {
     long tookNanos = term.clock.nanoTime() - stepBeginNanos;
     return !term.awaitEnd(Math.min(tookNanos, RECLAIM_NANOS) / 1_000_000);
   }
 
-  /** Takes steps of a clean-up, and rests after each; false when nothing is left. */
+  /** Runs steps of a clean-up, and pauses after each; false when nothing is left. */
   private boolean inSteps(Step step) throws SQLException, InterruptedException {
     var clock = term.clock;
     long begin = clock.nanoTime();
@@ -290,7 +291,7 @@ public final class Retention implements Runnable {
     boolean take() throws SQLException;
   }
 
-  /** Cuts the statement under way, and waits for the thread. The term is over, or never began. */
+  /** Aborts the running statement, and waits for the thread. The term is over, or never began. */
   public void close() {
     Database.abort(connection);
     Interrupts.await(() -> thread.isAlive() && thread.join(Duration.ofMillis(JOIN_MS)));

@@ -14,8 +14,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Retention's statements: reads the oldest segments of partitions, and deletes dead rows. All by
- * primary key and in bounded numbers. Not thread-safe: one per session.
+ * The SQL operations of retention: reading the oldest segments of partitions, and deleting expired
+ * rows. Each uses the primary key and handles a bounded number of rows. Not thread-safe: one per
+ * session.
  */
 public final class RetentionStore {
   private static final Statements SQL = Statements.beside(RetentionStore.class);
@@ -23,7 +24,7 @@ public final class RetentionStore {
   /** A deletion that is repeated later than this is a new call. */
   private static final int DELETED_NAME_DAYS = 30;
 
-  /** A former owner asks for its mark when it settles a commit in doubt, in its next term. */
+  /** A former owner needs its mark to resolve a commit in doubt, in its next term. */
   private static final int OWNER_MARKS_MAX = 1_000;
 
   private final Tx tx;
@@ -32,7 +33,7 @@ public final class RetentionStore {
     this.tx = new Tx(connection, SQL);
   }
 
-  /** For each partition the oldest segments that it keeps, in order, up to a number for each. */
+  /** For each partition its oldest live segments, in order and at most {@code headsMax}. */
   public Map<Long, List<Head>> heads(List<Start> starts, int headsMax) throws SQLException {
     var slotsMax = starts.stream().map(Start::slotMax).toArray(Short[]::new);
     Map<Long, List<Head>> found = new HashMap<>();
@@ -51,7 +52,7 @@ public final class RetentionStore {
     return sweep(Ring.KEPT, starts, rowsMax);
   }
 
-  /** The same in any slot. */
+  /** Deletes dead rows of the given slot; returns how many. */
   int sweep(short slot, List<Start> starts, int rowsMax) throws SQLException {
     Object[] bounds = {partitionIds(starts), firstOffsets(starts), rowsMax, rowsMax, rowsMax};
     return (int) tx.onTables(slot).number("retention_sweep", bounds);

@@ -3,7 +3,10 @@ package dev.queencell.broker.retention;
 import java.sql.Connection;
 import java.sql.SQLException;
 
-/** Deletes dead segments from a ring's slot ahead of its truncation, in bounded steps. */
+/**
+ * Deletes expired or orphaned segments from one rotating child table (slot), in bounded steps,
+ * without waiting for the slot's truncation.
+ */
 final class SegmentSweep {
   private final short slot;
   private final int batchSize;

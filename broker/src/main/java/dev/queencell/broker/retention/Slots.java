@@ -20,16 +20,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rotates the rings: moves the writer to the next slot when the current slot's period is over, and
- * truncates the slots without live rows. A slot of segments is truncated only when each of its
- * partitions is deleted or has its first offset after the slot's rows; a slot of transaction keys,
- * when it is older than any window that its ring is for. Rows that outlive their slot move to slot
- * 0, some at a time.
+ * Rotates the child tables (slots) of segments and deduplication keys: it switches the writer to a
+ * {@link Ring}'s next slot when the current slot's period is over, and truncates slots without live
+ * rows. A slot of segments is truncated only when each of its partitions is deleted or starts after
+ * the slot's rows. A slot of keys is truncated when it is older than the longest deduplication
+ * window of its ring. Rows that outlive their slot are moved to the permanent slot 0, a few at a
+ * time.
  *
- * <p>TRUNCATE takes rows from under older snapshots, and a dump takes its snapshot before its
- * locks. A dead slot therefore waits for every snapshot in which its rows may still be wanted.
+ * <p>TRUNCATE also hides rows from older snapshots, and a dump takes its snapshot before its locks.
+ * A dead slot therefore waits for every snapshot that may still need its rows.
  *
- * <p>Used by retention's thread.
+ * <p>Used by the retention thread.
  */
 final class Slots {
   private static final Logger LOG = LoggerFactory.getLogger(Slots.class);
@@ -37,7 +38,7 @@ final class Slots {
   private static final long MICROS = 1_000_000L;
   private static final int SCAN_PARTITIONS_MAX = 1_000;
 
-  /** A slot with more partitions is scanned over several cycles. */
+  /** The most scans per cycle; a slot with more partitions takes several cycles. */
   private static final int SCANS_MAX = 20;
 
   private static final String LOCK_NOT_AVAILABLE = "55P03";
@@ -48,10 +49,17 @@ final class Slots {
   private final Map<Ring, Slot> open = new EnumMap<>(Ring.class);
   private final Map<Ring, List<Closed>> closed = new EnumMap<>(Ring.class);
 
-  /** A slot in use. Nothing in it is newer than its closing, which is null while it is written. */
+  /**
+   * A rotating child table that is in use, and the period in which it was written. {@code
+   * closedAtMicros} is null while it still receives rows.
+   */
   private record Slot(short number, long openedAtMicros, Long closedAtMicros) {}
 
-  /** A partition with rows in a slot, the last from {@code lastBase}; no first offset once gone. */
+  /**
+   * A partition with segments in a child table (slot). {@code lastBase} is the offset of its last
+   * segment there; {@code firstOffset} is the partition's first live offset, or null if it is
+   * deleted.
+   */
   private record SlotRows(long partitionId, long lastBase, Long firstOffset) {
     boolean isLive() {
       return firstOffset != null && lastBase >= firstOffset;
@@ -59,8 +67,8 @@ final class Slots {
   }
 
   /**
-   * A slot that waits for its truncation. Partitions below {@code liveFrom} have no live rows in
-   * it.
+   * A child table (slot) that no longer receives rows and awaits its truncation. Partitions with
+   * ids below {@code liveFrom} have no live rows in it.
    */
   private static final class Closed {
     final short number;
@@ -82,7 +90,7 @@ final class Slots {
     this.batchSize = batchSize;
   }
 
-  /** Finds out which slots are in use, and tells the writer, which does not run yet. */
+  /** Loads which slots are in use, and passes them to the writer, which does not run yet. */
   void load(Connection connection) throws SQLException {
     for (var ring : Ring.values()) {
       load(new Tx(connection, SQL), ring);
@@ -95,7 +103,7 @@ final class Slots {
     var table = ring.kind.table;
     for (var slot : tx.list("slots/load", Slot.class, table, ring.firstSlot, ring.lastSlot)) {
       if (slot.closedAtMicros() != null) {
-        // A slot whose rotation was cut short has no closing time, but takes no new rows.
+        // A slot whose rotation was interrupted has no closing time, but takes no new rows.
         long newest = Math.min(slot.closedAtMicros(), term.nowMicros());
         if (newest != slot.closedAtMicros()) {
           tx.change("slots/close", newest, ring.kind.table, slot.number());
@@ -182,7 +190,7 @@ final class Slots {
 
   /** Whether a slot has no live rows. Moves the live rows of an overdue slot to slot 0. */
   private boolean isDead(Tx tx, Ring ring, Closed slot, long age) throws SQLException {
-    // Moving a row takes its size once more, until the slot is truncated.
+    // A moved row takes twice its space until the slot is truncated.
     boolean overdue =
         age > (ring.longestLifeSeconds() + ring.periodSeconds) * MICROS && !term.isDiskShort();
     int moved = 0;
@@ -224,12 +232,12 @@ final class Slots {
         .toList();
   }
 
-  /** Partitions that have rows in a slot of segments, in order from one on, up to a number. */
+  /** Up to {@code max} partitions that have rows in a slot of segments, in id order. */
   private static List<SlotRows> scan(Tx tx, short slot, long from, int max) throws SQLException {
     return tx.list("slots/scan", SlotRows.class, slot, from, slot, max, slot);
   }
 
-  /** Moves rows that are to be kept to slot 0, up to a number; returns how many. */
+  /** Moves up to {@code rowsMax} live rows to slot 0; returns how many. */
   private static int move(Tx tx, short slot, SlotRows kept, int rowsMax) throws SQLException {
     return tx.change("slots/move", slot, kept.partitionId(), kept.firstOffset(), rowsMax, slot);
   }

@@ -7,13 +7,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Returns the space of one table's deleted rows to the file system. VACUUM only cuts off empty
- * pages at the end of a file, and VACUUM FULL needs room for a copy. So the rows move from the end
- * into the gaps, a few at a time, and VACUUM follows.
+ * Returns the space of one PostgreSQL table's deleted rows to the file system. VACUUM only
+ * truncates empty pages at the end of a file, and VACUUM FULL needs space for a copy. So this class
+ * moves rows from the end into the gaps, a few at a time, and then runs VACUUM.
  *
- * <p>The table's own file is compact once a moved row finds no gap before its page. Large values
- * lie in a second file (TOAST), at places that SQL does not tell. Their rows move on until that
- * file has few gaps, which is so at the latest when each has moved once.
+ * <p>The table's main file is compact once a moved row finds no gap before its page. Large values
+ * lie in a second file (TOAST), at positions that SQL does not expose. Their rows keep being moved
+ * until that file has few gaps, at the latest until each has moved once.
  */
 final class TableCompaction {
   private static final Statements SQL = Statements.beside(TableCompaction.class);
@@ -33,11 +33,11 @@ final class TableCompaction {
   private static final int PAGE_BYTES = 8_192;
 
   /**
-   * A table of tenants' data.
+   * A table of tenants' data that can be compacted.
    *
    * @param content the column that may be large
    * @param inlineBytesMax a larger value lies in the TOAST file
-   * @param columns the list of those that can be written
+   * @param columns the list of writable columns
    */
   record Table(String name, String content, int inlineBytesMax, String columns) {}
 
@@ -61,7 +61,7 @@ final class TableCompaction {
   }
 
   /**
-   * The outcome of one statement.
+   * The result of one statement that moves rows from the end of a table into its gaps.
    *
    * @param lower whether all rows have landed before the pages that they came from
    */

@@ -9,8 +9,8 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Deletes traces beside the writer, in steps of bounded rows and bytes: those whose retention has
- * ended. Used by one thread, on a fenced session.
+ * Deletes message traces whose retention has ended, in steps of bounded rows and bytes, outside the
+ * writer thread. Used by one thread, on a fenced session.
  */
 final class TraceRemoval {
   private static final Statements SQL = Statements.beside(TraceRemoval.class);
@@ -25,7 +25,7 @@ final class TraceRemoval {
     this.tx = new Tx(session, SQL);
   }
 
-  /** Deletes some traces that have been kept for so many days; false when there were none. */
+  /** Deletes some traces that are older than {@code days}; false when there were none. */
   boolean expire(int days) throws SQLException {
     var tenant = tx.one("traces/oldest_tenant", UUID.class, days);
     return tenant.isPresent() && remove(tenant.get(), days);

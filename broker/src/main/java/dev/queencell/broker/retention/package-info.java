@@ -1,8 +1,9 @@
 /**
- * Deletes old messages, transaction keys, traces and history, and the rows of deleted queues,
- * groups and partitions. Truncates dead table slots, and compacts tables when the disk is short.
+ * Background deletion of old messages, deduplication keys, traces and statistics, and of the rows
+ * of deleted queues, groups and partitions. Truncates dead child tables, and compacts tables when
+ * disk space is short.
  *
- * <p>Deletes a row only after a commit has made it dead. The writer decides which messages are too
- * old.
+ * <p>A row is deleted only after a commit has made it unreachable. The writer decides which
+ * messages are too old.
  */
 package dev.queencell.broker.retention;

@@ -12,12 +12,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The description of this API, for programs ({@code /openapi.json}, OpenAPI 3.1) and for people
- * ({@code /docs}, a page that needs nothing from elsewhere). A test compares the document with what
- * is registered.
+ * Serves the API's documentation, for programs ({@code /openapi.json}, OpenAPI 3.1) and for people
+ * ({@code /docs}, a self-contained page). A test compares the document with the registered routes.
  */
 public final class ApiDocument {
-  /** By whether the document is for tenants; each is made at its first request. */
+  /** Keyed by whether the document is for tenants; each is built at its first request. */
   private final Map<Boolean, byte[]> documents = new ConcurrentHashMap<>();
 
   private final byte[] page = read("docs.html");
@@ -38,7 +37,7 @@ public final class ApiDocument {
   private void page(Context ctx) throws IOException {
     var response = ctx.res();
     response.setContentType("text/html; charset=utf-8");
-    // The page runs its own script and asks this broker only.
+    // The page runs its own script and connects only to this broker.
     response.setHeader(
         "Content-Security-Policy",
         "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline';"

@@ -7,7 +7,10 @@ import java.time.zone.ZoneRulesProvider;
 import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.ObjectNode;
 
-/** How broker time and PostgreSQL's clock differ from this machine's wall clock. */
+/**
+ * Reports, for health checks and metrics, how far the broker's monotonic time and PostgreSQL's
+ * clock differ from this machine's wall clock.
+ */
 record ClockStatus(Engine engine) {
   /** The version of the time zone rules by which schedules run; they come with the JDK. */
   private static final String ZONE_RULES = ZoneRulesProvider.getVersions("UTC").lastKey();
@@ -32,7 +35,7 @@ record ClockStatus(Engine engine) {
     meters.gauge(name, help, this::databaseOffsetSeconds, "clock", "database");
   }
 
-  /** Only the owner knows broker time; another broker's 0 would look like a step. */
+  /** Only the owner has broker time; another broker's 0 would look like a step. */
   private double ownersOffsetSeconds() {
     return engine.role() == Engine.Role.OWNER ? brokerOffsetSeconds() : Double.NaN;
   }

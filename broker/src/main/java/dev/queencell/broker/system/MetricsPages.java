@@ -38,8 +38,9 @@ import java.util.function.ToLongFunction;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The two metrics pages. Counters live where the work is done; a page reads them when it is asked
- * for, so that metrics cost the hot routes nothing. Thread-safe.
+ * Builds the broker's two metrics pages, JSON and Prometheus. Each component keeps its own
+ * counters, and a page reads them on request, so that metrics cost the hot routes nothing.
+ * Thread-safe.
  */
 public final class MetricsPages {
 
@@ -106,7 +107,7 @@ public final class MetricsPages {
   }
 
   /**
-   * The JSON page. Rates are always 0, as in Queen MQ: whoever wants one takes two pages.
+   * The JSON page. Rates are always 0, as in Queen MQ; a client computes them from two pages.
    *
    * @param withBuild adds the build's identity, which hashes the whole jar the first time
    */

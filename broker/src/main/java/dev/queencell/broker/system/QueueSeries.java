@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.function.ToLongFunction;
 
 /**
- * The series of tenants and queues on the Prometheus page. Unless all are asked for, the busiest
- * queues of the newest minute have series of their own, and the others are one series. A queue to
- * which nothing happens has none. Thread-safe.
+ * Writes the per-tenant and per-queue series of the Prometheus page, with bounded cardinality.
+ * Unless all are requested, the busiest queues of the latest minute have their own series, and the
+ * others are summed into one. An idle queue has none. Thread-safe.
  */
 public final class QueueSeries {
   /** Busy queues with series of their own. */

@@ -18,7 +18,7 @@ import java.io.IOException;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Health, status and metrics: what an operator asks, without a tenant. */
+/** The operator's HTTP routes for health checks, status and metrics. They need no tenant. */
 public record StatusRoutes(
     Engine engine, ApiConfig config, BuildIdentity build, MetricsPages metrics, WarmUp warmUp) {
   private static final String ENGINE = "segments-rust";
@@ -34,7 +34,7 @@ public record StatusRoutes(
     routes.get("/metrics/prometheus", this::prometheus);
   }
 
-  /** A broker is healthy when it can serve or stand by, and not while it loads. */
+  /** A broker is healthy as the owner or as a standby, but not while it loads. */
   private void health(Context ctx) throws IOException {
     var tenant = ctx.header(InternalHeader.TENANT.field);
     boolean connected = databaseResponds(tenant == null ? null : Uuids.parse(tenant));
@@ -60,7 +60,7 @@ public record StatusRoutes(
     Responses.send(ctx, ready ? 200 : 503, response);
   }
 
-  /** The probe opens a database session, so a tenant's probe takes a turn, as its lists do. */
+  /** The probe opens a database session, so a tenant's probe takes a permit, as its lists do. */
   private boolean databaseResponds(UUID tenant) {
     if (tenant == null) {
       return engine.databaseResponds();

@@ -15,9 +15,11 @@ import java.util.function.Supplier;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The routes for operators and other brokers: pauses, the spool, shared state.
+ * The HTTP routes for operators and other brokers: pausing features, inspecting and requeueing the
+ * spool of buffered pushes, and Queen MQ's shared-state endpoints.
  *
- * @param ephemeralStatus gives the further fields beside the switch of ephemeral queues
+ * @param ephemeralStatus supplies the status fields that are shown with the switch of ephemeral
+ *     queues
  */
 public record SystemRoutes(
     Engine engine, Pushes pushes, Maintenance maintenance, Supplier<ObjectNode> ephemeralStatus) {
@@ -53,7 +55,7 @@ public record SystemRoutes(
   /**
    * Registers the switch of a family at {@code /api/v1/system/<family>}.
    *
-   * @param status gives the other fields of the answer
+   * @param status supplies the other fields of the response
    */
   private void registerSwitch(ApiRoutes routes, Switches.Kind kind, Supplier<ObjectNode> status) {
     var family = kind.name().toLowerCase(Locale.ROOT);

@@ -14,10 +14,11 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * The counters of tenants on the Prometheus page. The busiest tenants of the newest minute have
- * series of their own, and so have as many again with failed acknowledgements or new dead letters.
- * A tenant keeps its series until another is twice as busy, so that equal tenants don't take turns.
- * The series {@code other} grows by what tenants do while they have no series, and never falls.
+ * Writes the per-tenant counters of the Prometheus page, with bounded cardinality. The busiest
+ * tenants of the latest minute have their own series, and so have as many again with failed
+ * acknowledgements or new dead letters. A tenant keeps its series until another is twice as busy,
+ * so that similar tenants don't alternate. The series {@code other} counts what tenants do while
+ * they have no series, and never decreases.
  *
  * <p>Not thread-safe.
  */

@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 
-/** Reads the body of a trace. Its data is kept as it was written, and its names without repeats. */
+/**
+ * Parses the body of a request that records a trace event for a message. The event's data is kept
+ * as it was sent, and duplicate trace names are removed.
+ */
 final class TraceBody {
   private static final String EVENT_TYPE_DEFAULT = "info";
   private static final String[] FIELDS = {
@@ -94,7 +97,7 @@ final class TraceBody {
     return !scan.skipNull();
   }
 
-  /** A text that is a name; null for null or an empty one. */
+  /** A string that is checked like a name; null for null or an empty one. */
   private static String text(BodyScan scan, String where) {
     var text = isString(scan, where) ? Names.text(scan.text(null), where) : "";
     return text.isEmpty() ? null : text;

@@ -25,12 +25,13 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * {@code /api/v1/traces}: notes that clients keep on their messages. They are found by message and
- * by name, outlive both the message and its queue, and are read by the tenant that wrote them only;
- * when their queue is deleted, they can be found by message only. They go when their retention
- * ends, or with their tenant. Thread-safe.
+ * The HTTP routes under {@code /api/v1/traces}, which record and read traces: events that clients
+ * attach to their messages. A trace is found by its message or by its names, and only by the tenant
+ * that wrote it. It outlives both the message and its queue, but after the queue's deletion it can
+ * be found by message only. Traces are deleted when their retention ends, or with their tenant.
+ * Thread-safe.
  *
- * <p>Writes traces with the shared commit and reads them beside the writer.
+ * <p>Traces are written with the writer's group commit, and read directly from the database.
  */
 public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   private static final Statements SQL = Statements.beside(TraceRoutes.class);
@@ -39,7 +40,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   static final int DATA_BYTES_MAX = 256 * 1024;
   static final int NAMES_MAX = 32;
 
-  /** Traces of one message that are read at most. */
+  /** The most traces of one message that a request reads. */
   static final int OF_MESSAGE_MAX = 1_000;
 
   /** Queen MQ's API shows this worker id with every trace; there are no workers to tell apart. */
@@ -61,7 +62,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
       throw new HttpProblem(500, "trace failed: " + AckOutcome.noUuid(trace.partitionId()), null);
     }
     var caps = request.exchange.caps();
-    // A partition of another tenant is told like a missing one.
+    // Another tenant's partition is reported like a missing one.
     return Optional.of(trace)
         .filter(_ -> isUuid)
         .flatMap(_ -> new HistoryCalls(calls).record(tenant, trace, tenancy.isEnabled(), caps))
@@ -132,10 +133,13 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
     return traces.stream().map(Addressed::document).toList();
   }
 
-  /** A partition that still exists. */
+  /** The ids and names of a traced message's partition and queue, if the partition still exists. */
   record Origin(long id, long queueId, String queueName, String partitionName) {}
 
-  /** A trace with its message's address; the names stay null where the partition is gone. */
+  /**
+   * A trace's JSON, with the partition of its message. The queue and partition names in it stay
+   * null if the partition is deleted.
+   */
   private record Addressed(PartitionId partition, Document document) {
     static Addressed of(ResultSet row, Document trace) throws SQLException {
       var partition = row.getObject("partition_id", UUID.class);
@@ -171,7 +175,7 @@ public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
         .withPayloads();
   }
 
-  /** A trace as reads show it: in snake_case, as in Queen MQ. */
+  /** A trace as responses show it: in snake_case, as in Queen MQ. */
   private Document trace(ResultSet row) throws SQLException {
     return Document.of("id", row.getString("id"))
         .put("event_type", row.getString("event_type"))

@@ -1,2 +1,4 @@
-/** Stores traces, the clients' notes on messages, and finds them by message and by name. */
+/**
+ * Stores traces, the events that clients attach to messages, and finds them by message and by name.
+ */
 package dev.queencell.broker.traces;
