@@ -72,7 +72,7 @@ final class Connection {
   private InputStream in;
   private OutputStream out;
   private boolean reusable;
-  private volatile long heardNanos = System.nanoTime();
+  private volatile long lastActiveNanos = System.nanoTime();
   private volatile long silenceMaxNanos = Long.MAX_VALUE;
   private volatile boolean expired;
   private volatile boolean halfClosed;
@@ -128,7 +128,7 @@ final class Connection {
           @Override
           public int read(byte[] bytes, int offset, int length) throws IOException {
             int count = super.read(bytes, offset, Math.min(length, TRANSFER_BYTES));
-            heardNanos = System.nanoTime();
+            lastActiveNanos = System.nanoTime();
             return count;
           }
         };
@@ -183,7 +183,7 @@ final class Connection {
     try {
       for (int at = 0; at < length; at += TRANSFER_BYTES) {
         out.write(bytes, at, Math.min(TRANSFER_BYTES, length - at));
-        heardNanos = System.nanoTime();
+        lastActiveNanos = System.nanoTime();
       }
       return true;
     } catch (IOException e) {
@@ -224,7 +224,7 @@ final class Connection {
     var policy = left == null ? null : head.getFirstHeader("RateLimit-Policy");
     return policy == null || head.containsHeader("RateLimit-Enforced")
         ? null
-        : new RatePace.Reading(policy.getValue(), left.getValue(), heardNanos);
+        : new RatePace.Reading(policy.getValue(), left.getValue(), lastActiveNanos);
   }
 
   private static int retryAfter(HttpResponse head) {
@@ -238,7 +238,7 @@ final class Connection {
   }
 
   private void allowSilence(long nanos) {
-    heardNanos = System.nanoTime();
+    lastActiveNanos = System.nanoTime();
     silenceMaxNanos = nanos;
   }
 
@@ -272,7 +272,7 @@ final class Connection {
    * as the closing record of TLS, also spoils the connection.
    */
   boolean alive() {
-    if (expired || System.nanoTime() - heardNanos >= IDLE_MAX_NANOS - IDLE_MARGIN_NANOS) {
+    if (expired || System.nanoTime() - lastActiveNanos >= IDLE_MAX_NANOS - IDLE_MARGIN_NANOS) {
       return false;
     }
     try {
@@ -301,11 +301,11 @@ final class Connection {
   }
 
   /** The time left until the connection times out; callable from any thread. */
-  long patienceNanos(long nowNanos) {
-    return silenceMaxNanos - Math.max(0, nowNanos - heardNanos);
+  long timeLeftNanos(long nowNanos) {
+    return silenceMaxNanos - Math.max(0, nowNanos - lastActiveNanos);
   }
 
-  /** Ends the request under way with a timeout; callable from any thread. */
+  /** Ends the request in flight with a timeout; callable from any thread. */
   void expire() {
     expired = true;
     close();

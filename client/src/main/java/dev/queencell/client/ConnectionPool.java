@@ -136,9 +136,9 @@ final class ConnectionPool {
       if (places.tryAcquire(0, TimeUnit.MILLISECONDS)) {
         return;
       }
-      long asked = System.nanoTime();
+      long waitStartNanos = System.nanoTime();
       boolean found = places.tryAcquire(timeoutMs, TimeUnit.MILLISECONDS);
-      if (System.nanoTime() - asked >= WAIT_MIN_NANOS) {
+      if (System.nanoTime() - waitStartNanos >= WAIT_MIN_NANOS) {
         waits.increment();
       }
       if (!found) {
@@ -219,9 +219,9 @@ final class ConnectionPool {
       long now = System.nanoTime();
       long pause = Math.min(TimeUnit.MILLISECONDS.toNanos(timeoutMinMs), Connection.IDLE_MAX_NANOS);
       for (var connection : all) {
-        long patience = connection.patienceNanos(now);
-        if (patience > 0) {
-          pause = Math.min(pause, patience);
+        long leftNanos = connection.timeLeftNanos(now);
+        if (leftNanos > 0) {
+          pause = Math.min(pause, leftNanos);
         } else {
           connection.expire();
           forget(connection);

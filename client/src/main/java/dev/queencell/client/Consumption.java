@@ -148,7 +148,6 @@ public final class Consumption implements AutoCloseable {
 
   private volatile boolean hasPopped;
 
-  /** Starts the loop. */
   Consumption(
       QueenClient client,
       Settings settings,
@@ -598,7 +597,7 @@ public final class Consumption implements AutoCloseable {
       next = popWith(batch);
     }
     if (next == null && (splitsPops || isStopped())) {
-      // At a stop, earlier acks of this part may be under way.
+      // At a stop, earlier acks of this part may be in flight.
       ackSender.put(new AckSender.Acks(verdicts, lease, 0, !isStopped()));
     } else if (next == null) {
       acks.send(batch, false);

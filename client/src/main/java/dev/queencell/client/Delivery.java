@@ -50,7 +50,7 @@ final class Delivery {
     }
     var failure = failureOf(messages);
     if (failure == null) {
-      messages.forEach(message -> tell(message, AckStatus.COMPLETED, null));
+      messages.forEach(message -> report(message, AckStatus.COMPLETED, null));
     } else if (leased && failure instanceof TimeoutException && stopped.getAsBoolean()) {
       retryAll(failure);
     } else if (leased) {
@@ -63,7 +63,7 @@ final class Delivery {
     var partitions = new HashSet<String>();
     for (var message : messages) {
       if (partitions.add(message.partitionId()) || message.delivery() != DeliveryMode.SPAN) {
-        tell(message, AckStatus.RETRY, failure);
+        report(message, AckStatus.RETRY, failure);
       }
     }
   }
@@ -77,7 +77,7 @@ final class Delivery {
       } else if (ended.contains(message.partitionId())) {
         // The failure has ended the lease of a whole span, and of nothing else in another mode.
         if (message.delivery() == DeliveryMode.ORDERED) {
-          tell(message, AckStatus.RETRY, null);
+          report(message, AckStatus.RETRY, null);
         }
       } else if (!completes(message, stopped) && message.delivery() != DeliveryMode.SHARED) {
         ended.add(message.partitionId());
@@ -87,21 +87,21 @@ final class Delivery {
 
   private boolean completes(PoppedMessage message, BooleanSupplier stopped) {
     if (stopped.getAsBoolean()) {
-      tell(message, AckStatus.RETRY, null);
+      report(message, AckStatus.RETRY, null);
       return false;
     }
     var failure = failureOf(List.of(message));
     if (failure instanceof CancelledException) {
-      tell(message, AckStatus.RETRY, null);
+      report(message, AckStatus.RETRY, null);
     } else if (failure instanceof PermanentFailureException) {
-      tell(message, AckStatus.DEAD_LETTER, PermanentFailureException.unwrapped(failure));
+      report(message, AckStatus.DEAD_LETTER, PermanentFailureException.unwrapped(failure));
     } else {
-      tell(message, failure == null ? AckStatus.COMPLETED : AckStatus.FAILED, failure);
+      report(message, failure == null ? AckStatus.COMPLETED : AckStatus.FAILED, failure);
     }
     return failure == null;
   }
 
-  private void tell(PoppedMessage message, AckStatus status, Throwable error) {
+  private void report(PoppedMessage message, AckStatus status, Throwable error) {
     verdicts.accept(new Verdict(message, status, error));
   }
 

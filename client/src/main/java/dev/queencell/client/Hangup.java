@@ -21,7 +21,7 @@ final class Hangup {
 
   private boolean requested;
 
-  /** Ends the poll under way, and prevents all later ones. */
+  /** Ends the poll in flight, and prevents all later ones. */
   synchronized void request() {
     if (requested) {
       return;

@@ -49,7 +49,7 @@ final class HeldAcks {
       return take();
     }
 
-    /** Ends the hold, and sends its verdicts. */
+    /** Ends the hold, and sends its acks. */
     void release() {
       flush();
       open.remove(this);

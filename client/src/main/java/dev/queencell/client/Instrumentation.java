@@ -27,7 +27,6 @@ interface Instrumentation {
     return Send.UNWATCHED;
   }
 
-  /** Calls a handler. */
   default void handle(String group, List<PoppedMessage> messages, Consumption.Handler handler)
       throws Exception {
     handler.handle(messages);

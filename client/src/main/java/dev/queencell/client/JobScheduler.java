@@ -56,8 +56,6 @@ final class JobScheduler {
   private int openJobs;
 
   /**
-   * Makes a dispatcher.
-   *
    * @param splitsPops false where each thread pops for itself, as for a handler of batches
    */
   JobScheduler(PopRequest request, boolean splitsPops) {

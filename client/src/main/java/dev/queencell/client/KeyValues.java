@@ -34,7 +34,9 @@ public final class KeyValues {
       boolean truncated,
       String nextAfter) {}
 
-  /** A key with its value as JSON text. */
+  /**
+   * An entry of the key-value store: a key with its value as JSON text, its version and its times.
+   */
   public record Row(String key, byte[] value, long version, String expiresAt, String updatedAt) {}
 
   /**

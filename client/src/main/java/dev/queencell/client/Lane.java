@@ -42,7 +42,7 @@ final class Lane {
   boolean taken;
 
   long sent;
-  long responded;
+  long completed;
 
   /** The first failure, after which nothing of this lane is sent; set by the push that holds it. */
   volatile SendException halt;
@@ -164,7 +164,7 @@ final class Lane {
     }
 
     /** Completes the future of a settled message, which runs the sender's code. */
-    void respond() {
+    void completeFuture() {
       if (receipt != null) {
         future.complete(receipt);
       } else if (failure != null) {

@@ -4,8 +4,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Remembers that a server lacks a route, as earlier releases and Queen MQ do. The route is tried
- * again after some minutes, so that a long-running client notices an upgrade. Thread-safe.
+ * Remembers that the server does not support an optional API route, as with earlier releases and
+ * Queen MQ. The route is tried again after some minutes, so that a long-running client notices an
+ * upgrade. Thread-safe.
  */
 final class OptionalRoute {
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);

@@ -27,13 +27,13 @@ final class Outbox {
   private final Map<Lane.Key, Lane> lanes = new HashMap<>();
 
   /** Lanes with pending messages; a halted one stays here after its partition was resumed. */
-  private final Set<Lane> unanswered = new HashSet<>();
+  private final Set<Lane> pending = new HashSet<>();
 
   /** Lanes with waiting messages that no push holds. */
   private final ArrayDeque<Lane> ready = new ArrayDeque<>();
 
   /** Threads that run the callbacks of a push, whose lanes they hold meanwhile. */
-  private final Set<Thread> responding = new HashSet<>();
+  private final Set<Thread> completing = new HashSet<>();
 
   private long readyMessages;
   private long usedBytes;
@@ -65,7 +65,7 @@ final class Outbox {
       message.lane = lane;
       if (lane.halt != null) {
         message.failAsHalted();
-        message.respond();
+        message.completeFuture();
         return;
       }
       if (!dispatching) {
@@ -75,7 +75,7 @@ final class Outbox {
       usedBytes += message.sizeBytes;
       lane.waiting.add(message);
       if (lane.sent++ == 0) {
-        unanswered.add(lane);
+        pending.add(lane);
         ready.add(lane);
       }
       if (!lane.taken && (++readyMessages == 1 || readyMessages == options.batchMessages())) {
@@ -89,7 +89,7 @@ final class Outbox {
   private void awaitCapacity(Message message) throws InterruptedException {
     long leftNanos = MILLISECONDS.toNanos(message.timeoutMs);
     while (!closed && message.sizeBytes > options.bufferBytes() - usedBytes) {
-      if (responding.contains(Thread.currentThread())) {
+      if (completing.contains(Thread.currentThread())) {
         // Only the lanes that this thread holds may be able to free buffer space, so it can't wait.
         if (usedBytes + message.sizeBytes - options.bufferBytes() > options.bufferBytes()) {
           throw noCapacity(message, "the buffer and its reserve for callbacks are full");
@@ -128,7 +128,7 @@ final class Outbox {
   List<Message> take() throws InterruptedException {
     lock.lock();
     try {
-      while (!unanswered.isEmpty()) {
+      while (!pending.isEmpty()) {
         if (ready.isEmpty() || pushes == options.pushesMax()) {
           work.await();
           continue;
@@ -177,7 +177,7 @@ final class Outbox {
     lock.lock();
     try {
       pushes--;
-      responding.add(Thread.currentThread());
+      completing.add(Thread.currentThread());
       for (var message : batch) {
         usedBytes -= message.settled() ? message.sizeBytes : 0;
       }
@@ -192,10 +192,10 @@ final class Outbox {
   void giveBack(List<Message> messages) {
     lock.lock();
     try {
-      responding.remove(Thread.currentThread());
+      completing.remove(Thread.currentThread());
       for (var message : messages.reversed()) {
         if (message.settled()) {
-          message.lane.responded++;
+          message.lane.completed++;
         } else {
           message.lane.waiting.addFirst(message);
         }
@@ -219,7 +219,7 @@ final class Outbox {
       readyMessages += lane.waiting.size();
       return;
     }
-    unanswered.remove(lane);
+    pending.remove(lane);
     if (lane.halt == null) {
       lanes.remove(lane.key);
     }
@@ -239,13 +239,13 @@ final class Outbox {
   boolean flush() throws InterruptedException {
     lock.lock();
     try {
-      if (responding.contains(Thread.currentThread())) {
+      if (completing.contains(Thread.currentThread())) {
         return false;
       }
-      var owed = new HashMap<Lane, Long>();
-      unanswered.forEach(lane -> owed.put(lane, lane.sent));
-      for (var entry : owed.entrySet()) {
-        while (entry.getKey().responded < entry.getValue()) {
+      var awaited = new HashMap<Lane, Long>();
+      pending.forEach(lane -> awaited.put(lane, lane.sent));
+      for (var entry : awaited.entrySet()) {
+        while (entry.getKey().completed < entry.getValue()) {
           hurry(Long.MAX_VALUE);
         }
       }

@@ -237,7 +237,7 @@ public final class Producer implements AutoCloseable {
   private void push(List<Message> batch) {
     var backingOff = sender.deliver(batch);
     outbox.pushEnded(batch);
-    batch.forEach(Message::respond);
+    batch.forEach(Message::completeFuture);
     if (backingOff.isEmpty()) {
       outbox.giveBack(batch);
       return;

@@ -163,7 +163,7 @@ public final class QueenTransport implements AutoCloseable {
     return http.connectionWaits();
   }
 
-  /** Ends all connections; requests underway fail. */
+  /** Ends all connections; requests in flight fail. */
   @Override
   public void close() {
     http.close();

@@ -9,7 +9,7 @@ import java.io.Serial;
 public final class SendException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
-  /** The reason why the producer gave up. */
+  /** The reasons why a producer gives up sending a message. */
   public enum Reason {
     /** The server refused the message. */
     REFUSED,

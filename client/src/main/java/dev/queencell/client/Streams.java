@@ -12,7 +12,7 @@ import java.util.List;
 public final class Streams {
   private static final String PATH = "/streams/v1/";
 
-  /** A key of a query's state, with its value as JSON text. */
+  /** One entry of a stream query's state: a key with its value as JSON text. */
   public record Row(String key, byte[] value) {}
 
   private record State(List<Row> rows) {}

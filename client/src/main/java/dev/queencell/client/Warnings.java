@@ -5,7 +5,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs each warning once for a transport. Thread-safe. */
+/**
+ * Logs each distinct warning, such as a field that the server ignores, once per transport.
+ * Thread-safe.
+ */
 final class Warnings {
   static final String IGNORED_HEADER = "x-queen-ignored";
 

@@ -36,7 +36,7 @@ final class DueWork {
     this.mail = mail;
   }
 
-  void look() {
+  void poll() {
     Found found;
     try {
       found = database.transaction(tx -> tx.one("edge/due_work", Found.class)).orElseThrow();

@@ -37,7 +37,7 @@ public final class StateMain implements AutoCloseable {
   private static final long STOP_MS = 3_000;
   private static final long PRUNE_INTERVAL_MS = 600_000;
   private static final long SWEEP_INTERVAL_MS = 3_600_000;
-  private static final long LOOK_INTERVAL_MS = 1_000;
+  private static final long POLL_INTERVAL_MS = 1_000;
   private static final long MONTH_INTERVAL_MS = 20_000;
   private static final long REOPEN_INTERVAL_MS = 30_000;
 
@@ -47,7 +47,7 @@ public final class StateMain implements AutoCloseable {
   private final Housekeeping housekeeping = new Housekeeping("housekeeping");
   // A long roll-up or a hanging broker must not delay the expiry of keys, nor let the claim on a
   // move expire.
-  private final Housekeeping looking = new Housekeeping("due-work");
+  private final Housekeeping polling = new Housekeeping("due-work");
   private final Housekeeping expiring = new Housekeeping("expiry");
   private final Housekeeping addingUp = new Housekeeping("roll-up");
   private final Housekeeping purging = new Housekeeping("purge");
@@ -92,7 +92,7 @@ public final class StateMain implements AutoCloseable {
             purging.onDemand("purge", new Purger(transactions)::run),
             moving.onDemand("move clusters", new Mover(transactions)::run),
             mailing.onDemand("send mail", mailer::run));
-    looking.every("look for due work", 0, LOOK_INTERVAL_MS, due::look);
+    polling.every("look for due work", 0, POLL_INTERVAL_MS, due::poll);
     if (config.incidentSeconds() > 0) {
       var watch = new IncidentWatch(transactions, config.incidentSeconds());
       watching.every("look for incidents", watch.intervalMs(), watch.intervalMs(), watch::run);
@@ -150,14 +150,13 @@ public final class StateMain implements AutoCloseable {
     }
   }
 
-  /** The port that is listened on. */
   public int port() {
     return server.port();
   }
 
   @Override
   public void close() {
-    List.of(looking, housekeeping, addingUp, expiring, purging, moving, mailing, sampling, watching)
+    List.of(polling, housekeeping, addingUp, expiring, purging, moving, mailing, sampling, watching)
         .forEach(rounds -> rounds.close(STOP_MS));
     feed.close();
     try {

@@ -147,7 +147,6 @@ public final class DeliveryTracker {
     return Arrays.stream(tenants).mapToLong(tenant -> tenant.sum(count)).sum();
   }
 
-  /** Duplicates so far. */
   public long duplicates() {
     return Arrays.stream(tenants).mapToLong(t -> t.counts.get(Column.DUPLICATE)).sum();
   }

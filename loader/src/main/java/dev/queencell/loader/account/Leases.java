@@ -26,10 +26,10 @@ public final class Leases {
     OVER_CONCURRENCY("leased beyond their partition's concurrency"),
     OVER_RATE("delivered beyond their partition's rate");
 
-    private final String charge;
+    private final String description;
 
-    Breach(String charge) {
-      this.charge = charge;
+    Breach(String description) {
+      this.description = description;
     }
   }
 
@@ -62,14 +62,14 @@ public final class Leases {
   }
 
   /** The reasons why the run fails; empty when no guarantee was violated. */
-  public List<String> charges() {
+  public List<String> failures() {
     return Stream.of(Breach.values())
         .filter(breach -> breaches.get(breach) > 0)
-        .map(breach -> breaches.get(breach) + " " + breach.charge)
+        .map(breach -> breaches.get(breach) + " " + breach.description)
         .toList();
   }
 
-  /** One worker's lease on one message. */
+  /** Tracks one worker's lease on one message, from its delivery to its ack. */
   public static final class Lease {
     private final Partition partition;
     private final long offset;

@@ -98,10 +98,10 @@ public final class StageAccount {
       var failed = entered.failed(i);
       long base = produced.base(i);
       if (account.highest > base) {
-        var owed = RoaringBitmap.bitmapOfRange(base, account.highest);
-        owed.andNot(RoaringBitmap.andNot(failed, first.properties[i].seen.toBitmap()));
-        owed.andNot(account.seen.toBitmap());
-        gaps += owed.getLongCardinality();
+        var outstanding = RoaringBitmap.bitmapOfRange(base, account.highest);
+        outstanding.andNot(RoaringBitmap.andNot(failed, first.properties[i].seen.toBitmap()));
+        outstanding.andNot(account.seen.toBitmap());
+        gaps += outstanding.getLongCardinality();
       }
       // A push that failed may be stored much later, after others.
       violations += RoaringBitmap.andNotCardinality(account.late.toBitmap(), failed);

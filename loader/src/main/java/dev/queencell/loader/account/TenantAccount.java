@@ -68,11 +68,11 @@ public final class TenantAccount {
     var found = new ArrayList<Offence>();
     for (int p = 0; p < partitions.length(); p++) {
       var partition = partitions.get(p);
-      long owed = partition == null ? 0 : partition.undelivered();
-      long queued = owed == 0 ? 0 : Math.max(0, backlog.pending(p) - partition.held());
-      undelivered += owed;
-      stillQueued += Math.min(owed, queued);
-      if (owed > queued && found.size() < DeliveryTracker.OFFENDERS_MAX) {
+      long outstanding = partition == null ? 0 : partition.undelivered();
+      long queued = outstanding == 0 ? 0 : Math.max(0, backlog.pending(p) - partition.held());
+      undelivered += outstanding;
+      stillQueued += Math.min(outstanding, queued);
+      if (outstanding > queued && found.size() < DeliveryTracker.OFFENDERS_MAX) {
         for (int sequence : partition.firstUndelivered()) {
           found.add(new Offence(Column.MISSING.text(), index, p, Integer.toUnsignedLong(sequence)));
         }

@@ -37,34 +37,34 @@ public record Verdict(Kind kind, List<String> reasons, List<Offence> offenders) 
   }
 
   /** This verdict, or a failure when there are further reasons to fail. */
-  public Verdict with(List<String> charges) {
+  public Verdict with(List<String> failures) {
     var all = new ArrayList<>(reasons);
-    all.addAll(charges);
-    return new Verdict(charges.isEmpty() ? kind : Kind.FAIL, all, offenders);
+    all.addAll(failures);
+    return new Verdict(failures.isEmpty() ? kind : Kind.FAIL, all, offenders);
   }
 
   /** Judges one tenant. */
   public static Verdict of(TenantTotals tenant) {
-    var charges = new LinkedHashMap<Column, String>();
-    charges.put(Column.CROSS, "delivered to another tenant");
-    charges.put(Column.CORRUPT, "came back changed");
-    charges.put(Column.NEVER_ISSUED, "never sent by this run");
+    var failures = new LinkedHashMap<Column, String>();
+    failures.put(Column.CROSS, "delivered to another tenant");
+    failures.put(Column.CORRUPT, "came back changed");
+    failures.put(Column.NEVER_ISSUED, "never sent by this run");
     var lag = tenant.backlogKnown() ? "" : " (the broker's lag could not be read)";
-    charges.put(Column.MISSING, "missing" + lag);
+    failures.put(Column.MISSING, "missing" + lag);
     long explainable = tenant.causes().get(Cause.EXPLAINABLE);
     if (tenant.get(Column.DUPLICATE) > explainable) {
-      charges.put(
+      failures.put(
           Column.DUPLICATE,
           "duplicate, of which the recorded causes explain at most " + explainable);
     }
     // Spooled messages have no order with the others, and a redelivery may overtake.
     if (explainable == 0 && tenant.get(Column.BUFFERED) == 0) {
-      charges.put(Column.OUT_OF_ORDER, "out of order");
+      failures.put(Column.OUT_OF_ORDER, "out of order");
     }
-    charges.keySet().removeIf(column -> tenant.get(column) == 0);
+    failures.keySet().removeIf(column -> tenant.get(column) == 0);
     var reasons = new ArrayList<String>();
-    charges.forEach((column, charge) -> reasons.add(tenant.get(column) + " " + charge));
-    var kinds = charges.keySet().stream().map(Column::text).toList();
+    failures.forEach((column, description) -> reasons.add(tenant.get(column) + " " + description));
+    var kinds = failures.keySet().stream().map(Column::text).toList();
     var offenders = tenant.offences().stream().filter(o -> kinds.contains(o.kind())).toList();
     var passed = tenant.get(Column.REFUSED) > 0 ? Kind.PASS_ENFORCED : Kind.PASS;
     return new Verdict(reasons.isEmpty() ? passed : Kind.FAIL, reasons, offenders);

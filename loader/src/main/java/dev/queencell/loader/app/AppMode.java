@@ -22,7 +22,6 @@ import java.util.List;
  * reader once the transaction that pushed it has committed.
  */
 public final class AppMode {
-  /** The mode's options. */
   public static final OptionSet OPTIONS = AppOptions.SET;
 
   private final RunFrame frame;
@@ -57,7 +56,7 @@ public final class AppMode {
     var load = PacedLoad.of(bench, options.get(AppOptions.RATE), aim);
     // Everything that was accepted has to be done by every group, or be a dead letter.
     frame.load(load, consumers(bench), tracker::uncompleted, () -> tracker.uncompleted() == 0);
-    sayGroups(members);
+    printGroups(members);
     return frame.conclude(true);
   }
 
@@ -83,7 +82,7 @@ public final class AppMode {
     return consumers;
   }
 
-  private void sayGroups(List<Member> members) {
+  private void printGroups(List<Member> members) {
     var console = frame.console;
     for (var member : members) {
       console.line(

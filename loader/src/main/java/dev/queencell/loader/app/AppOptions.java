@@ -5,7 +5,7 @@ import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
 
-/** The options of {@code -mode app}. */
+/** The command-line options of the load mode {@code app}, which simulates an order application. */
 final class AppOptions {
   static final Option<String> QUEUE =
       Option.name(

@@ -35,7 +35,6 @@ import java.util.stream.IntStream;
  */
 public final class CloudMode {
 
-  /** The mode's options. */
   public static final OptionSet OPTIONS = CloudOptions.SET;
 
   /** How many tenants of a staggered run configure their queues at once. */

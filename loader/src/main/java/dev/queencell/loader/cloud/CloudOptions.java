@@ -5,7 +5,9 @@ import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
 
-/** The options of {@code -mode cloud}. */
+/**
+ * The command-line options of the load mode {@code cloud}, in which many tenants push and consume.
+ */
 final class CloudOptions {
   static final Option<String> URL =
       Option.text(

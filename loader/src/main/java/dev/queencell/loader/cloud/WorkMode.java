@@ -29,7 +29,6 @@ import java.util.concurrent.TimeUnit;
  * guarantees.
  */
 public final class WorkMode {
-  /** The mode's options. */
   public static final OptionSet OPTIONS = WorkOptions.SET;
 
   /** So high that no job of the run becomes a dead letter. */
@@ -70,7 +69,7 @@ public final class WorkMode {
     frame.load(load, workers);
     var breaches = leases.breaches.json();
     frame.console.line(Template.fill(breaches, LEASES));
-    return frame.conclude(leases.charges(), Json.object().set("leases", breaches));
+    return frame.conclude(leases.failures(), Json.object().set("leases", breaches));
   }
 
   /** Workers take one job each, so a queue that keeps an order leases one of each partition. */

@@ -5,7 +5,9 @@ import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
 
-/** The options of {@code -mode work}. */
+/**
+ * The command-line options of the load mode {@code work}, in which workers process a queue of jobs.
+ */
 final class WorkOptions {
   static final Option<String> QUEUE =
       Option.name("queue", "jobs", "prefix of the queue's name, which ends in the -delivery mode");

@@ -29,7 +29,6 @@ public final class MergeCommand {
   private static final Option<String> OUT =
       Option.text("out", "merged.json", ".+", "a file", "where the merged record goes");
 
-  /** The command's options. */
   public static final OptionSet OPTIONS =
       new OptionSet(
           "loader merge",

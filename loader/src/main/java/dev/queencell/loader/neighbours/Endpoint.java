@@ -120,9 +120,9 @@ record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, St
   Response must(String method, String path, String body) {
     var response = call(method, path, body == null ? null : body.getBytes(UTF_8));
     if (!response.isOk()) {
-      var said = new String(response.body(), 0, Math.min(200, response.body().length), UTF_8);
+      var excerpt = new String(response.body(), 0, Math.min(200, response.body().length), UTF_8);
       throw new SetupFailedException(
-          "%s %s: %s %s".formatted(method, path, response.outcome(), said));
+          "%s %s: %s %s".formatted(method, path, response.outcome(), excerpt));
     }
     return response;
   }

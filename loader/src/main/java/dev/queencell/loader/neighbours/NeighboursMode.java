@@ -55,7 +55,6 @@ public final class NeighboursMode {
       Option.decimal(
           "p99-ms", 250, 1, 600_000, "ms", "the highest p99 that a quiet tenant may have");
 
-  /** The mode's options. */
   public static final OptionSet OPTIONS =
       OptionSet.ofMode(
               "neighbours",

@@ -63,7 +63,7 @@ record Outcome(
             ? Double.valueOf(newConnections.getMaxValue() / 1000.0)
             : null,
         errors,
-        new TreeMap<>(trial.answers()),
+        new TreeMap<>(trial.statuses()),
         null);
   }
 

@@ -30,7 +30,7 @@ final class Trial implements AutoCloseable {
   private final URI proxy;
   private final List<TrialTenant> tenants = new ArrayList<>();
   private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
-  private final Map<String, Integer> answers = new ConcurrentSkipListMap<>();
+  private final Map<String, Integer> statuses = new ConcurrentSkipListMap<>();
   private final Queue<String> failures = new ConcurrentLinkedQueue<>();
   private volatile long endNanos = System.nanoTime();
 
@@ -71,12 +71,12 @@ final class Trial implements AutoCloseable {
 
   /** Counts a status that the heavy tenant got, or another outcome of its load. */
   void count(String outcome) {
-    answers.merge(outcome, 1, Integer::sum);
+    statuses.merge(outcome, 1, Integer::sum);
   }
 
   /** How often the heavy tenant got each status. */
-  Map<String, Integer> answers() {
-    return Map.copyOf(answers);
+  Map<String, Integer> statuses() {
+    return Map.copyOf(statuses);
   }
 
   /** Records harm that the quiet tenants' small messages would not show. */

@@ -37,7 +37,6 @@ public record Option<T>(
     return new Option<>(name, fallback, accepts, text, Integer::valueOf, n -> n >= min && n <= max);
   }
 
-  /** A decimal number. */
   public static Option<Double> decimal(
       String name, double fallback, double min, double max, String unit, String text) {
     var accepts = range("a number", min, max, unit);

@@ -56,7 +56,6 @@ public final class Options {
     return other;
   }
 
-  /** Whether the mode has this option. */
   public boolean declares(Option<?> option) {
     return declared.containsKey(option.name());
   }

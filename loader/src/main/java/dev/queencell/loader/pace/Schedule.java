@@ -23,7 +23,6 @@ public record Schedule(double perSecond, double rampSeconds, double durationSeco
     }
   }
 
-  /** How many events it holds. */
   public long count() {
     long count = Math.max(0, (long) (perSecond * (durationSeconds - rampSeconds / 2)) - 1);
     while (instantNanos(count) < durationSeconds * NANOS_PER_SECOND) {

@@ -5,7 +5,7 @@ package dev.queencell.loader.payload;
  * consumer reads millions of messages through one; not thread-safe.
  *
  * <p>In the payload, one JSON object: {@code {"r":run,"t":tenant,"p":partition,"s":sequence,
- * "d":answered,"b":base,"a":scheduled,"x":sent,"f":"filler"}}, times in µs from the run's start.
+ * "d":confirmed,"b":base,"a":scheduled,"x":sent,"f":"filler"}}, times in µs from the run's start.
  */
 public final class Stamp {
   /** Distinguishes the messages of this run from those of another. */

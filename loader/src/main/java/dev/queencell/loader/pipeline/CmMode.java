@@ -29,11 +29,10 @@ import java.util.List;
  */
 public final class CmMode {
 
-  /** The mode's options. */
   public static final OptionSet OPTIONS = CmOptions.SET;
 
   private static final long WARM_UP_MAX_NANOS = 120_000_000_000L;
-  private static final long LOOK_EVERY_NANOS = 20_000_000;
+  private static final long POLL_INTERVAL_NANOS = 20_000_000;
 
   private final RunFrame frame;
   private final Options options;
@@ -108,7 +107,6 @@ public final class CmMode {
     return conclude(bench.tracker);
   }
 
-  /** A stage's consumers. */
   private int workersOf(Stage stage) {
     int anyPartitions = options.get(CmOptions.WORKERS);
     return targeted(stage) ? properties : anyPartitions;
@@ -144,7 +142,7 @@ public final class CmMode {
             "the warm-up is still %d deliveries short after %d s"
                 .formatted(pipeline.open(), WARM_UP_MAX_NANOS / 1_000_000_000));
       }
-      if (frame.interruption.awaitUntil(System.nanoTime() + LOOK_EVERY_NANOS)) {
+      if (frame.interruption.awaitUntil(System.nanoTime() + POLL_INTERVAL_NANOS)) {
         throw new SetupException("interrupted while warming up");
       }
     }

@@ -5,7 +5,9 @@ import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
 
-/** The options of {@code -mode cm}. */
+/**
+ * The command-line options of the load mode {@code cm}, which simulates a hotel channel manager.
+ */
 final class CmOptions {
   static final Option<Integer> PROPERTIES =
       Option.integer("properties", 1000, 1, 1_000_000, "", "partitions of every queue");

@@ -64,7 +64,6 @@ public final class ProvisionMode {
           "the tenant-state service's admin token (default: QUEENCELL_ADMIN_TOKEN, else the"
               + " file named in cell.env)");
 
-  /** The mode's options. */
   public static final OptionSet OPTIONS =
       OptionSet.ofMode(
               "provision",

@@ -40,7 +40,9 @@ public record Provisioner(
    */
   private static final int SAVE_PAUSE_FACTOR = 10;
 
-  /** The numbers of tenants that a run created, gave a new key, and left alone. */
+  /**
+   * How many test tenants a provisioning run has created, given a new API key, and left unchanged.
+   */
   public record Outcome(int created, int rekeyed, int kept) {}
 
   /**

@@ -23,7 +23,7 @@ public final class TenantPlans {
 
   /** How many of the tenants are on each plan; a plan that isn't known is {@code unknown}. */
   public static Map<String, Integer> count(Home home, List<BenchTenant> tenants) {
-    var present = ask(home);
+    var present = fetch(home);
     var counts = new TreeMap<String, Integer>();
     for (var tenant : tenants) {
       var noted = Objects.requireNonNullElse(tenant.plan(), "unknown");
@@ -32,7 +32,7 @@ public final class TenantPlans {
     return counts;
   }
 
-  private static Map<String, String> ask(Home home) {
+  private static Map<String, String> fetch(Home home) {
     var url = home.get("QUEENCELL_STATE_URL", null);
     var tokenFile = home.get("QUEENCELL_ADMIN_TOKEN_FILE", null);
     if (url == null || tokenFile == null) {

@@ -55,7 +55,6 @@ public final class TenantsFile {
         : where;
   }
 
-  /** Replaces it. */
   public static void write(Path file, List<BenchTenant> tenants) throws IOException {
     var ownerOnly = PosixFilePermissions.fromString("rw-------");
     WholeFile.write(file, tenants, PosixFilePermissions.asFileAttribute(ownerOnly));

@@ -16,7 +16,7 @@ import java.util.concurrent.Executors;
  * a while without a response, since a broker that was just killed restarts.
  */
 final class Backlogs {
-  private static final long PATIENCE_NANOS = 15_000_000_000L;
+  private static final long RETRY_TIMEOUT_NANOS = 15_000_000_000L;
 
   /** The default consumer group. */
   private static final String QUEUE_MODE = "__QUEUE_MODE__";
@@ -26,21 +26,21 @@ final class Backlogs {
   private Backlogs() {}
 
   /** Backlogs by tenant index, for these members. */
-  static Map<Integer, Backlog> ask(List<Member> members) {
+  static Map<Integer, Backlog> fetch(List<Member> members) {
     var found = new ConcurrentHashMap<Integer, Backlog>();
-    long deadline = System.nanoTime() + PATIENCE_NANOS;
+    long deadline = System.nanoTime() + RETRY_TIMEOUT_NANOS;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (var member : members) {
-        threads.execute(() -> found.put(member.index(), ask(member, deadline)));
+        threads.execute(() -> found.put(member.index(), fetch(member, deadline)));
       }
     }
     return found;
   }
 
-  private static Backlog ask(Member member, long deadline) {
+  private static Backlog fetch(Member member, long deadline) {
     while (true) {
       try {
-        return askOnce(member);
+        return fetchOnce(member);
       } catch (QueenException e) {
         if (System.nanoTime() - deadline > 0 || !Interrupts.sleep(PAUSE_MS)) {
           return Backlog.UNKNOWN;
@@ -49,7 +49,7 @@ final class Backlogs {
     }
   }
 
-  private static Backlog askOnce(Member member) {
+  private static Backlog fetchOnce(Member member) {
     var group = member.group().isEmpty() ? QUEUE_MODE : member.group();
     try {
       var depth = member.client().depth(member.queue(), group);

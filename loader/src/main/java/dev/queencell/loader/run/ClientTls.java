@@ -23,9 +23,9 @@ import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
 import org.conscrypt.Conscrypt;
 
 /**
- * The loader's TLS: Conscrypt where its native library loads, else the JDK's, whose handshakes cost
- * so much that the loader would saturate before the cell. Nothing is loaded before the first use,
- * so a run over plain HTTP pays nothing. Thread-safe.
+ * Sets up the load generator's TLS connections, with Conscrypt where its native library loads, else
+ * the JDK's, whose handshakes cost so much that the loader would saturate before the cell. Nothing
+ * is loaded before the first use, so a run over plain HTTP pays nothing. Thread-safe.
  */
 public final class ClientTls implements QueenTransport.Tls {
   private final List<X509Certificate> trusted;

@@ -34,7 +34,7 @@ record FinalLines(Console console, ObjectNode record) {
           + " few messages";
 
   /** Prints all lines; the remark follows the verdict. */
-  void say(Verdict verdict, Health health, String remark) {
+  void print(Verdict verdict, Health health, String remark) {
     var tenants = record.get("tenants");
     tenants.valueStream().limit(TENANT_LINES_MAX).forEach(tenant -> line(tenant, ACCOUNT));
     if (tenants.size() > TENANT_LINES_MAX) {

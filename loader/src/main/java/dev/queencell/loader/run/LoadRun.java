@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
  */
 final class LoadRun {
   private static final long SECOND_NANOS = 1_000_000_000;
-  private static final long LOOK_EVERY_NANOS = 50_000_000;
+  private static final long POLL_INTERVAL_NANOS = 50_000_000;
   private static final long LAST_PUSHES_NANOS = 5 * SECOND_NANOS;
 
   private final RunFrame frame;
@@ -85,8 +85,8 @@ final class LoadRun {
   private boolean steer(String phase, long untilNanos, BooleanSupplier done)
       throws InterruptedException {
     while (!done.getAsBoolean() && System.nanoTime() - untilNanos < 0) {
-      long look = Math.min(System.nanoTime() + LOOK_EVERY_NANOS, untilNanos);
-      if (frame.interruption.awaitUntil(look)) {
+      long nextPollNanos = Math.min(System.nanoTime() + POLL_INTERVAL_NANOS, untilNanos);
+      if (frame.interruption.awaitUntil(nextPollNanos)) {
         return true;
       }
       long now = System.nanoTime();
@@ -120,7 +120,7 @@ final class LoadRun {
     }
     steer("drain", start + mostNanos, () -> load.inFlight.get() == 0);
     while (load.inFlight.get() > 0 && System.nanoTime() - start < LAST_PUSHES_NANOS) {
-      TimeUnit.NANOSECONDS.sleep(LOOK_EVERY_NANOS);
+      TimeUnit.NANOSECONDS.sleep(POLL_INTERVAL_NANOS);
     }
   }
 }

@@ -89,9 +89,9 @@ public class PacedLoad extends Load {
 
   @Override
   final void start() {
-    int asked = bench.options.get(RunOptions.PACERS);
+    int configured = bench.options.get(RunOptions.PACERS);
     pacer = new Pacer(schedule, bench.ticks, this::offer);
-    pacer.start(asked > 0 ? asked : pacerThreads(), bench.meter.window.runStartNanos);
+    pacer.start(configured > 0 ? configured : pacerThreads(), bench.meter.window.runStartNanos);
   }
 
   @Override

@@ -253,15 +253,15 @@ public final class RunFrame {
   }
 
   /** The same with the mode's own reasons to fail, and its own keys of the record. */
-  public int conclude(List<String> charges, ObjectNode findings) {
+  public int conclude(List<String> failures, ObjectNode findings) {
     var totals = totals();
-    return conclude(Verdict.over(totals).with(charges), totals, findings, "");
+    return conclude(Verdict.over(totals).with(failures), totals, findings, "");
   }
 
   private List<TenantTotals> totals() {
     var before = bench.tracker.totals(_ -> Backlog.UNKNOWN);
     var shorted = bench.members.stream().filter(m -> before.get(m.index()).get(Column.MISSING) > 0);
-    var backlogs = Backlogs.ask(shorted.toList());
+    var backlogs = Backlogs.fetch(shorted.toList());
     return bench.tracker.totals(i -> backlogs.getOrDefault(i, new Backlog(true, 0, Map.of())));
   }
 
@@ -278,7 +278,7 @@ public final class RunFrame {
     record.numbers(bench.meter, health);
     record.json().setAll(findings).set("faults", bench.judge.json());
     new FinalLines(console, record.json())
-        .say(verdict, health, remark + (partial ? " (partial: interrupted)" : ""));
+        .print(verdict, health, remark + (partial ? " (partial: interrupted)" : ""));
     write();
     if (partial) {
       return Exit.INTERRUPTED;

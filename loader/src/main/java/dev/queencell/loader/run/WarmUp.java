@@ -14,8 +14,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A short load against an {@link EchoServer} before a run, so that the JVM has loaded and compiled
- * the loader's code when the first push is due. The server under test sees nothing of it.
+ * A short load against a local fake broker ({@link EchoServer}) before a run, so that the JVM has
+ * loaded and compiled the loader's code when the first push is due. The server under test sees
+ * nothing of it.
  */
 final class WarmUp {
   /** The JVM compiles a method after some 250 calls. */
@@ -26,7 +27,7 @@ final class WarmUp {
   private static final int PAYLOAD_BYTES = 160;
   private static final int IN_FLIGHT_MAX = 16;
   static final int SECONDS_MAX = 3;
-  private static final long LOOK_EVERY_MS = 10;
+  private static final long POLL_INTERVAL_MS = 10;
 
   private WarmUp() {}
 
@@ -51,11 +52,11 @@ final class WarmUp {
       load.start();
       while (bench.meter.total.get(Counter.DELIVERED) < PUSHES * BATCH
           && bench.meter.window.contains(bench.now())) {
-        Thread.sleep(LOOK_EVERY_MS);
+        Thread.sleep(POLL_INTERVAL_MS);
       }
       load.stop(true);
       while (load.inFlight.get() > 0) {
-        Thread.sleep(LOOK_EVERY_MS);
+        Thread.sleep(POLL_INTERVAL_MS);
       }
       consumer.stop();
       consumer.join();

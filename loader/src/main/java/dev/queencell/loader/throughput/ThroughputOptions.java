@@ -5,7 +5,7 @@ import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.run.RunOptions;
 
-/** The options of the modes that load one queue. */
+/** The command-line options of the load modes that use a single queue. */
 final class ThroughputOptions {
   static final Option<Integer> PRODUCERS =
       Option.integer("producers", 300, 1, 100_000, "", "producers, each with one push at a time");

@@ -28,14 +28,14 @@ class LeasesTest {
     take(0, 2, 3);
     take(0, 50, 2 + LEASE);
     leases.take(1, 0, 0, now, LEASE);
-    assertEquals(List.of(), leases.charges());
+    assertEquals(List.of(), leases.failures());
   }
 
   @Test
   void aSecondHolderOfARenewedLeaseIsFound() {
     take(0, 0, 1).renewed(3 * LEASE);
     take(0, 2 * LEASE, 2 * LEASE + 1);
-    assertEquals(List.of("1 held by two workers at once"), leases.charges());
+    assertEquals(List.of("1 held by two workers at once"), leases.failures());
   }
 
   @Test
@@ -44,9 +44,9 @@ class LeasesTest {
     lease.release();
     lease.completed();
     take(0, 0, 202);
-    assertEquals(List.of(), leases.charges());
+    assertEquals(List.of(), leases.failures());
     take(0, 203, 204);
-    assertEquals(List.of("1 delivered after a confirmed acknowledgement"), leases.charges());
+    assertEquals(List.of("1 delivered after a confirmed acknowledgement"), leases.failures());
   }
 
   @Test
@@ -55,9 +55,9 @@ class LeasesTest {
     take(0, 0, 1);
     take(1, 90, 91);
     take(2, 100, 101);
-    assertEquals(List.of(), leases.charges());
+    assertEquals(List.of(), leases.failures());
     take(3, 102, 103);
-    assertEquals(List.of("1 leased beyond their partition's concurrency"), leases.charges());
+    assertEquals(List.of("1 leased beyond their partition's concurrency"), leases.failures());
   }
 
   @Test
@@ -65,10 +65,10 @@ class LeasesTest {
     leases = limitedTo(0, 2);
     long[] instants = {0, 0, WINDOW, 9 * WINDOW, 9 * WINDOW, 10 * WINDOW - 1};
     for (int i = 0; i < instants.length; i++) {
-      assertEquals(List.of(), leases.charges());
+      assertEquals(List.of(), leases.failures());
       take(i, instants[i], instants[i]);
     }
-    assertEquals(List.of("1 delivered beyond their partition's rate"), leases.charges());
+    assertEquals(List.of("1 delivered beyond their partition's rate"), leases.failures());
   }
 
   @Test
@@ -76,9 +76,9 @@ class LeasesTest {
     leases = limitedTo(0, 2);
     long[] instants = {0, 0, WINDOW, WINDOW, 2 * WINDOW - 1};
     for (int i = 0; i < instants.length; i++) {
-      assertEquals(List.of(), leases.charges());
+      assertEquals(List.of(), leases.failures());
       take(i, 0, instants[i]);
     }
-    assertEquals(List.of("1 delivered beyond their partition's rate"), leases.charges());
+    assertEquals(List.of("1 delivered beyond their partition's rate"), leases.failures());
   }
 }

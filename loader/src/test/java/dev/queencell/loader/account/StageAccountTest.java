@@ -29,8 +29,8 @@ class StageAccountTest {
       long highest = -1;
       for (var d : deliveries.stream().filter(d -> d.property() == property).toList()) {
         if (seen.add(d.sequence())) {
-          boolean owed = !produced.failed(p).contains((int) d.sequence());
-          violations += owed && d.sequence() < highest ? 1 : 0;
+          boolean outstanding = !produced.failed(p).contains((int) d.sequence());
+          violations += outstanding && d.sequence() < highest ? 1 : 0;
           highest = Math.max(highest, d.sequence());
         }
       }

@@ -101,14 +101,14 @@ public final class BrokerNamespace implements AutoCloseable {
   /** The first broker that responds; a standby forwards to the owner. */
   private String brokerUrl() {
     for (int i = 0; chosenUrl == null; i++) {
-      if (i == brokerUrls.size() - 1 || isWell(brokerUrls.get(i))) {
+      if (i == brokerUrls.size() - 1 || isHealthy(brokerUrls.get(i))) {
         chosenUrl = brokerUrls.get(i);
       }
     }
     return chosenUrl;
   }
 
-  private boolean isWell(String url) {
+  private boolean isHealthy(String url) {
     var health = BlockingClient.request(url + "/health", CONNECT_TIMEOUT, null);
     try {
       return http.fetch(health, SMALL_RESPONSE_BYTES_MAX).statusCode() == OK;

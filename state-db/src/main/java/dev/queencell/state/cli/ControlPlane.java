@@ -64,12 +64,12 @@ final class ControlPlane {
             .method(method, publisher);
     try {
       var response = http.fetch(request, Integer.MAX_VALUE);
-      var answer = Json.mapper().readTree(response.body());
+      var document = Json.mapper().readTree(response.body());
       if (response.statusCode() >= 300) {
         throw new CommandException(
-            answer.path("error").asString(""), answer.path("code").asString(""));
+            document.path("error").asString(""), document.path("code").asString(""));
       }
-      return answer;
+      return document;
     } catch (IOException | JacksonException e) {
       throw new CommandException(
           "the tenant-state service at %s does not respond: %s".formatted(base, e));

@@ -5,12 +5,12 @@ import tools.jackson.databind.JsonNode;
 
 /** Starts the move of a cluster to another cell, and polls its progress until it ends. */
 final class MoveWatch {
-  private static final long LOOK_MS = 250;
+  private static final long POLL_INTERVAL_MS = 250;
 
   /** The command gives up when the move's step has been failing for this many polls. */
-  private static final int FAILING_LOOKS_MAX = 120;
+  private static final int FAILING_POLLS_MAX = 120;
 
-  private static final int LOOKS_PER_LINE = 20;
+  private static final int POLLS_PER_LINE = 20;
 
   private MoveWatch() {}
 
@@ -23,18 +23,18 @@ final class MoveWatch {
     var path = "/clusters/" + ControlPlane.part(cluster) + "/move";
     var move = plane.post(path, body);
     int failing = 0;
-    for (int looks = 1; !isOver(move); looks++) {
+    for (int polls = 1; !isOver(move); polls++) {
       var error = move.path("last_error").stringValue(null);
       var line =
           "the move is " + move.get("state").asString() + (error == null ? "" : "; " + error);
       failing = error == null ? 0 : failing + 1;
-      if (failing == FAILING_LOOKS_MAX) {
+      if (failing == FAILING_POLLS_MAX) {
         throw new CommandException(line + "; the tenant-state service keeps retrying");
       }
-      if (looks % LOOKS_PER_LINE == 0) {
-        progress.printf("%d s: %s%n", looks * LOOK_MS / 1000, line);
+      if (polls % POLLS_PER_LINE == 0) {
+        progress.printf("%d s: %s%n", polls * POLL_INTERVAL_MS / 1000, line);
       }
-      Thread.sleep(LOOK_MS);
+      Thread.sleep(POLL_INTERVAL_MS);
       move = plane.get(path);
     }
     if (move.hasNonNull("undone_because")) {

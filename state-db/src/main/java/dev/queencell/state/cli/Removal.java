@@ -12,7 +12,7 @@ import tools.jackson.databind.JsonNode;
  * command can be run again.
  */
 final class Removal {
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
   private static final Duration DEADLINE = Duration.ofMinutes(10);
 
   private final ControlPlane plane;
@@ -37,7 +37,7 @@ final class Removal {
             "the purge has not finished, and continues in the background; last error: "
                 + purge.at("/clusters/0/last_error").asString("none"));
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_AGAIN.toMillis());
+      TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
     }
   }
 

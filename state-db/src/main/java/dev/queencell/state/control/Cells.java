@@ -113,8 +113,8 @@ public final class Cells {
   }
 
   /** The cell with the most free capacity for a new cluster of a plan. */
-  static Cell roomiest(Tx tx, UUID plan) throws SQLException {
-    var slug = roomiestSlug(tx, plan);
+  static Cell mostFreeCapacity(Tx tx, UUID plan) throws SQLException {
+    var slug = slugWithMostFreeCapacity(tx, plan);
     if (slug.isPresent()) {
       return resolve(tx, slug.get());
     }
@@ -124,7 +124,7 @@ public final class Cells {
             "cell: every cell for this plan is full; raise a capacity or name a cell");
   }
 
-  static Optional<String> roomiestSlug(Tx tx, UUID plan) throws SQLException {
+  static Optional<String> slugWithMostFreeCapacity(Tx tx, UUID plan) throws SQLException {
     return tx.one(
         "cells/roomiest", String.class, plan, CAPACITY_ASSUMED, BYTES_PER_PLACE, TRAFFIC_PER_PLACE);
   }

@@ -149,7 +149,9 @@ public final class Clusters {
     var known = tx.one("clusters/lock_by_slug", UUID.class, wanted.slug());
     if (known.isEmpty()) {
       var cell =
-          wanted.cell() == null ? Cells.roomiest(tx, plan) : Cells.resolve(tx, wanted.cell());
+          wanted.cell() == null
+              ? Cells.mostFreeCapacity(tx, plan)
+              : Cells.resolve(tx, wanted.cell());
       var made =
           tx.one("clusters/insert", UUID.class, wanted.slug(), tenantId, cell.cellId(), plan);
       if (made.isPresent()) {

@@ -4,7 +4,7 @@ import dev.queencell.platform.Json;
 import java.sql.SQLException;
 import java.util.Objects;
 
-/** The settings of all proxies that can change while the proxies run. */
+/** Stores the settings that all proxies share, and that can change while the proxies run. */
 public final class EdgeSettings {
 
   private EdgeSettings() {}

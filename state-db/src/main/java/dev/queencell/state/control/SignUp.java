@@ -31,7 +31,7 @@ public final class SignUp {
     }
   }
 
-  /** A new tenant, and the account of its admin. */
+  /** The result of a confirmed sign-up: the new tenant, and the account of its admin. */
   public record Confirmed(Provisioning.Provisioned tenant, Account admin) {}
 
   public static final List<String> MODES = List.of("off", "code", "open");
@@ -124,7 +124,7 @@ public final class SignUp {
     var rules = rules(tx);
     return rules.mode().equals("off")
         ? Optional.empty()
-        : Cells.roomiestSlug(tx, Clusters.planId(tx, rules.plan()));
+        : Cells.slugWithMostFreeCapacity(tx, Clusters.planId(tx, rules.plan()));
   }
 
   public static HttpProblem full() {

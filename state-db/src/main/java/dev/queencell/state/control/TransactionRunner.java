@@ -64,7 +64,6 @@ public final class TransactionRunner {
     return ScopedValue.where(OPERATOR, userId).call(call);
   }
 
-  /** Runs one change, see the class comment. */
   public <T> T write(Work<T> work) {
     database.requireWritable();
     var outcome =

@@ -37,7 +37,7 @@ record ClusterRoutes(
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRoutes.class);
 
   /** The most keys or clusters in one request. */
-  private static final int ASKED_MAX = 256;
+  private static final int NAMES_PER_REQUEST_MAX = 256;
 
   /** A month: long enough for the slowest switch to a new key, yet still temporary. */
   private static final long OVERLAP_SECONDS_MAX = 31L * 86_400;
@@ -117,9 +117,9 @@ record ClusterRoutes(
 
   /** The last activity of clusters, under their slugs as the request spells them. */
   private Object activity(Context ctx) {
-    var asked = Field.body(ctx).required("clusters");
-    var _ = asked.list(ASKED_MAX, "slugs", Field::slug);
-    var spelt = asked.value().valueStream().map(JsonNode::stringValue).toList();
+    var requested = Field.body(ctx).required("clusters");
+    var _ = requested.list(NAMES_PER_REQUEST_MAX, "slugs", Field::slug);
+    var spelt = requested.value().valueStream().map(JsonNode::stringValue).toList();
     return JsonResponses.of("clusters", transactions.rows("usage/activity", spelt));
   }
 
@@ -202,7 +202,10 @@ record ClusterRoutes(
   }
 
   private Object checkKeys(Context ctx) {
-    var hashes = Field.body(ctx).required("key_hashes").list(ASKED_MAX, "hashes", Field::keyHash);
+    var hashes =
+        Field.body(ctx)
+            .required("key_hashes")
+            .list(NAMES_PER_REQUEST_MAX, "hashes", Field::keyHash);
     return JsonResponses.of("results", transactions.rows("keys/check", hashes));
   }
 

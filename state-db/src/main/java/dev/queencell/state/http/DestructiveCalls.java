@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Refuses a call that deletes or ends something when the call has a parameter or a field that its
- * route would ignore. A {@code DELETE} that is not listed here takes its path alone. Stateless.
+ * Refuses a destructive request (one that deletes or revokes something) if it has a parameter or a
+ * field that its route would ignore. A {@code DELETE} that is not listed here accepts no input but
+ * its path. Stateless.
  */
 final class DestructiveCalls implements Handler {
   /** A destructive route, as a pattern of method and path, with the inputs that it accepts. */
@@ -36,9 +37,9 @@ final class DestructiveCalls implements Handler {
 
   @Override
   public void handle(Context ctx) {
-    var asked = ctx.req().getMethod() + " " + ctx.path();
+    var requestLine = ctx.req().getMethod() + " " + ctx.path();
     for (var call : CALLS) {
-      if (call.pattern.matcher(asked).matches()) {
+      if (call.pattern.matcher(requestLine).matches()) {
         check(ctx, call.inputs);
         return;
       }

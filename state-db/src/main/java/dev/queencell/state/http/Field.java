@@ -62,15 +62,15 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
   static Field body(Context ctx) {
     var body = UnreadInputs.of(ctx).track(object(bytes(ctx)));
     var grants = body.optional("grants");
-    if (grants.asksForSomething()) {
+    if (grants.isNonEmpty()) {
       throw grants.refusal(
           "of Queen MQ 2.x are not supported: an API key has access to every queue of its cluster. Restrict the API key by scopes, or give the queues a cluster of their own");
     }
     return body;
   }
 
-  /** False for an absent, null, false or empty value. */
-  private boolean asksForSomething() {
+  /** False for a missing, null, false or empty value. */
+  private boolean isNonEmpty() {
     if (value.isContainer()) {
       return !value.isEmpty();
     }
@@ -132,7 +132,7 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
     return this;
   }
 
-  /** This field, with the fallback where it is absent. */
+  /** This field, with the fallback where it is missing. */
   Field or(Object fallback) {
     return isAbsent() ? new Field(name, Json.mapper().valueToTree(fallback), isRequired) : this;
   }

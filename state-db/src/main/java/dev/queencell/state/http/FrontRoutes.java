@@ -46,7 +46,8 @@ record FrontRoutes(Sessions sessions, Optional<String> cookieDomain) {
     routes.get(Caller.FRONT + "/.well-known/jwks.json", json(ctx -> keySet()));
     routes.get(Caller.FRONT + "/auth/login", ctx -> send(ctx, "text/html", PAGE));
     routes.get(Caller.FRONT + "/auth/login.css", ctx -> send(ctx, "text/css", STYLE));
-    routes.post(Caller.FRONT + "/auth/login", JsonResponses.worded(this::loginOrShowForm));
+    routes.post(
+        Caller.FRONT + "/auth/login", JsonResponses.withEdgeErrorCodes(this::loginOrShowForm));
     routes.post(Caller.FRONT + "/auth/logout", json(this::logout));
     routes.post(Caller.FRONT + "/auth/password", json(this::changePassword));
     routes.get(Caller.FRONT + "/auth/me", json(this::me));

@@ -36,7 +36,7 @@ final class JsonResponses {
    * status and body.
    */
   static Handler json(JsonHandler responding) {
-    return worded(
+    return withEdgeErrorCodes(
         ctx -> {
           UUID operator = ctx.attribute(OPERATOR);
           var response = TransactionRunner.asOperator(operator, () -> responding.respond(ctx));
@@ -50,7 +50,7 @@ final class JsonResponses {
   }
 
   /** Renames the code {@code invalid} to {@code invalid_request} on routes behind the proxy. */
-  static Handler worded(Handler handler) {
+  static Handler withEdgeErrorCodes(Handler handler) {
     return ctx -> {
       try {
         handler.handle(ctx);

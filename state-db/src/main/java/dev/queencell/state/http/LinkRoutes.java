@@ -29,7 +29,7 @@ record LinkRoutes(
     Links links,
     FrontRoutes front,
     ConsoleRoutes console) {
-  private record Asker(
+  private record Requester(
       TransactionRunner transactions,
       UUID clusterId,
       UUID userId,
@@ -49,57 +49,59 @@ record LinkRoutes(
     routes.post(Caller.FRONT + "/auth/link", json(this::use));
   }
 
-  private void addMembers(RoutesConfig routes, String path, Function<Context, Asker> asker) {
-    routes.get(path + "/invitations", json(ctx -> invitations(asker.apply(ctx))));
-    routes.post(path + "/invitations", json(ctx -> invite(ctx, asker.apply(ctx))));
-    routes.delete(path + "/invitations", json(ctx -> withdraw(ctx, asker.apply(ctx))));
-    routes.post(path + "/reset", json(ctx -> reset(ctx, asker.apply(ctx))));
+  private void addMembers(
+      RoutesConfig routes, String path, Function<Context, Requester> requester) {
+    routes.get(path + "/invitations", json(ctx -> invitations(requester.apply(ctx))));
+    routes.post(path + "/invitations", json(ctx -> invite(ctx, requester.apply(ctx))));
+    routes.delete(path + "/invitations", json(ctx -> withdraw(ctx, requester.apply(ctx))));
+    routes.post(path + "/reset", json(ctx -> reset(ctx, requester.apply(ctx))));
   }
 
-  private Asker operator(Context ctx) {
+  private Requester operator(Context ctx) {
     var reference = Field.path(ctx, "cluster", "cluster").reference();
     var cluster = transactions.read(tx -> Clusters.find(tx, reference));
-    return new Asker(transactions, cluster.id(), ctx.attribute(JsonResponses.OPERATOR), true, true);
+    return new Requester(
+        transactions, cluster.id(), ctx.attribute(JsonResponses.OPERATOR), true, true);
   }
 
-  private Asker admin(Context ctx) {
+  private Requester admin(Context ctx) {
     var visit = console.enter(ctx, true);
     var person = visit.person();
-    return new Asker(
+    return new Requester(
         visit.transactions(), visit.clusterId(), person.id(), person.operator(), false);
   }
 
-  private Object invitations(Asker asker) {
-    var cluster = transactions.read(tx -> Clusters.get(tx, asker.clusterId()));
+  private Object invitations(Requester requester) {
+    var cluster = transactions.read(tx -> Clusters.get(tx, requester.clusterId()));
     return JsonResponses.of(
         "invitations",
         transactions.rows(
             "links/invitations", cluster.tenantId(), cluster.id(), TransactionRunner.ROWS_MAX));
   }
 
-  private Object invite(Context ctx, Asker asker) {
+  private Object invite(Context ctx, Requester requester) {
     var body = Field.body(ctx);
     var email = body.required("email").email();
     var role = body.required("role").choice(Members.ROLES);
     ctx.header("Cache-Control", "no-store");
-    return asker
+    return requester
         .transactions()
-        .write(tx -> links.invite(tx, asker.issuer(body), asker.clusterId(), email, role));
+        .write(tx -> links.invite(tx, requester.issuer(body), requester.clusterId(), email, role));
   }
 
-  private static Object withdraw(Context ctx, Asker asker) {
+  private static Object withdraw(Context ctx, Requester requester) {
     var email = Field.body(ctx).required("email").email();
-    asker.transactions().change(tx -> Links.withdraw(tx, asker.clusterId(), email));
+    requester.transactions().change(tx -> Links.withdraw(tx, requester.clusterId(), email));
     return JsonResponses.ok();
   }
 
-  private Object reset(Context ctx, Asker asker) {
+  private Object reset(Context ctx, Requester requester) {
     var body = Field.body(ctx);
     var email = body.required("email").email();
     ctx.header("Cache-Control", "no-store");
-    return asker
+    return requester
         .transactions()
-        .write(tx -> links.reset(tx, asker.issuer(body), asker.clusterId(), email));
+        .write(tx -> links.reset(tx, requester.issuer(body), requester.clusterId(), email));
   }
 
   private Object forgot(Context ctx) {

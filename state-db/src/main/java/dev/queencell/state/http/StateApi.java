@@ -77,7 +77,7 @@ public final class StateApi {
           routes.exception(NotFoundResponse.class, (_, ctx) -> HttpServer.write(noRoute(ctx), ctx));
           routes.before("/api/cp/*", new ControlGuard(adminToken, edgeToken, parts.sessions()));
           routes.before("/api/edge/*", edgeToken);
-          routes.beforeMatched(JsonResponses.worded(new DestructiveCalls()));
+          routes.beforeMatched(JsonResponses.withEdgeErrorCodes(new DestructiveCalls()));
           new TenantRoutes(transactions, parts.sqsPairs()).addTo(routes);
           new CellRoutes(transactions).addTo(routes);
           new ClusterRoutes(transactions, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);

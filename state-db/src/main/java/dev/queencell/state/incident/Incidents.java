@@ -16,14 +16,15 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Keeps each cluster's open incidents, and decides which are mailed. An incident is mailed when it
- * opens or becomes worse, together with the others of the same check. Beyond the daily limit it
- * waits for the next day. One reminder a day repeats all that are still open.
+ * Stores each cluster's open incidents (such as stalled consumer groups), and decides which are
+ * mailed. An incident is mailed when it opens or becomes worse, together with the others of the
+ * same check. Beyond the daily limit it waits for the next day. One reminder a day repeats all that
+ * are still open.
  */
 public final class Incidents {
   /**
-   * A cluster's mail settings, and its incidents as the broker described them, each with {@code
-   * notified}.
+   * A cluster's open incidents as the broker described them, each with whether it was mailed
+   * ({@code notified}), and the cluster's settings for those mails.
    */
   public record Open(boolean mailEnabled, List<String> mutedQueues, List<ObjectNode> incidents) {}
 

@@ -1,5 +1,5 @@
 /**
- * Computes a tenant's effective status from two statuses, and its limits from a plan and overrides.
- * Only these pure functions decide either.
+ * Pure functions that compute a cluster's effective status from its own and its tenant's status,
+ * and its limits from a plan and overrides. No other code decides either.
  */
 package dev.queencell.state.policy;

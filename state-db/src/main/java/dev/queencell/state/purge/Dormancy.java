@@ -46,7 +46,10 @@ public record Dormancy(TransactionRunner transactions, boolean mails) {
     CLOSE
   }
 
-  /** A cluster's activity, its plan's limits (null for unlimited), and its overrides of them. */
+  /**
+   * A cluster's last activity, with its plan's inactivity limits (null for unlimited) and its
+   * overrides of them.
+   */
   private record Cluster(
       boolean served, int idleDays, Long maxIdleDays, Long maxDormantDays, JsonNode overrides) {
     boolean idle() {

@@ -1,5 +1,5 @@
 /**
- * Keeps the token buckets of proxies that share one exact quota. Decides in SQL, under the lock of
- * a bucket's row.
+ * The token buckets with which several proxies share one exact rate limit. Grants are decided in
+ * SQL, under the lock of a bucket's row.
  */
 package dev.queencell.state.quota;

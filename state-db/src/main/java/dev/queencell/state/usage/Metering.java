@@ -46,7 +46,7 @@ public final class Metering {
     }
   }
 
-  /** The runs of a cluster's schedules that are yet to be billed. */
+  /** The number of runs of a cluster's cron schedules that are yet to be billed. */
   private record Rise(UUID clusterId, long runs) {
     Sample at(Instant minute) {
       return new Sample(clusterId, minute, "push", 0, runs, 0, 0);
@@ -120,19 +120,19 @@ public final class Metering {
    * Bills the runs of schedules that no earlier report included, as pushed messages of the current
    * minute. They do not count as activity: a forgotten schedule keeps no tenant from being dormant.
    *
-   * @param told the reported runs by cluster; a deleted cluster is skipped
+   * @param reported the reported runs by cluster; a deleted cluster is skipped
    */
-  public static void countRuns(Mutation tx, Map<UUID, ScheduledRuns> told, MonthlyQuotas quotas)
+  public static void countRuns(Mutation tx, Map<UUID, ScheduledRuns> reported, MonthlyQuotas quotas)
       throws SQLException {
-    var ids = List.copyOf(told.keySet());
+    var ids = List.copyOf(reported.keySet());
     tx.change("usage/take_turn");
     var rises =
         tx.list(
             "usage/raise_billed_runs",
             Rise.class,
             ids,
-            ids.stream().map(id -> told.get(id).sinceMicros()).toList(),
-            ids.stream().map(id -> told.get(id).total()).toList());
+            ids.stream().map(id -> reported.get(id).sinceMicros()).toList(),
+            ids.stream().map(id -> reported.get(id).total()).toList());
     if (!rises.isEmpty()) {
       var minute = Instant.ofEpochSecond(tx.number("usage/now")).truncatedTo(ChronoUnit.MINUTES);
       add(tx, rises.stream().map(rise -> rise.at(minute)).toList(), false);

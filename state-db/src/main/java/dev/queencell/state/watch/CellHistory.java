@@ -70,7 +70,6 @@ public final class CellHistory {
     return response;
   }
 
-  /** Takes one sample. */
   public void sample() {
     var now = new Reading();
     var ownerBefore = owner;
@@ -91,7 +90,7 @@ public final class CellHistory {
       now.put(
           "backlog",
           rounds++ % SAMPLES_PER_BACKLOG == 0
-              ? number(ask("/api/v1/resources/overview?history=false"), "/messages/pending")
+              ? number(fetch("/api/v1/resources/overview?history=false"), "/messages/pending")
               : before.get("backlog"));
     }
     keep(between(before, now).put("at_ms", System.currentTimeMillis()).put("owner", owner));
@@ -160,7 +159,7 @@ public final class CellHistory {
     return found.map(CellBroker.Owner::url).orElse(null);
   }
 
-  private ObjectNode ask(String path) {
+  private ObjectNode fetch(String path) {
     try {
       return Json.readObjectOrEmpty(broker.get(sources.cell(), path).body());
     } catch (HttpProblem e) {

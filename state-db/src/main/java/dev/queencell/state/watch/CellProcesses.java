@@ -38,10 +38,10 @@ public final class CellProcesses {
   /**
    * The result of a process's health check.
    *
-   * @param well null when the check could not be made
+   * @param healthy null when the check could not be made
    */
-  private record Health(Boolean well, String detail) {
-    static final Health WELL = new Health(true, null);
+  private record Health(Boolean healthy, String detail) {
+    static final Health HEALTHY = new Health(true, null);
     static final Health UNKNOWN = new Health(null, null);
   }
 
@@ -87,7 +87,7 @@ public final class CellProcesses {
               ? new Health(false, "not running")
               : process.getValue();
       var row = rows.addObject().put("name", process.getKey());
-      row.put("well", health.well).put("detail", health.detail);
+      row.put("well", health.healthy).put("detail", health.detail);
       row.put("restarts", run.map(Units.Run::restarts).orElse(null));
       handle.ifPresent(one -> measure(process.getKey(), one, row));
     }
@@ -101,19 +101,19 @@ public final class CellProcesses {
   private Map<String, Health> health() {
     var health = new LinkedHashMap<String, Health>();
     health.put("pg", Health.UNKNOWN);
-    health.put("statepg", Health.WELL);
-    health.put("state", Health.WELL);
+    health.put("statepg", Health.HEALTHY);
+    health.put("state", Health.HEALTHY);
     health.put("broker", Health.UNKNOWN);
     health.put("proxy", Health.UNKNOWN);
     try (var http = new BlockingClient(HEALTH_TIMEOUT)) {
       if (sources.proxyAdminPort() > 0) {
         health.put(
             "proxy",
-            of(ask(http, "http://127.0.0.1:%d/healthz".formatted(sources.proxyAdminPort()))));
+            of(fetch(http, "http://127.0.0.1:%d/healthz".formatted(sources.proxyAdminPort()))));
       }
       if (sources.cell() != null) {
         var broker =
-            ask(
+            fetch(
                 http,
                 transactions.read(tx -> Cells.resolve(tx, sources.cell())).baseUrl() + "/health");
         health.put("broker", of(broker));
@@ -130,7 +130,7 @@ public final class CellProcesses {
     return health;
   }
 
-  private static Optional<HttpResponse<byte[]>> ask(BlockingClient http, String url) {
+  private static Optional<HttpResponse<byte[]>> fetch(BlockingClient http, String url) {
     try {
       return Optional.of(
           http.fetch(BlockingClient.request(url, HEALTH_TIMEOUT, null), HEALTH_BYTES_MAX));

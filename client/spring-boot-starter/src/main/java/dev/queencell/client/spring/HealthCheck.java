@@ -16,7 +16,7 @@ record HealthCheck(QueenClient client, QueenListeners listeners) {
   Result run() {
     var loops = listeners.loops();
     var problem =
-        listeners.failures().filter(HealthCheck::isFault).findFirst().orElseGet(this::askServer);
+        listeners.failures().filter(HealthCheck::isFault).findFirst().orElseGet(this::checkServer);
     return problem == null
         ? new Result(true, Map.of("listeners", loops.size()))
         : new Result(
@@ -24,7 +24,7 @@ record HealthCheck(QueenClient client, QueenListeners listeners) {
             Map.of("listeners", loops.size(), "error", String.valueOf(problem.getMessage())));
   }
 
-  private RuntimeException askServer() {
+  private RuntimeException checkServer() {
     try {
       client.get("/health");
       return null;

@@ -1,2 +1,5 @@
-/** These benchmarks share the name of the measured package to reach its internal classes. */
+/**
+ * JMH benchmarks of the broker's message bodies, in the measured package so that they can access
+ * its package-private classes.
+ */
 package dev.queencell.broker.message;

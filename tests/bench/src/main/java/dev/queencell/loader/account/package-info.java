@@ -1,2 +1,5 @@
-/** These benchmarks share the name of the measured package to reach its internal classes. */
+/**
+ * JMH benchmarks of the loader's verifier, in the measured package so that they can access its
+ * package-private classes.
+ */
 package dev.queencell.loader.account;
