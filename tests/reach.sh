@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Which tests a change reaches, for `all.sh --since`. A test is the source of a test class, a .bats file, or one of
-# the CHECKS. CONTRIBUTING.md has the rules. Sourced after jobs.sh and maven.sh.
+# the CHECKS. docs/contributors/building.md has the rules. Sourced after jobs.sh and maven.sh.
 
 CHECKS=(lint languages spotless error-prone)
 SERVICES=(broker proxy state-db)

@@ -10,7 +10,7 @@ import java.util.Optional;
  * is a whole number from {@link #min()}. A limit without a value is unlimited, except for a burst,
  * which defaults to {@value #BURST_DEFAULT_SECONDS} seconds of its rate.
  *
- * <p>{@code CONTRIBUTING.md} lists the steps for adding a limit.
+ * <p>{@code docs/contributors/extending.md} lists the steps for adding a limit.
  */
 public enum PlanLimit {
   MAX_REQ_PER_SEC(Type.RATE, "requests", 0),
