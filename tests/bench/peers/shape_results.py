@@ -9,6 +9,7 @@ far, its `memoryMib` and its `diskMib`.
 
 import statistics
 from collections.abc import Iterator
+from html import escape
 from typing import Any
 
 from table import grouped, markdown, number, spread
@@ -21,8 +22,11 @@ TITLES = {
     "s3": "batches, acknowledged",
     "s4": "batches, auto-ack",
     "s5": "ordered pipeline",
-    "s6": "a million partitions",
+    "s6": "batches to 2% of a million partitions",
 }
+# The pipeline overloads Queen MQ at once, and a search writes to few of the million partitions. Both need their
+# conditions beside them, so they stay out of the chart.
+CHARTED = {"s3": "Consumers acknowledge each pop", "s4": "Pops acknowledge by themselves"}
 P99_MS_MAX = 1000
 WINDOW_SAMPLES = 5
 BUSY_CORES = 0.85
@@ -136,25 +140,33 @@ def tables(runs: list[Run], rival: str) -> Iterator[str]:
 
 
 def chart(runs: list[Run], rival: str) -> str:
-    """An SVG with a bar for each ratio, and a line where both servers are level."""
-    bars = list(ratios(runs, rival))
-    left, bottom = 390, 40 + 28 * len(bars)
-    unit = 250 / max([1.0, *(ratio for _, ratio, _ in bars)])
+    """An SVG with a bar for each server's median rate in the charted shapes, and a whisker for its range."""
+    colours = {CELL: "#2f6fb3", rival: "#b8bec6"}
+    groups = {title: {server: counted(runs, shape, server) for server in colours} for shape, title in CHARTED.items()}
+    groups = {title: sides for title, sides in groups.items() if all(sides.values())}
+    rates = [run["rate"] for sides in groups.values() for searches in sides.values() for run in searches]
+    left, unit, y = 140, 380 / max([1.0, *rates]), 46
     lines = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" width="720" height="{bottom + 28}"'
-        ' font-family="sans-serif" font-size="13" fill="#1f2328">',
-        '<rect width="100%" height="100%" rx="6" fill="#fff"/>',
-        f'<text x="12" y="24" font-weight="bold">{CELL} over {rival}, each on 1 CPU and 4 GiB</text>',
+        '<text x="12" y="24" font-weight="bold">Most messages delivered per second, on 1 CPU and 4 GiB</text>',
+        '<text x="12" y="42" fill="#59636e">Pushes of 100 messages of 256 bytes, pops of up to 1,000;'
+        " median and range of the runs</text>",
     ]
-    for i, (title, ratio, text) in enumerate(bars):
-        y = 44 + 28 * i
-        lines += [
-            f'<text x="{left - 10}" y="{y + 14}" text-anchor="end">{title}</text>',
-            f'<rect x="{left}" y="{y}" width="{unit * ratio:.0f}" height="20" fill="#5b9bd5"/>',
-            f'<text x="{left + unit * max(1, ratio) + 6:.0f}" y="{y + 14}">{text}×</text>',
-        ]
-    lines += [
-        f'<path d="M{left + unit:.0f} 38V{bottom + 2}" stroke="#1f2328" stroke-dasharray="3"/>',
-        f'<text x="{left + unit:.0f}" y="{bottom + 18}" text-anchor="middle">{rival} = 1</text>',
-    ]
-    return "\n".join([*lines, "</svg>\n"])
+    for title, sides in groups.items():
+        y += 32
+        lines.append(f'<text x="12" y="{y - 6}" font-weight="bold">{title}</text>')
+        for server, searches in sides.items():
+            low, high = (left + unit * pick(run["rate"] for run in searches) for pick in (min, max))
+            bound = "≥ " if any(run["limit"] != "server" for run in searches) else ""
+            width = unit * median(searches, "rate")
+            lines += [
+                f'<text x="{left - 10}" y="{y + 14}" text-anchor="end">{escape(server)}</text>',
+                f'<rect x="{left}" y="{y}" width="{width:.0f}" height="20" fill="{colours[server]}"/>',
+                f'<path d="M{low:.0f} {y + 6}v8m0 -4H{high:.0f}m0 -4v8" stroke="#1f2328"/>',
+                f'<text x="{high + 8:.0f}" y="{y + 14}">{bound}{spread(searches, "rate")}</text>',
+            ]
+            y += 24
+    head = (
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="720" height="{y + 12}"'
+        ' font-family="sans-serif" font-size="13" fill="#1f2328">'
+    )
+    return "\n".join([head, '<rect width="100%" height="100%" rx="6" fill="#fff"/>', *lines, "</svg>\n"])

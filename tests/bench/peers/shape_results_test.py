@@ -62,7 +62,13 @@ class Results(unittest.TestCase):
         runs = [key | {"server": name} | results.steady(ramp(10**6, cores=cores)) for name, cores in sides.items()]
         self.assertEqual(["3.00"], ratios(*runs))
         self.assertIn("| 9 → 9 | 51 → 84 |", "".join(results.tables(runs, "peer")))
-        self.assertIn("3.00×", ElementTree.fromstring(results.chart(runs, "peer")).itertext())
+
+    def test_the_chart_shows_absolute_rates_with_their_range_and_leaves_out_the_pipeline(self) -> None:
+        ours = [search(CELL, rate, round=i + 1) for i, rate in enumerate((2000, 3000, 2500))]
+        pipeline = [search(CELL, 700, shape="s5"), search("peer", 30, shape="s5")]
+        chart = ElementTree.fromstring(results.chart([*ours, search("peer", 1000), *pipeline], "peer"))
+        texts = [text for text in chart.itertext() if text.strip()]
+        self.assertEqual([CELL, "2,500 (2,000–3,000)", "peer", "1,000"], texts[3:])
 
 
 if __name__ == "__main__":

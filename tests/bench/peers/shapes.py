@@ -226,7 +226,7 @@ def parse_options() -> argparse.Namespace:
     add, whole = parser.add_argument, peers.whole
     add("command", choices=["top", "soak", "report"])
     add("--out", metavar="FILE", type=Path, required=True, help="file that results are added to")
-    add("--chart", metavar="FILE", type=Path, help="SVG file for the ratios")
+    add("--chart", metavar="FILE", type=Path, help="SVG file for the rates of s3 and s4")
     add("--shapes", nargs="+", choices=results.TITLES, help="default: all for top, s3 for soak")
     add("--rounds", type=whole(1, 99), default=3, help="rounds of top (default: 3)")
     add("--pools", nargs="+", type=whole(2, 200), default=[16, 64], help="Queen MQ's pool sizes (default: 16 64)")
