@@ -26,14 +26,6 @@ final class TextRules {
               "https?://(?!maven\\.apache\\.org/(POM|xsd)/)[\\w.-]*(maven|npm|pypi|crates|debian)",
               "maven npm pypi crates debian"));
 
-  private static final Pattern ARCHIVED_REPORT = Pattern.compile("docs/measurements/.*\\.html");
-
-  /** The library's element begins with its licence. */
-  private static final Pattern CHART_LIBRARY =
-      Pattern.compile(
-          "<script>\\s*/\\*\\s*\\* Licensed to the Apache Software Foundation.*?</script>",
-          Pattern.DOTALL);
-
   private static final Pattern GENERATED =
       Pattern.compile("(^|/)target/|\\.(class|jar|log|iml|orig|rej)$|(^|/)\\.jqwik-database$");
 
@@ -80,34 +72,20 @@ final class TextRules {
   }
 
   static List<String> strayWords(Tracked file) {
-    var own = withoutChartLibrary(file);
-    var text = own.text().toLowerCase(Locale.ROOT);
+    var text = file.text().toLowerCase(Locale.ROOT);
     var suspected =
         FORBIDDEN.stream().filter(one -> one.clues().stream().anyMatch(text::contains)).toList();
     if (suspected.isEmpty()) {
       return List.of();
     }
     return findings(
-        own,
+        file,
         line ->
             suspected.stream()
                 .filter(forbidden -> forbidden.pattern().matcher(line).find())
                 .map(Forbidden::what)
                 .findFirst()
                 .orElse(null));
-  }
-
-  /**
-   * An archived report without the chart library that stands in it: code of others, shortened until
-   * it has any word. What the report says of its own is looked at as everything else is.
-   */
-  private static Tracked withoutChartLibrary(Tracked file) {
-    return ARCHIVED_REPORT.matcher(file.path()).matches()
-        ? new Tracked(
-            file.path(),
-            file.isExecutable(),
-            CHART_LIBRARY.matcher(file.text()).replaceFirst("<script></script>"))
-        : file;
   }
 
   static List<String> generated(String path) {
