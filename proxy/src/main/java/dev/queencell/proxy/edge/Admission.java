@@ -20,16 +20,21 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Admits or refuses one request, first by its {@link Gatekeeper} and then by its limits, and has it
- * forwarded: turns the request into questions to its cluster's {@link Allowance}. Refusals are
- * thrown, and {@link Reply} words them.
+ * Decides whether the proxy accepts one request, and forwards it to the broker if so. The steps:
  *
- * <p>Pushes, pops, acknowledgements, transactions and key-value calls are mostly judged on the
- * selector's thread. Everything else takes a thread of its own, which may wait: for the tenant
- * state, for a large body or one of unknown length, for a queue's options, for the cluster's byte
- * rate.
+ * <ol>
+ *   <li>The {@link Gatekeeper} finds the tenant's cluster, and checks the API key or session.
+ *   <li>{@link #applyLimits} charges the request to the plan's limits, which may delay it.
+ *   <li>{@link #inspected} checks the limits that depend on the body.
+ *   <li>{@link #forward} hands the request to {@link Forwarding}.
+ * </ol>
  *
- * <p>Serves one request, one step at a time.
+ * <p>A step refuses by throwing, and {@link Reply} sends the error. {@link #begin} runs the steps
+ * on the selector thread if none of them can block, which is true for most requests. Otherwise
+ * {@link #serve} runs them on the request's own thread, which may wait for the tenant-state
+ * service, for the body, for a queue's options or for a rate limit.
+ *
+ * <p>Not thread-safe; one instance per request.
  */
 public final class Admission {
   /** The prefix of the memory share of acknowledgements, which must not wait behind pushes. */
@@ -40,7 +45,10 @@ public final class Admission {
   private final ProxyExchange exchange;
   private final Reply reply;
 
-  /** The body that the request's own thread has read, until it is forwarded; else null. */
+  /** Follows from the route, unless the body shows that the request is a settlement. */
+  private Purpose purpose;
+
+  /** The body from when it has been read until it is forwarded; else null. */
   private byte[] bodyRead;
 
   public Admission(Edge edge, ConnectionExchange http, Route route) {
@@ -55,11 +63,51 @@ public final class Admission {
     this.http = exchange.http;
     this.exchange = exchange;
     this.reply = new Reply(exchange);
+    this.purpose = purposeOf(exchange.route);
     this.bodyRead = body;
   }
 
-  /** Serves a frequent request without a thread; false, and nothing taken, when it needs one. */
+  /** Serves a request on the selector; false, and nothing charged, when it needs a thread. */
   public boolean begin() {
+    if (!enterWithoutBlocking()) {
+      return false;
+    }
+    edge.directRequests.increment();
+    guarded(
+        () -> {
+          long delayMs = applyLimits(false);
+          if (delayMs > 0) {
+            exchange.after(delayMs, () -> guarded(this::inspectAndForward));
+          } else {
+            inspectAndForward();
+          }
+        });
+    return true;
+  }
+
+  /** Serves any request, on a thread of its own. */
+  public void serve() {
+    try {
+      enterAndAwaitLimits();
+      var body = inspected();
+      http.execute(() -> guarded(() -> forward(body)));
+    } catch (RuntimeException | Error e) {
+      http.execute(() -> reply.refuse(e));
+    }
+  }
+
+  /** Serves a request whose response the proxy builds itself, on a thread of its own. */
+  public void respond(Function<Credential, byte[]> responding) {
+    try {
+      enterAndAwaitLimits();
+      reply.own(responding.apply(exchange.credential));
+    } catch (RuntimeException | Error e) {
+      http.execute(() -> reply.refuse(e));
+    }
+  }
+
+  /** Authorises the request and reserves its memory; false when any step might block. */
+  private boolean enterWithoutBlocking() {
     if (!exchange.hasSmallBody() || exchange.bodyLength > exchange.bodyBytesMax()) {
       return false;
     }
@@ -73,56 +121,65 @@ public final class Admission {
       return false;
     }
     enter(cluster);
-    var purpose = purpose();
-    boolean mayPause = purpose != Purpose.SETTLE && exchange.limits.use().bytesPauseMs() > 0;
-    mayPause |= exchange.wire.lacksTokens(exchange);
-    // At a limit, the body decides whether the request passes as a settlement.
-    mayPause |= Inspection.maySettle(exchange.route.operation()) && isAtLimit();
-    if (mayPause || (bodyRead == null && !exchange.share.tryTake(exchange.bodyLength))) {
-      return false;
-    }
-    edge.directRequests.increment();
-    guarded(
-        () -> {
-          claimConnection();
-          long pauseMs = takeToken(purpose);
-          exchange.limits.moved(exchange.bodyLength);
-          if (pauseMs > 0) {
-            exchange.after(pauseMs, () -> guarded(() -> forward(bodyRead)));
-          } else if (purpose == Purpose.SETTLE || exchange.route.is(Operation.KV_KEY)) {
-            forward(bodyRead);
-          } else if (bodyRead != null) {
-            forward(inspected());
-          } else if (exchange.bodyLength == 0 && purpose == Purpose.CONSUME) {
-            forward(ProxyExchange.NO_BODY);
-          } else {
-            readSmallBody(this::inspectAtOnce, HttpServer::brokenBody);
-          }
-        });
-    return true;
+    boolean limitsMayBlock =
+        bodyMayExempt()
+            || exchange.wire.lacksTokens(exchange)
+            || (byteRateApplies(false) && exchange.limits.use().bytesPauseMs() > 0);
+    return !limitsMayBlock && (bodyRead != null || exchange.share.tryTake(exchange.bodyLength));
   }
 
-  /** Serves any request, on a thread of its own. */
-  public void serve() {
-    forwardAfter(
-        () -> {
-          enter(admitted());
-          claimConnection();
-          takeRequest();
-          return inspected();
-        });
+  private void enterAndAwaitLimits() {
+    enter(admitted());
+    boolean mayWaitForTokens = exchange.wire.waitForTokens(exchange);
+    long delayMs = applyLimits(true);
+    if (delayMs > 0) {
+      Interrupts.sleep(delayMs);
+    }
+    exchange.limits.resume();
+    if (mayWaitForTokens || (delayMs > 0 && purpose != Purpose.SETTLE)) {
+      // The key may have been revoked, or the cluster suspended, during the wait.
+      var _ = admitted();
+    }
   }
 
-  /** Serves a request that the proxy answers itself, on a thread of its own. */
-  public void respond(Function<Credential, byte[]> responding) {
-    try {
-      enter(admitted());
-      claimConnection();
-      takeRequest();
-      reply.own(responding.apply(exchange.credential));
-    } catch (RuntimeException | Error e) {
-      http.execute(() -> reply.refuse(e));
+  /**
+   * Charges the request to its cluster's limits on connections, request rate and byte rate.
+   *
+   * @param mayBlock false on the selector, which skips the two checks that {@link
+   *     #enterWithoutBlocking} has just found to be needless
+   * @return the milliseconds by which to delay the request
+   */
+  private long applyLimits(boolean mayBlock) {
+    claimConnection();
+    // People have buckets of their own, so that the cluster's programs can't lock them out.
+    boolean isPerson =
+        exchange.credential.session() != null
+            && edge.visitors.tryCall(edge.client(http), exchange.credential.sessionHash());
+    if (mayBlock && bodyMayExempt() && Inspection.onlySettles(exchange.route.operation(), body())) {
+      purpose = Purpose.SETTLE;
     }
+    long delayMs = isPerson ? 0 : takeRequestToken();
+    if (mayBlock && byteRateApplies(isPerson)) {
+      delayMs += exchange.limits.bytesPauseMs();
+    }
+    // Charged before the delay, or all large bodies that wait now would resume at the same instant.
+    // A body over the bound is refused unread, or is charged when its streaming begins.
+    if (exchange.bodyLength <= exchange.bodyBytesMax()) {
+      exchange.limits.moved(Math.max(exchange.bytesIn, exchange.bodyLength));
+    }
+    return delayMs;
+  }
+
+  /** Whether the cluster is at a rate limit, which the request passes if its body only settles. */
+  private boolean bodyMayExempt() {
+    var use = exchange.limits.use();
+    return Inspection.maySettle(exchange.route.operation())
+        && exchange.hasSmallBody()
+        && (use.isOutOfRequests() || use.bytesPauseMs() > 0);
+  }
+
+  private boolean byteRateApplies(boolean isPerson) {
+    return purpose != Purpose.SETTLE && !(isPerson && (exchange.lists() || exchange.manages()));
   }
 
   private ClusterView admitted() {
@@ -160,7 +217,7 @@ public final class Admission {
     if (exchange.lists()) {
       return exchange.credential.session() == null ? Kind.LIST : Kind.LIST_OF_PERSON;
     }
-    return switch (purpose()) {
+    return switch (purpose) {
       case SETTLE -> Kind.SETTLE;
       case PRODUCE -> Kind.PUSH;
       case CONSUME, SCRAPE, OTHER -> Kind.OTHER;
@@ -169,7 +226,7 @@ public final class Admission {
 
   private boolean acknowledgesMany() {
     return exchange.bodyLength > BodyMemory.UNCOUNTED_BYTES_MAX
-        && (purpose() == Purpose.SETTLE || purpose() == Purpose.CONSUME);
+        && (purpose == Purpose.SETTLE || purpose == Purpose.CONSUME);
   }
 
   /** A connection beyond the cluster's limit serves this request, and then ends. */
@@ -183,91 +240,40 @@ public final class Admission {
     }
   }
 
-  private Purpose purpose() {
-    return switch (exchange.route.operation()) {
+  private static Purpose purposeOf(Route route) {
+    return switch (route.operation()) {
       case ACK, RENEWAL, EPHEMERAL_ACK -> Purpose.SETTLE;
-      case POP, EPHEMERAL_POP -> exchange.route.acksAndPops() ? Purpose.SETTLE : Purpose.CONSUME;
+      case POP, EPHEMERAL_POP -> route.acksAndPops() ? Purpose.SETTLE : Purpose.CONSUME;
       case PUSH, EPHEMERAL_PUSH, TRANSACTION, TIMERS_BATCH -> Purpose.PRODUCE;
       case SCRAPE -> Purpose.SCRAPE;
       default -> Purpose.OTHER;
     };
   }
 
-  private long takeToken(Purpose purpose) {
+  private long takeRequestToken() {
     return exchange.route.acksAndPops()
         ? AckAndPop.takeRequest(exchange)
         : exchange.limits.takeRequest(purpose);
   }
 
-  /** Takes a token from the request bucket, and throttles the request by the cluster's rates. */
-  private void takeRequest() {
-    var limits = exchange.limits;
-    var purpose = purpose();
-    // People have buckets of their own, so that the cluster's programs can't lock them out.
-    boolean isPerson =
-        exchange.credential.session() != null
-            && edge.visitors.tryCall(edge.client(http), exchange.credential.sessionHash());
-    if (isAtLimit() && onlySettles()) {
-      purpose = Purpose.SETTLE;
-    }
-    boolean mayWait = exchange.wire.waitForTokens(exchange);
-    if (!isPerson) {
-      pause(takeToken(purpose));
-    }
-    boolean isPaced =
-        purpose != Purpose.SETTLE && !(isPerson && (exchange.lists() || exchange.manages()));
-    long pauseMs = isPaced ? limits.bytesPauseMs() : 0;
-    // Counted before the pause, or all large bodies that pause now would go on at the same instant.
-    // A body over the bound is refused unread, or is counted when it begins to pass in pieces.
-    if (exchange.bodyLength <= exchange.bodyBytesMax()) {
-      limits.moved(Math.max(exchange.bytesIn, exchange.bodyLength));
-    }
-    pause(pauseMs);
-    limits.resume();
-    if (pauseMs > 0 || mayWait) {
-      // The key may have been revoked, or the cluster suspended, during the pause.
-      var _ = admitted();
+  /** The last two steps on the selector, which has to read the body before it is inspected. */
+  private void inspectAndForward() {
+    if (purpose == Purpose.SETTLE || exchange.route.is(Operation.KV_KEY)) {
+      // No limit depends on the body.
+      forward(bodyRead);
+    } else if (bodyRead != null) {
+      forward(inspected());
+    } else if (exchange.bodyLength == 0 && purpose == Purpose.CONSUME) {
+      forward(ProxyExchange.NO_BODY);
+    } else {
+      readSmallBody(this::inspectAndForward, HttpServer::brokenBody);
     }
   }
 
-  private boolean isAtLimit() {
-    var use = exchange.limits.use();
-    return use.isOutOfRequests() || use.bytesPauseMs() > 0;
-  }
-
-  /** Whether a small body does nothing but acknowledge messages, or renew and release locks. */
-  private boolean onlySettles() {
-    return Inspection.maySettle(exchange.route.operation())
-        && exchange.hasSmallBody()
-        && Inspection.onlySettles(exchange.route.operation(), body());
-  }
-
-  private static void pause(long ms) {
-    if (ms > 0) {
-      Interrupts.sleep(ms);
-    }
-  }
-
-  private void inspectAtOnce(byte[] body) {
+  private void inspectAndForward(byte[] body) {
+    bodyRead = body;
     exchange.bytesIn = body.length;
-    exchange.wire.inspect(exchange, () -> body);
-    forward(body);
-  }
-
-  /**
-   * Runs checks that may block on the caller's thread, then forwards on the selector's.
-   *
-   * @param inspecting gives the body; null when nothing of it was read
-   */
-  private void forwardAfter(Supplier<byte[]> inspecting) {
-    byte[] body;
-    try {
-      body = inspecting.get();
-    } catch (RuntimeException | Error e) {
-      http.execute(() -> reply.refuse(e));
-      return;
-    }
-    http.execute(() -> guarded(() -> forward(body)));
+    forward(inspected());
   }
 
   private void forward(byte[] body) {
@@ -314,7 +320,7 @@ public final class Admission {
     }
   }
 
-  /** Reads the body if a limit or the audit trail needs it; null otherwise. */
+  /** Applies the limits on the body, and returns it; null if no limit or audit had to read it. */
   private byte[] inspected() {
     if (exchange.bodyLength > exchange.route.bodyBytesMax()) {
       throw Refusals.bodyTooLarge(exchange.bodyBytesMax());
@@ -327,7 +333,7 @@ public final class Admission {
       if (exchange.bodyLength > exchange.bodyBytesMax()) {
         exchange.limits.moved(exchange.bodyLength);
       }
-      // A large body that passes in pieces holds a piece, a thread and a connection to the broker.
+      // A streamed body holds one chunk, a thread and a connection to the broker.
       exchange.share.waitAtMost(exchange.leftMs());
       exchange.share.take(
           exchange.hasSmallBody() ? exchange.bodyLength : ProxyExchange.ONE_PIECE_BYTES_MAX);
