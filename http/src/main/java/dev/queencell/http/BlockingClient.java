@@ -53,9 +53,7 @@ public final class BlockingClient implements AutoCloseable {
     return token == null ? request : request.header("Authorization", "Bearer " + token);
   }
 
-  /**
-   * Reads a whole response, and fails if it exceeds the limit. The timeout also covers a slow body.
-   */
+  /** Reads a whole response; fails above the limit. The timeout also covers a slow body. */
   public HttpResponse<byte[]> fetch(HttpRequest.Builder builder, int bytesMax) throws IOException {
     var request = builder.build();
     var whole = BodyHandlers.limiting(BodyHandlers.ofByteArray(), bytesMax);

@@ -73,7 +73,7 @@ public final class Settings {
     return flag;
   }
 
-  /** One word of a closed choice. */
+  /** One of a fixed set of values. */
   public String choice(String name, String fallback, String... accepted) {
     var value = raw(name);
     if (value != null && !Arrays.asList(accepted).contains(value)) {

@@ -201,7 +201,7 @@ record ProxyConfig(
     return null;
   }
 
-  /** Starting without what was asked for would be worse than not starting. */
+  /** Rejects unsupported settings: silently ignoring them would be worse than not starting. */
   private static void refuseUnsupported(Settings settings) {
     for (var name :
         new String[] {

@@ -45,7 +45,7 @@ record SpoolFolder(Path path, FileChannel lock, boolean isTemporary) implements 
     }
   }
 
-  /** A temporary folder for usage that nobody is billed for. */
+  /** A temporary folder for usage that is not billed. */
   static SpoolFolder scratch() throws IOException {
     var taken = take(Files.createTempDirectory("queencell-warm-up-"));
     return new SpoolFolder(taken.path, taken.lock, true);

@@ -36,7 +36,7 @@ public class JsonScan {
   /** True between the opening of a container and its first member. */
   private boolean first;
 
-  /** Where the last name begins that {@link #nextField} did not know. */
+  /** Where the last name begins that was unknown to {@link #nextField}. */
   private int unknownAt;
 
   /** Stands at the start of a body. Whether its strings are well-formed UTF-8 is not checked. */

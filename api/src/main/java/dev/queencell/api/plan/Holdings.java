@@ -76,9 +76,7 @@ public record Holdings(
    */
   private record Kind(String name, long bytes, String advice) {}
 
-  /**
-   * A summary for users: the bytes by kind, the largest queues, and how to free the largest kind.
-   */
+  /** A summary for users: bytes by kind, the largest queues, and how to free the largest kind. */
   public String inWords() {
     var all =
         List.of(

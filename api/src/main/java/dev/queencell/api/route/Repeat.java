@@ -8,9 +8,7 @@ import dev.queencell.api.json.Members;
  * request that was certainly not executed may always be retried.
  */
 public enum Repeat {
-  /**
-   * A retry could undo another client's change, or wrongly report that the request had lost a race.
-   */
+  /** A retry could undo another client's change, or wrongly report a lost race. */
   NEVER,
   /**
    * Reads, renewals and pops. Every attempt of a pop names the same lease, and so do its

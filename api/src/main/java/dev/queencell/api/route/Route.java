@@ -34,7 +34,7 @@ public record Route(
    */
   public static final String POP_REFUSED = "popRefused";
 
-  /** The query by which a proxy asks for the OpenAPI document that describes a tenant's API. */
+  /** The query by which a proxy requests the OpenAPI document that describes a tenant's API. */
   public static final String TENANT_DOCUMENT = "audience=tenant";
 
   /** The usage category under which the requests of a route are billed. */

@@ -21,7 +21,7 @@ final class CgroupsV2 extends Cgroups {
   static final List<String> NEEDED = List.of("cpu", "memory");
 
   /** Counted where the kernel offers them. */
-  private static final List<String> WELCOME = List.of("io", "pids");
+  private static final List<String> OPTIONAL = List.of("io", "pids");
 
   private static final String MAX = "max";
 
@@ -112,7 +112,7 @@ final class CgroupsV2 extends Cgroups {
     if (!missing.isEmpty()) {
       kernel.write(folder.resolve("cgroup.subtree_control"), "+" + String.join(" +", missing));
     }
-    for (var name : WELCOME) {
+    for (var name : OPTIONAL) {
       if (offered.contains(name) && !handedDown.contains(name)) {
         try {
           kernel.write(folder.resolve("cgroup.subtree_control"), "+" + name);

@@ -22,7 +22,7 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
   private static final List<String> NEEDED_V1 = List.of("cpu", "cpuacct", "memory");
   private static final Caps PROBE = new Caps(0.5, 64L << 20);
 
-  /** Tries what this machine has. */
+  /** Probes this machine's control groups. */
   public static Detection here() {
     return of(MOUNTS, new Kernel(), ProcessHandle.current().pid());
   }
@@ -94,9 +94,7 @@ public record Detection(Optional<Cgroups> cgroups, String reason) {
         : "cgroup v1 is mounted without " + String.join(" and ", missing);
   }
 
-  /**
-   * The usual reason on version 2 inside of a container, which the kernel reports only as "busy".
-   */
+  /** The usual reason on version 2 in a container, which the kernel reports only as "busy". */
   private static String internalProcesses(Hierarchies hierarchies) {
     if (!hierarchies.v1().isEmpty() || hierarchies.v2().isEmpty()) {
       return "";

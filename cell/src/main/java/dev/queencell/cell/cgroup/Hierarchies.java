@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Where this machine's control groups are mounted.
+ * The mount points of this machine's control-group hierarchies.
  *
- * @param v1 folder of each version 1 controller; several controllers may share one
- * @param v2 folder of the version 2 hierarchy; beside version 1 ones it has no controllers
+ * @param v1 the folder of each version 1 controller; several controllers may share one
+ * @param v2 the folder of the version 2 hierarchy; beside version 1 ones it has no controllers
  */
 record Hierarchies(Map<String, Path> v1, Optional<Path> v2) {
   private static final int FOLDER_FIELD = 1;

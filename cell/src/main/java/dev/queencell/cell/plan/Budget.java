@@ -53,7 +53,7 @@ public record Budget(double cpus, long memoryBytes, boolean cpuCapped, boolean m
         memoryGib == 0
             ? host.memoryBytes()
             : Math.min(Math.round(memoryGib * GIB), host.memoryBytes());
-    // A machine smaller than the smallest cell: try it with that, the parts are ceilings.
+    // A machine below the smallest cell gets that cell's sizes, which are only ceilings.
     sizedMemory = Math.max(sizedMemory, Math.round(MEMORY_GIB_MIN * GIB));
     return new Budget(
         Math.max(sizedCpus, CPUS_MIN), sizedMemory / MIB * MIB, cpus != 0, memoryGib != 0);
@@ -87,7 +87,7 @@ public record Budget(double cpus, long memoryBytes, boolean cpuCapped, boolean m
     }
   }
 
-  /** A number without the zeros that nobody wrote: {@code 1}, {@code 0.5}. */
+  /** A number without trailing zeros: {@code 1}, {@code 0.5}. */
   static String text(double value) {
     return value == Math.rint(value) && Math.abs(value) < 1e9
         ? Long.toString((long) value)

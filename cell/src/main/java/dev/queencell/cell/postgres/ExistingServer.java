@@ -15,7 +15,7 @@ public final class ExistingServer {
   private static final int MAJOR_MIN = 16;
 
   /** Two do for an idle pool; the others are for a pool that has other clients. */
-  private static final int FURTHER_QUESTIONS = 8;
+  private static final int FURTHER_QUERIES = 8;
 
   /**
    * The properties of a PostgreSQL server that decide whether it is usable, as {@code
@@ -94,7 +94,7 @@ public final class ExistingServer {
     } finally {
       second.rollback();
     }
-    for (int i = 0; i < FURTHER_QUESTIONS; i++) {
+    for (int i = 0; i < FURTHER_QUERIES; i++) {
       if (servedBy(first) != before) {
         return false;
       }

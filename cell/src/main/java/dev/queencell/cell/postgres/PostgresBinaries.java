@@ -38,7 +38,7 @@ public record PostgresBinaries(Path bin) {
   public static final String CACHE_VARIABLE = "QUEENCELL_CACHE";
 
   private static final Pattern MAJOR = Pattern.compile("\\(PostgreSQL\\) (\\d+)");
-  static final Duration ASK_DEADLINE = Duration.ofSeconds(20);
+  static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(20);
   private static final String UNFINISHED = ".unpacking-";
   private static final Duration ABANDONED_AFTER = Duration.ofHours(1);
 
@@ -106,7 +106,7 @@ public record PostgresBinaries(Path bin) {
    * @throws IllegalStateException when they can't be run
    */
   public int major() {
-    var printed = Command.run(List.of(program("postgres"), "--version"), "", ASK_DEADLINE);
+    var printed = Command.run(List.of(program("postgres"), "--version"), "", COMMAND_TIMEOUT);
     var matcher = MAJOR.matcher(printed);
     if (!matcher.find()) {
       throw new IllegalStateException("not a PostgreSQL version: " + printed.strip());

@@ -206,7 +206,7 @@ public record PostgresCluster(PostgresBinaries binaries, ServiceUser user, Path 
   /** Those of the settings that this version of PostgreSQL does not know; it would not start. */
   public List<String> unknownAmong(Collection<String> names) {
     var described =
-        Command.run(command("postgres", "--describe-config"), "", PostgresBinaries.ASK_DEADLINE);
+        Command.run(command("postgres", "--describe-config"), "", PostgresBinaries.COMMAND_TIMEOUT);
     var known = described.lines().map(line -> line.split("\t", 2)[0]).toList();
     return names.stream()
         .filter(name -> !known.contains(name) && !name.contains("."))

@@ -37,23 +37,23 @@ public final class PrepareCommand extends Subcommand implements Runnable {
     var binaries =
         isSystems ? new PostgresBinaries(Path.of(home.get("PG_BIN"))) : PostgresBinaries.install();
     int major = isSystems ? binaries.major() : PostgresBinaries.packagedMajor();
-    respond(
+    printStep(
         binaries.bin().toString(),
         "PostgreSQL " + major + (isSystems ? " in " + binaries.bin() : ", from the jar"));
     if (home.isExternal("pg")) {
-      respond("", existingServer(home, "PG", "the messages"));
+      printStep("", existingServer(home, "PG", "the messages"));
     }
     if (home.isExternal("statepg")) {
-      respond("", existingServer(home, "STATEPG", "the tenant state"));
+      printStep("", existingServer(home, "STATEPG", "the tenant state"));
     }
 
     var budget = Budget.of(home.number("CELL_CPUS"), home.number("CELL_MEM"), Budget.Host.here());
     var plan = CellPlan.of(budget);
     plan.writeServices(home.folder().resolve("conf"));
-    respond("", new Servers(home, binaries, major, plan).prepare());
+    printStep("", new Servers(home, binaries, major, plan).prepare());
 
     var cap = CellCap.make(home);
-    respond(cap.how(), cap.why());
+    printStep(cap.how(), cap.why());
   }
 
   private static String existingServer(CellHome home, String key, String contents) {
@@ -71,7 +71,7 @@ public final class PrepareCommand extends Subcommand implements Runnable {
     }
   }
 
-  private void respond(String value, String note) {
+  private void printStep(String value, String note) {
     print(value + "|" + note.replace('\n', ' ') + "\n");
   }
 }

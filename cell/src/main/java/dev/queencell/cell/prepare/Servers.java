@@ -43,7 +43,7 @@ record Servers(CellHome home, PostgresBinaries binaries, int major, CellPlan pla
             .map(cluster -> CompletableFuture.supplyAsync(() -> prepare(cluster)))
             .toList();
     try {
-      // All end before this does: a failure leaves nobody writing.
+      // Waits for all, so that nothing still writes after a failure.
       CompletableFuture.allOf(prepared.toArray(CompletableFuture[]::new)).join();
     } catch (CompletionException e) {
       throw new IllegalStateException(e.getCause().getMessage(), e);

@@ -32,7 +32,7 @@ public final class Trees {
     try {
       delete(root);
     } catch (IOException e) {
-      // A left-over harms nobody.
+      // A left-over file is harmless.
     }
   }
 }

@@ -449,7 +449,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
 
   /** Who a client is; null when there is none. */
   private static String client(JsonNode client) {
-    return Table.isAbsent(client)
+    return Table.isMissing(client)
         ? null
         : Stream.of("name", "address", "userAgent")
             .filter(client::hasNonNull)
@@ -458,7 +458,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
   }
 
   private static JsonNode either(JsonNode first, JsonNode second) {
-    return Table.isAbsent(first) ? second : first;
+    return Table.isMissing(first) ? second : first;
   }
 
   private static String text(JsonNode object, String field) {

@@ -57,14 +57,14 @@ final class Table {
     return CONTROL.matcher(text).replaceAll(" ");
   }
 
-  static boolean isAbsent(JsonNode value) {
+  static boolean isMissing(JsonNode value) {
     return value.isNull() || value.isMissingNode();
   }
 
   private static String text(Object cell) {
     return switch (cell) {
       case null -> "-";
-      case JsonNode value when isAbsent(value) -> "-";
+      case JsonNode value when isMissing(value) -> "-";
       case JsonNode value when value.isString() -> value.stringValue();
       default -> cell.toString();
     };

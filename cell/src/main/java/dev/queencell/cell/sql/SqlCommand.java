@@ -61,12 +61,12 @@ public final class SqlCommand extends Subcommand implements Runnable {
         return;
       }
       for (var statement : splitter.add(line + "\n")) {
-        executeOrTell(connected, statement, atTerminal);
+        executeOrReport(connected, statement, atTerminal);
       }
       prompt(atTerminal, splitter);
     }
     for (var statement : splitter.end()) {
-      executeOrTell(connected, statement, atTerminal);
+      executeOrReport(connected, statement, atTerminal);
     }
   }
 
@@ -82,7 +82,7 @@ public final class SqlCommand extends Subcommand implements Runnable {
     }
   }
 
-  private void executeOrTell(Connection connected, String statement, boolean goOn)
+  private void executeOrReport(Connection connected, String statement, boolean goOn)
       throws SQLException {
     try {
       execute(connected, statement);

@@ -154,7 +154,7 @@ record CellStatus(
       List<String> raisedQuotas,
       List<String> lateDeletions) {
     /** What the messages take already, and may take yet. */
-    long roomBytes() {
+    long capacityBytes() {
       return pgBytes + freeBytes;
     }
   }

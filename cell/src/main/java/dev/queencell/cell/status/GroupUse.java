@@ -5,7 +5,7 @@ import dev.queencell.cell.cgroup.Cgroups;
 import dev.queencell.cell.cgroup.GroupUsage;
 import java.util.Optional;
 
-/** A control group as the kernel shows it: the caps in force and what it has used. */
+/** The CPU and memory limits of one control group and its usage, as the kernel reports them. */
 record GroupUse(Caps caps, GroupUsage usage) {
   /** What a cell without groups has. */
   static final GroupUse NONE = new GroupUse(Caps.NONE, GroupUsage.UNKNOWN);

@@ -24,8 +24,8 @@ record Health(
     return new Health(false, detail, null, null, false, null);
   }
 
-  Health with(Ages told, Clocks read) {
-    return new Health(isHealthy, detail, told, read, isWarming, isEnforcing);
+  Health with(Ages reported, Clocks read) {
+    return new Health(isHealthy, detail, reported, read, isWarming, isEnforcing);
   }
 
   Health withWarming(boolean warming) {

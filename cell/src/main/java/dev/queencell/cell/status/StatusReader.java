@@ -37,22 +37,21 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
 
   CellStatus read() throws InterruptedException {
     try (var http = new HttpHealth(responseDeadline);
-        var questions = Executors.newVirtualThreadPerTaskExecutor()) {
-      var pg = questions.submit(() -> postgres("PG"));
-      var statePg = questions.submit(() -> postgres("STATEPG"));
+        var checks = Executors.newVirtualThreadPerTaskExecutor()) {
+      var pg = checks.submit(() -> postgres("PG"));
+      var statePg = checks.submit(() -> postgres("STATEPG"));
       var health = new HashMap<String, Callable<Health>>();
       health.put("pg", () -> pg.get().health());
       health.put("statepg", () -> statePg.get().health());
-      health.put(
-          "state", questions.submit(() -> http.ask(home.get("STATE_URL") + "/healthz"))::get);
+      health.put("state", checks.submit(() -> http.ask(home.get("STATE_URL") + "/healthz"))::get);
       var broker = home.get("BROKER_URL");
       health.put(
-          "broker", questions.submit(() -> http.ask(broker + "/health", broker + "/live"))::get);
+          "broker", checks.submit(() -> http.ask(broker + "/health", broker + "/live"))::get);
       // Checked only if it runs: its port is open, and silent, also while no proxy does.
       health.put("proxy", () -> http.ask(proxyUrl() + "/healthz", proxyAdminUrl() + "/healthz"));
       var units =
           home.units().stream()
-              .map(unit -> questions.submit(() -> unit(unit, health.get(unit))))
+              .map(unit -> checks.submit(() -> unit(unit, health.get(unit))))
               .toList();
       var disk = disk();
       var processes = new ArrayList<UnitStatus>();
@@ -79,9 +78,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
     }
   }
 
-  /**
-   * Taken from the proxy, because the tenant state and its own settings override the home's option.
-   */
+  /** From the proxy, since the tenant state and its own settings override the home's option. */
   private boolean isEnforcing(List<UnitStatus> processes) {
     return processes.stream()
         .map(unit -> unit.health().isEnforcing())

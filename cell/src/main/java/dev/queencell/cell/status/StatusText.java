@@ -156,11 +156,11 @@ final class StatusText {
   }
 
   private static String overPromise(CellStatus.Disk disk) {
-    if (disk.promisedBytes() == null || disk.promisedBytes() <= disk.roomBytes()) {
+    if (disk.promisedBytes() == null || disk.promisedBytes() <= disk.capacityBytes()) {
       return "";
     }
     return "  *** the tenants' plans promise %s of storage; this disk has room for %s ***%n"
-        .formatted(bytes(disk.promisedBytes()), bytes(disk.roomBytes()));
+        .formatted(bytes(disk.promisedBytes()), bytes(disk.capacityBytes()));
   }
 
   private static String postgres(String name, String mode, PostgresView view) {

@@ -177,9 +177,9 @@ public final class Call {
    * Runs the timeout while the server has a chunk of the upload to read, and pauses it while the
    * client has yet to send the next chunk.
    */
-  void awaitsServer(boolean piece) {
+  void awaitsServer(boolean chunk) {
     deadlineNanos = System.nanoTime() + timeoutNanos;
-    held = !piece;
+    held = !chunk;
   }
 
   /** The upload has been sent, or broke off. On the selector's thread. */

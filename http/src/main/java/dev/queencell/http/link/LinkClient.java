@@ -40,13 +40,13 @@ final class LinkClient extends LinkEnd implements Transport {
    * plus the bytes that the selector's clients have yet to read. Beyond it responses come in small
    * chunks.
    */
-  static final int ROOM_BYTES = 1024 * 1024;
+  static final int CREDIT_BYTES = 1024 * 1024;
 
   private final SelectorClient selectorClient;
-  private final boolean givesRoom;
+  private final boolean grantsCredit;
 
   /** The flow-control credit that the server has not used yet. */
-  private long roomBytes;
+  private long creditBytes;
 
   private final Map<Integer, Call> calls = new HashMap<>();
   private final RequestBytes head = new RequestBytes();
@@ -58,10 +58,10 @@ final class LinkClient extends LinkEnd implements Transport {
   private long leavingSinceNanos;
 
   LinkClient(
-      EndPoint endPoint, Executor executor, SelectorClient selectorClient, boolean givesRoom) {
+      EndPoint endPoint, Executor executor, SelectorClient selectorClient, boolean grantsCredit) {
     super(endPoint, executor, selectorClient.selector, selectorClient.scheduler());
     this.selectorClient = selectorClient;
-    this.givesRoom = givesRoom;
+    this.grantsCredit = grantsCredit;
   }
 
   /** True when the server is shutting down, and would refuse a call over HTTP too. */
@@ -83,7 +83,7 @@ final class LinkClient extends LinkEnd implements Transport {
     int number = ++lastNumber;
     call.sentOver(this, number);
     calls.put(number, call);
-    giveRoom();
+    grantCredit();
     var frame = writeFrame(Kind.REQUEST, number, bytes);
     head.putInto(frame);
     frame.put(call.body());
@@ -97,17 +97,17 @@ final class LinkClient extends LinkEnd implements Transport {
    * Renews the server's flow-control credit. Only along with another frame, so that it costs no
    * write.
    */
-  private void giveRoom() {
-    long free = ROOM_BYTES - roomBytes - selector.unwrittenBytes();
-    if (givesRoom && free >= LARGE_PIECE_BYTES_MAX) {
-      int given = (int) Math.min(free, ROOM_BYTES);
-      roomBytes += given;
-      writeFrame(Kind.ROOM, given);
+  private void grantCredit() {
+    long free = CREDIT_BYTES - creditBytes - selector.unwrittenBytes();
+    if (grantsCredit && free >= LARGE_CHUNK_BYTES_MAX) {
+      int given = (int) Math.min(free, CREDIT_BYTES);
+      creditBytes += given;
+      writeFrame(Kind.CREDIT, given);
     }
   }
 
-  private void askForMore(Call call) {
-    giveRoom();
+  private void requestMore(Call call) {
+    grantCredit();
     writeFrame(Kind.MORE, call.number);
   }
 
@@ -128,7 +128,7 @@ final class LinkClient extends LinkEnd implements Transport {
     selector.later(
         () -> {
           if (calls.containsKey(call.number)) {
-            askForMore(call);
+            requestMore(call);
           }
         });
   }
@@ -161,7 +161,7 @@ final class LinkClient extends LinkEnd implements Transport {
       closeIfDrained();
       return;
     }
-    roomBytes -= excessBytes(content.remaining());
+    creditBytes -= excessBytes(content.remaining());
     var call = calls.get(number);
     if (call == null) {
       // The call was cancelled or has timed out.
@@ -173,8 +173,8 @@ final class LinkClient extends LinkEnd implements Transport {
           begins(call, content);
           take(call, content);
         }
-        case PIECE -> take(call, content);
-        case COUNTED_RESPONSE, COUNTED_PIECE -> {
+        case CHUNK -> take(call, content);
+        case COUNTED_RESPONSE, COUNTED_CHUNK -> {
           int messages = content.getInt();
           int spooled = content.getInt();
           if (kind == Kind.COUNTED_RESPONSE) {
@@ -242,13 +242,13 @@ final class LinkClient extends LinkEnd implements Transport {
       throw new IOException("the response is longer than its declared length");
     }
     if (content.hasRemaining()) {
-      call.receiver.piece(content);
+      call.receiver.chunk(content);
     }
     if (call.bytesToCome == 0) {
       over(call.number);
       call.ended();
     } else if (call.more()) {
-      askForMore(call);
+      requestMore(call);
     }
   }
 

@@ -63,7 +63,7 @@ abstract class LinkEnd extends AbstractConnection {
     /** Status, headers, length of the body and its first chunk. */
     RESPONSE(4),
     /** The next chunk of a body. */
-    PIECE(5),
+    CHUNK(5),
     /** The request was not executed, and must be sent over HTTP. */
     ELSEWHERE(6),
     /** The request has ended without a response. */
@@ -80,13 +80,13 @@ abstract class LinkEnd extends AbstractConnection {
      * chunk, and the spooled ones among them.
      */
     COUNTED_RESPONSE(10),
-    /** A {@link #PIECE} preceded by the same two numbers. */
-    COUNTED_PIECE(11),
+    /** A {@link #CHUNK} preceded by the same two numbers. */
+    COUNTED_CHUNK(11),
     /**
      * Flow-control credit for more bytes of {@linkplain #excessBytes large frames}. Belongs to no
      * request: the frame's number is the bytes.
      */
-    ROOM(12);
+    CREDIT(12);
 
     private static final List<Kind> ALL = List.of(values());
 
@@ -108,10 +108,10 @@ abstract class LinkEnd extends AbstractConnection {
   private static final Logger LOG = LoggerFactory.getLogger(LinkEnd.class);
 
   /** The most bytes of a response's body in one frame without flow-control credit. */
-  static final int PIECE_BYTES_MAX = 32 * 1024;
+  static final int CHUNK_BYTES_MAX = 32 * 1024;
 
   /** The same with credit. */
-  static final int LARGE_PIECE_BYTES_MAX = 192 * 1024;
+  static final int LARGE_CHUNK_BYTES_MAX = 192 * 1024;
 
   /** The size of a frame's kind and request number. */
   private static final int FRAME_HEADER_BYTES = 1 + Integer.BYTES;
@@ -125,9 +125,7 @@ abstract class LinkEnd extends AbstractConnection {
   /** A write buffer that a burst has grown beyond this is not reused. */
   private static final int BUFFER_BYTES_KEPT = 512 * 1024;
 
-  /**
-   * Backpressure: with this many unsent bytes, further responses are not copied into the buffer.
-   */
+  /** Backpressure: with this many unsent bytes, no further response is copied into the buffer. */
   private static final int FULL_BYTES = 1024 * 1024;
 
   /** The link is closed when the peer leaves so many bytes unread. */
@@ -197,7 +195,7 @@ abstract class LinkEnd extends AbstractConnection {
 
   /** The flow-control credit that a frame from the server uses, by the size of its content. */
   static int excessBytes(int contentBytes) {
-    return Math.max(0, contentBytes - PIECE_BYTES_MAX);
+    return Math.max(0, contentBytes - CHUNK_BYTES_MAX);
   }
 
   final boolean isClosed() {
@@ -352,7 +350,7 @@ abstract class LinkEnd extends AbstractConnection {
         throw new IOException("a frame of %d bytes".formatted(length));
       }
       if (in.remaining() < Integer.BYTES + length) {
-        makeRoom(Integer.BYTES + length);
+        makeSpace(Integer.BYTES + length);
         return;
       }
       int end = in.position() + Integer.BYTES + length;
@@ -369,7 +367,7 @@ abstract class LinkEnd extends AbstractConnection {
   }
 
   /** Makes space in the read buffer for a frame that has arrived in part. */
-  private void makeRoom(int bytes) {
+  private void makeSpace(int bytes) {
     if (in.capacity() < bytes) {
       in = ByteBuffer.allocate(bytes + BUFFER_BYTES).put(in).flip();
     } else {

@@ -54,7 +54,7 @@ final class LinkExchange implements AsyncExchange {
   private Runnable onOver = () -> {};
 
   // Stall detection: when the client last requested a chunk, and the next check.
-  private long pieceNanos;
+  private long chunkNanos;
   private Scheduler.Task nextStallCheck;
 
   /** A large chunk may take as long as the small ones that it replaces. */
@@ -217,13 +217,13 @@ final class LinkExchange implements AsyncExchange {
     link.selector.soonest(
         () -> {
           onOver = callback;
-          pieceNanos = System.nanoTime();
+          chunkNanos = System.nanoTime();
           cutIfStalled(TimeUnit.MILLISECONDS.toNanos(stallMsMax));
         });
   }
 
   private void cutIfStalled(long stallNanosMax) {
-    long leftNanos = pieceNanos + stallsAllowed * stallNanosMax - System.nanoTime();
+    long leftNanos = chunkNanos + stallsAllowed * stallNanosMax - System.nanoTime();
     if (leftNanos <= 0) {
       gone();
     } else if (!over) {
@@ -282,7 +282,7 @@ final class LinkExchange implements AsyncExchange {
       return;
     }
     var extra = responseFields.getBytes(StandardCharsets.ISO_8859_1);
-    int first = Math.min(length, link.pieceBytesMax());
+    int first = Math.min(length, link.chunkBytesMax());
     writeFrame(RESPONSE_HEAD_BYTES + extra.length, first)
         .putShort((short) status)
         .putShort((short) extra.length)
@@ -301,14 +301,14 @@ final class LinkExchange implements AsyncExchange {
   }
 
   /** Sends the next chunk of the response, which the client has requested. */
-  void sendPiece() {
+  void sendChunk() {
     if (response == null) {
       return;
     }
-    int next = Math.min(responseLength - sent, link.pieceBytesMax());
+    int next = Math.min(responseLength - sent, link.chunkBytesMax());
     int from = sent;
     writeFrame(0, next).put(response, from, next);
-    pieceNanos = System.nanoTime();
+    chunkNanos = System.nanoTime();
     if (sent == responseLength) {
       link.ifLost(onFailed);
       response = null;
@@ -317,15 +317,15 @@ final class LinkExchange implements AsyncExchange {
   }
 
   /** Begins the frame of the body's next chunk; only the first chunk has a head. */
-  private ByteBuffer writeFrame(int headBytes, int pieceBytes) {
-    sent += pieceBytes;
-    stallsAllowed = Math.max(1, Math.ceilDiv(pieceBytes, LinkEnd.PIECE_BYTES_MAX));
-    int bytes = headBytes + pieceBytes;
+  private ByteBuffer writeFrame(int headBytes, int chunkBytes) {
+    sent += chunkBytes;
+    stallsAllowed = Math.max(1, Math.ceilDiv(chunkBytes, LinkEnd.CHUNK_BYTES_MAX));
+    int bytes = headBytes + chunkBytes;
     if (count == null) {
-      return link.writePiece(headBytes > 0 ? Kind.RESPONSE : Kind.PIECE, number, bytes);
+      return link.writeChunk(headBytes > 0 ? Kind.RESPONSE : Kind.CHUNK, number, bytes);
     }
-    var kind = headBytes > 0 ? Kind.COUNTED_RESPONSE : Kind.COUNTED_PIECE;
-    return link.writePiece(kind, number, COUNT_BYTES + bytes)
+    var kind = headBytes > 0 ? Kind.COUNTED_RESPONSE : Kind.COUNTED_CHUNK;
+    return link.writeChunk(kind, number, COUNT_BYTES + bytes)
         .putInt(count.within(sent))
         .putInt(count.spooled());
   }

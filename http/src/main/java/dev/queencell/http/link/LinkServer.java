@@ -51,7 +51,7 @@ public final class LinkServer extends LinkEnd {
   private volatile boolean shutdownAnnounced;
 
   /** The remaining flow-control credit from the client; may be a little below 0. */
-  private long roomBytes;
+  private long creditBytes;
 
   private final Map<Integer, LinkExchange> open = new HashMap<>();
 
@@ -64,7 +64,7 @@ public final class LinkServer extends LinkEnd {
   }
 
   /** Whether a request is an upgrade to a link. */
-  public static boolean isAskedFor(String method, String path, HttpFields fields) {
+  public static boolean isUpgradeRequest(String method, String path, HttpFields fields) {
     return HttpMethod.GET.is(method)
         && PATH.equals(path)
         && PROTOCOL.equals(fields.get(HttpHeader.UPGRADE));
@@ -130,10 +130,10 @@ public final class LinkServer extends LinkEnd {
       }
       case MORE -> {
         if (exchange != null) {
-          exchange.sendPiece();
+          exchange.sendChunk();
         }
       }
-      case ROOM -> roomBytes += number;
+      case CREDIT -> creditBytes += number;
       default -> throw new IOException(kind + " from the link's client");
     }
   }
@@ -166,13 +166,13 @@ public final class LinkServer extends LinkEnd {
   }
 
   /** The most bytes of a response's body that the next frame may carry. */
-  int pieceBytesMax() {
-    return Math.clamp(PIECE_BYTES_MAX + roomBytes, PIECE_BYTES_MAX, LARGE_PIECE_BYTES_MAX);
+  int chunkBytesMax() {
+    return Math.clamp(CHUNK_BYTES_MAX + creditBytes, CHUNK_BYTES_MAX, LARGE_CHUNK_BYTES_MAX);
   }
 
   /** Begins the frame of a response or of its next chunk. */
-  ByteBuffer writePiece(Kind kind, int number, int contentBytes) {
-    roomBytes -= excessBytes(contentBytes);
+  ByteBuffer writeChunk(Kind kind, int number, int contentBytes) {
+    creditBytes -= excessBytes(contentBytes);
     return writeFrame(kind, number, contentBytes);
   }
 

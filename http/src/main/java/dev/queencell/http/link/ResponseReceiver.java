@@ -34,7 +34,7 @@ public interface ResponseReceiver {
    * A whole chunk of the body. The buffer is valid until the call of {@link #more} or {@link #ends}
    * that follows at once has returned.
    */
-  default void piece(ByteBuffer bytes) {
+  default void chunk(ByteBuffer bytes) {
     body(bytes);
   }
 

@@ -14,7 +14,7 @@ import org.eclipse.jetty.util.Blocker;
  * sending thread.
  */
 public final class Upload {
-  private static final int PIECE_BYTES = 32 * 1024;
+  private static final int CHUNK_BYTES = 32 * 1024;
 
   private final InputStream body;
   private final long lengthBytes;
@@ -58,18 +58,18 @@ public final class Upload {
   boolean send(Call call, EndPoint to) throws IOException {
     begun = true;
     write(call, to, call.request());
-    var piece = new byte[PIECE_BYTES];
+    var chunk = new byte[CHUNK_BYTES];
     while (true) {
       int read;
       try {
-        read = body.read(piece);
+        read = body.read(chunk);
       } catch (IOException e) {
         return false;
       }
       if (read < 0) {
         break;
       }
-      var bytes = ByteBuffer.wrap(piece, 0, read);
+      var bytes = ByteBuffer.wrap(chunk, 0, read);
       if (lengthBytes >= 0) {
         write(call, to, bytes);
       } else if (read > 0) {

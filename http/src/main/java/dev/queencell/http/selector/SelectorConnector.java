@@ -56,9 +56,7 @@ public final class SelectorConnector extends ServerConnector {
    */
   private static final int OPENING_MAX = 256;
 
-  /**
-   * The same for clients that connected during start-up: cold code should serve some of them first.
-   */
+  /** The same for clients that connected during start-up: cold code should serve some first. */
   private static final int EARLY_OPENING_MAX = 16;
 
   private static final long OPENING_POLL_NANOS = 200_000;

@@ -16,9 +16,7 @@ public final class TaskBatch {
 
   private TaskBatch() {}
 
-  /**
-   * Runs an action on the caller's thread; the tasks that it submits are handed over at its end.
-   */
+  /** Runs an action on the caller's thread, and hands over its submitted tasks at its end. */
   public static void together(Runnable submitting) {
     if (OPEN.get() != null) {
       submitting.run();

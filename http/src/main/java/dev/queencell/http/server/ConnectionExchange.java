@@ -67,13 +67,13 @@ public abstract class ConnectionExchange implements AsyncExchange {
   /**
    * Writes a chunk of a response, the last one instead of {@link #send}.
    *
-   * @param piece must not be modified until it has been written; null for no bytes
+   * @param chunk must not be modified until it has been written; null for no bytes
    * @param last ends the response
    * @param onWritten is called when a chunk that is not the last one has been written, perhaps
    *     before this returns
    * @param onFailed is called instead when the connection has broken, which ends the exchange
    */
-  public abstract void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed);
+  public abstract void write(ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed);
 
   /**
    * Like {@link #write}, for a chunk that is valid only until this method returns. What the socket
@@ -81,7 +81,7 @@ public abstract class ConnectionExchange implements AsyncExchange {
    * is written. Only on the selector's thread.
    */
   public abstract void writeLent(
-      ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed);
+      ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed);
 
   abstract HttpFields.Mutable responseFields();
 

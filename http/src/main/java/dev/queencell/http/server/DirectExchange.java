@@ -211,13 +211,13 @@ final class DirectExchange extends ConnectionExchange {
   }
 
   @Override
-  public void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
+  public void write(ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed) {
     if (!selector().isCurrent()) {
-      selector().later(() -> write(piece, last, onWritten, onFailed));
+      selector().later(() -> write(chunk, last, onWritten, onFailed));
     } else if (bodyBytesLeft > 0 && !response.closesConnection() && !isOver) {
-      discardBody(() -> write(piece, last, onWritten, onFailed));
+      discardBody(() -> write(chunk, last, onWritten, onFailed));
     } else {
-      flush(piece, false, last, onWritten, onFailed);
+      flush(chunk, false, last, onWritten, onFailed);
     }
   }
 
@@ -248,12 +248,12 @@ final class DirectExchange extends ConnectionExchange {
   }
 
   @Override
-  public void writeLent(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
-    flush(piece, true, last, onWritten, onFailed);
+  public void writeLent(ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed) {
+    flush(chunk, true, last, onWritten, onFailed);
   }
 
   private void flush(
-      ByteBuffer piece, boolean isLent, boolean last, Runnable onWritten, Runnable onFailed) {
+      ByteBuffer chunk, boolean isLent, boolean last, Runnable onWritten, Runnable onFailed) {
     if (bodyBytesLeft > 0 || connection.connector.isShutdown()) {
       response.closeConnection();
     }
@@ -264,7 +264,7 @@ final class DirectExchange extends ConnectionExchange {
         throw new IOException("the response is complete, or a chunk is still being written");
       }
       var date = connection.connector.getServer().getDateField();
-      buffers = response.encode(selector().writeBuffer(), date, piece, last);
+      buffers = response.encode(selector().writeBuffer(), date, chunk, last);
       isComplete = connection.getEndPoint().flush(buffers);
     } catch (IOException | RuntimeException e) {
       failed(e, onFailed);

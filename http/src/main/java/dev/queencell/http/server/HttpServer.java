@@ -62,9 +62,7 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int SELECTORS_MAX = 8;
 
-  /**
-   * How long a stop waits for connections to close, after the last response or the stop timeout.
-   */
+  /** How long a stop waits for connections to close, after the last response or its timeout. */
   private static final long CONNECTIONS_END_MS_MAX = 500;
 
   private static final long THREADS_END_MS_MAX = 1_000;
@@ -175,7 +173,7 @@ public final class HttpServer implements AutoCloseable {
               config.routes.exception(Exception.class, HttpServer::writeUnexpected);
               routes.accept(config.routes);
             });
-    responseHeads(javalin);
+    registerHeads(javalin);
     try {
       javalin.start();
     } catch (RuntimeException e) {
@@ -221,7 +219,7 @@ public final class HttpServer implements AutoCloseable {
    * Registers each GET handler for HEAD too; the server leaves the body out. A route whose GET
    * changes something has a HEAD of its own.
    */
-  private static void responseHeads(Javalin javalin) {
+  private static void registerHeads(Javalin javalin) {
     var router = javalin.unsafe.internalRouter;
     var endpoints = router.allHttpHandlers().stream().map(parsed -> parsed.endpoint).toList();
     var own = new HashSet<String>();

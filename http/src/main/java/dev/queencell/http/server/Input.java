@@ -100,7 +100,7 @@ final class Input {
     }
   }
 
-  /** Gives the unread bytes away. */
+  /** Removes and returns the unread bytes. */
   ByteBuffer handOver() {
     keep();
     var bytes = unread == null ? BufferUtil.EMPTY_BUFFER : unread;

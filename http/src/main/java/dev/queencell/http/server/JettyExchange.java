@@ -111,19 +111,19 @@ final class JettyExchange extends ConnectionExchange {
   }
 
   @Override
-  public void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
-    write(piece, 0, last ? callback::succeeded : onWritten, last, onFailed);
+  public void write(ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed) {
+    write(chunk, 0, last ? callback::succeeded : onWritten, last, onFailed);
   }
 
   /** Jetty may write later, so the chunk is copied. */
   @Override
-  public void writeLent(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onFailed) {
-    var copy = ByteBuffer.allocate(piece.remaining()).put(piece).flip();
+  public void writeLent(ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onFailed) {
+    var copy = ByteBuffer.allocate(chunk.remaining()).put(chunk).flip();
     write(copy, copy.remaining(), last ? callback::succeeded : onWritten, last, onFailed);
   }
 
   private void write(
-      ByteBuffer piece, int lentBytes, Runnable next, boolean last, Runnable onFailed) {
+      ByteBuffer chunk, int lentBytes, Runnable next, boolean last, Runnable onFailed) {
     selector().addUnwritten(lentBytes);
     Runnable written =
         () -> {
@@ -140,7 +140,7 @@ final class JettyExchange extends ConnectionExchange {
             callback.failed(cause);
           }
         };
-    response.write(last, piece, Callback.from(InvocationType.NON_BLOCKING, written, failed));
+    response.write(last, chunk, Callback.from(InvocationType.NON_BLOCKING, written, failed));
   }
 
   @Override

@@ -33,7 +33,7 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
   private static final Pattern CHARSET =
       Pattern.compile(";\\s*charset\\s*=\\s*\"?([^\\s;\"]+)\"?", Pattern.CASE_INSENSITIVE);
 
-  private static final int PIECE_LENGTH = 4096;
+  private static final int CHUNK_LENGTH = 4096;
   private static final int DEFLATED = 8;
 
   private final HttpFields headers;
@@ -105,9 +105,9 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
         bytes = unpacked();
         text = charset == null ? null : new InputStreamReader(bytes, charset);
       }
-      var piece = text == null ? nextBytes() : nextText();
-      if (piece != null) {
-        return Content.Chunk.from(piece, false);
+      var chunk = text == null ? nextBytes() : nextText();
+      if (chunk != null) {
+        return Content.Chunk.from(chunk, false);
       }
       end = Content.Chunk.EOF;
     } catch (ZipException | EOFException e) {
@@ -148,15 +148,15 @@ final class PlainBody extends Request.Wrapper implements AutoCloseable {
 
   /** The next chunk; null at the end. */
   private ByteBuffer nextBytes() throws IOException {
-    var piece = new byte[PIECE_LENGTH];
-    int count = bytes.read(piece);
-    return count < 0 ? null : ByteBuffer.wrap(piece, 0, count);
+    var chunk = new byte[CHUNK_LENGTH];
+    int count = bytes.read(chunk);
+    return count < 0 ? null : ByteBuffer.wrap(chunk, 0, count);
   }
 
   /** The next whole characters as UTF-8; null at the end. */
   private ByteBuffer nextText() throws IOException {
-    var chars = new char[PIECE_LENGTH];
-    int count = text.read(chars, 0, PIECE_LENGTH - 1);
+    var chars = new char[CHUNK_LENGTH];
+    int count = text.read(chars, 0, CHUNK_LENGTH - 1);
     if (count <= 0) {
       return null;
     }

@@ -81,7 +81,7 @@ final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Hand
     var request = RequestPath.plain(asSent, names);
     var path = request.getHttpURI().getPath();
     if (overLinks != null
-        && LinkServer.isAskedFor(request.getMethod(), path, request.getHeaders())) {
+        && LinkServer.isUpgradeRequest(request.getMethod(), path, request.getHeaders())) {
       // Its connection would have been upgraded if the server took another link.
       Response.writeError(request, response, callback, 503);
       return true;

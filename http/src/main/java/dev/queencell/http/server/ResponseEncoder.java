@@ -58,37 +58,37 @@ final class ResponseEncoder {
   /**
    * The buffers to write for the next chunk; the first one is {@code out}.
    *
-   * @param piece null for none
+   * @param chunk null for none
    * @throws IOException when the body does not have its declared length
    */
-  ByteBuffer[] encode(ByteBuffer out, HttpField date, ByteBuffer piece, boolean last)
+  ByteBuffer[] encode(ByteBuffer out, HttpField date, ByteBuffer chunk, boolean last)
       throws IOException {
-    int bytes = piece == null ? 0 : piece.remaining();
+    int bytes = chunk == null ? 0 : chunk.remaining();
     out.clear();
     if (!isBegun) {
       isBegun = true;
       putHead(out, date, last ? bytes : -1);
     }
     if (bytesLeft < 0) {
-      return chunk(out, piece, bytes, last);
+      return chunked(out, chunk, bytes, last);
     }
     if (last ? bytes != bytesLeft : bytes > bytesLeft) {
       throw new IOException("the body does not have its declared length");
     }
     bytesLeft -= bytes;
     if (bytes > Math.min(COPIED_BYTES_MAX, out.remaining())) {
-      return new ByteBuffer[] {out.flip(), piece};
+      return new ByteBuffer[] {out.flip(), chunk};
     }
-    return new ByteBuffer[] {(bytes == 0 ? out : out.put(piece)).flip()};
+    return new ByteBuffer[] {(bytes == 0 ? out : out.put(chunk)).flip()};
   }
 
-  private static ByteBuffer[] chunk(ByteBuffer out, ByteBuffer piece, int bytes, boolean last) {
+  private static ByteBuffer[] chunked(ByteBuffer out, ByteBuffer chunk, int bytes, boolean last) {
     if (bytes == 0) {
       return new ByteBuffer[] {(last ? out.put(LAST_CHUNK) : out).flip()};
     }
     out.put(ascii(Integer.toHexString(bytes))).put(CRLF);
     var end = ByteBuffer.allocate(CRLF.length + LAST_CHUNK.length).put(CRLF);
-    return new ByteBuffer[] {out.flip(), piece, (last ? end.put(LAST_CHUNK) : end).flip()};
+    return new ByteBuffer[] {out.flip(), chunk, (last ? end.put(LAST_CHUNK) : end).flip()};
   }
 
   /**

@@ -270,7 +270,8 @@ final class ServerConnection extends AbstractConnection {
 
   /** Makes the connection a link, if the request asks for one and the server offers it. */
   private boolean upgrade() {
-    if (!LinkServer.isAskedFor(head.method, head.path, head.fields) || !dispatcher.takesLink()) {
+    if (!LinkServer.isUpgradeRequest(head.method, head.path, head.fields)
+        || !dispatcher.takesLink()) {
       return false;
     }
     input.skip(head.headBytes());

@@ -111,9 +111,10 @@ public final class TrustedProxies {
 
   /** The scheme that a request's client has used. */
   public String schemeOf(ConnectionExchange http) {
-    var said = networks.isEmpty() ? null : http.header("X-Forwarded-Proto");
-    boolean isTold = said != null && http.peer() != null && contains(http.peer());
-    boolean isSecure = isTold ? said.regionMatches(true, 0, "https", 0, 5) : http.isSecure();
+    var forwarded = networks.isEmpty() ? null : http.header("X-Forwarded-Proto");
+    boolean isForwarded = forwarded != null && http.peer() != null && contains(http.peer());
+    boolean isSecure =
+        isForwarded ? forwarded.regionMatches(true, 0, "https", 0, 5) : http.isSecure();
     return isSecure ? "https" : "http";
   }
 

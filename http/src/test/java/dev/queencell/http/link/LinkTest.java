@@ -238,7 +238,7 @@ class LinkTest {
   @Test
   void aSlowReaderOfALargeAnswerHoldsOnePieceAndNobodyElse() throws Exception {
     var slow = call("GET", "/large", "", "", TIMEOUT_MS, true);
-    assertEquals(LinkEnd.LARGE_PIECE_BYTES_MAX, slow.pieces.take());
+    assertEquals(LinkEnd.LARGE_CHUNK_BYTES_MAX, slow.pieces.take());
     assertEquals("meanwhile", call("GET", "/query?meanwhile", "", "").text());
     assertArrayEquals(large, call("GET", "/large", "", "").outcome.get());
     assertTrue(slow.pieces.isEmpty(), "nothing came unasked");
@@ -252,15 +252,15 @@ class LinkTest {
   @Test
   void largePiecesEndWhenTheirRoomIsUnwrittenAndReturnWhenItIsWritten() throws Exception {
     var selector = client.selectorClient(null).selector;
-    selector.addUnwritten(LinkClient.ROOM_BYTES);
+    selector.addUnwritten(LinkClient.CREDIT_BYTES);
     var crowded = call("GET", "/large", "", "");
     assertArrayEquals(large, crowded.outcome.get());
     int excess = crowded.pieces.stream().mapToInt(LinkEnd::excessBytes).sum();
-    assertTrue(excess > 0 && excess <= LinkClient.ROOM_BYTES, "bytes: " + excess);
-    selector.addUnwritten(-LinkClient.ROOM_BYTES);
+    assertTrue(excess > 0 && excess <= LinkClient.CREDIT_BYTES, "bytes: " + excess);
+    selector.addUnwritten(-LinkClient.CREDIT_BYTES);
     var free = call("GET", "/large", "", "");
     assertArrayEquals(large, free.outcome.get());
-    assertEquals(Set.of(LinkEnd.LARGE_PIECE_BYTES_MAX), Set.copyOf(free.pieces));
+    assertEquals(Set.of(LinkEnd.LARGE_CHUNK_BYTES_MAX), Set.copyOf(free.pieces));
   }
 
   @Test
@@ -306,7 +306,7 @@ class LinkTest {
       assertEquals("", pop.text());
       assertTrue(broken.overHttp.contains("GET /pop HTTP/1.1"), broken.overHttp::toString);
       assertFalse(broken.overHttp.contains("POST /push HTTP/1.1"), broken.overHttp::toString);
-      assertFalse(broken.kinds.contains(LinkEnd.Kind.ROOM), "its upgrade has not offered that");
+      assertFalse(broken.kinds.contains(LinkEnd.Kind.CREDIT), "its upgrade has not offered that");
     }
   }
 

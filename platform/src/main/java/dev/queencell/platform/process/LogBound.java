@@ -67,7 +67,7 @@ public record LogBound(List<Path> files, long bytesMax) {
       try (var older = Channels.newChannel(Files.newOutputStream(neighbour))) {
         copyEnd(log, older);
       } finally {
-        // Also where nothing could be copied: a full disk helps nobody.
+        // Even if the copy has failed, so that the disk does not fill up.
         log.truncate(0);
       }
     }

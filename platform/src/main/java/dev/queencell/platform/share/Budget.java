@@ -104,7 +104,7 @@ public final class Budget<K> {
     return capacity.getAsLong();
   }
 
-  /** What nobody holds; negative while the budget is overdrawn. */
+  /** The amount that no tenant holds; negative while the budget is overdrawn. */
   public long free() {
     return capacity() - used;
   }

@@ -83,7 +83,7 @@ public final class Throttle {
     return missing <= 0 ? 0 : (long) Math.ceil(missing / perSecond);
   }
 
-  /** Forgives the debt that would take longer to pay, so that a flood is soon forgotten. */
+  /** Drops the debt that would take longer to pay, so that a flood's delay ends soon after it. */
   public synchronized void limitWait(long waitNanosMax, long nanoTime) {
     if (balance(nanoTime) < -waitNanosMax * perSecond) {
       set(-waitNanosMax * perSecond, nanoTime);
@@ -95,7 +95,7 @@ public final class Throttle {
     set(0, nanoTime);
   }
 
-  /** Changes rate and burst. The units that are there or owed stay, up to the new burst. */
+  /** Changes rate and burst. The balance or debt stays, up to the new burst. */
   public synchronized void change(double newPerSecond, double newBurst, long nanoTime) {
     set(balance(nanoTime), nanoTime);
     perSecond = newPerSecond;

@@ -61,7 +61,9 @@ final class HostSession {
       if (timeoutSeconds == Primary.NO_TIMEOUT) {
         tx.change("primary/allow_idling");
       }
-      identity = new Identity(told(tx, "primary/identifier"), told(tx, "primary/timeline"));
+      identity =
+          new Identity(
+              numberOrUnknown(tx, "primary/identifier"), numberOrUnknown(tx, "primary/timeline"));
       tx.allowSilence(timeoutSeconds);
     } catch (SQLException | RuntimeException e) {
       cut();
@@ -95,7 +97,7 @@ final class HostSession {
     socketMadeNanos = System.nanoTime();
   }
 
-  private static long told(Tx tx, String statement) throws SQLException {
+  private static long numberOrUnknown(Tx tx, String statement) throws SQLException {
     try {
       return tx.number(statement);
     } catch (SQLException e) {

@@ -43,7 +43,7 @@ public final class Sha256 {
     }
   }
 
-  /** A digest for bytes that come in pieces. */
+  /** A digest for bytes that come in chunks. */
   public static MessageDigest empty() {
     try {
       return MessageDigest.getInstance("SHA-256");

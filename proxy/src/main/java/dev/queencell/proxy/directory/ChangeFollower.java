@@ -111,7 +111,7 @@ public final class ChangeFollower implements AutoCloseable {
     while (true) {
       try {
         return Optional.of(service.feed(null, directory.position, 0));
-      } catch (StateAwayException e) {
+      } catch (StateUnavailableException e) {
         directory.recall();
         if (directory.clusters() > 0) {
           LOG.warn("{}; starting from the cached tenant directory", e.getMessage());
@@ -135,10 +135,10 @@ public final class ChangeFollower implements AutoCloseable {
    * @param clientsWait true ends the initial load early; the waiting clients' entries are then
    *     looked up on demand
    */
-  public void start(Listener told, Runnable afterPage, BooleanSupplier clientsWait) {
-    listener = told;
+  public void start(Listener changes, Runnable afterPage, BooleanSupplier clientsWait) {
+    listener = changes;
     applied = afterPage;
-    directory.listen(told);
+    directory.listen(changes);
     connected = firstPage.isPresent();
     firstPage.ifPresent(page -> guarded(() -> catchUp(page, clientsWait)));
     thread.start();
@@ -183,10 +183,10 @@ public final class ChangeFollower implements AutoCloseable {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(START_LOAD_MS);
     boolean isRestored = directory.clusters() > 0;
     take(first);
-    boolean holdsDoubted = isRestored && directory.freshness.isRenewing();
+    boolean holdsStale = isRestored && directory.freshness.isRenewing();
     boolean loads;
     do {
-      loads = loading != null && (holdsDoubted || !clientsWait.getAsBoolean());
+      loads = loading != null && (holdsStale || !clientsWait.getAsBoolean());
       if (loads) {
         loadPage();
       }
@@ -222,8 +222,8 @@ public final class ChangeFollower implements AutoCloseable {
   private void guarded(Runnable work) {
     try {
       work.run();
-    } catch (StateAwayException e) {
-      noteAway(e);
+    } catch (StateUnavailableException e) {
+      noteUnavailable(e);
       Interrupts.sleep(RETRY_PAUSE_MS);
     } catch (RuntimeException e) {
       LOG.error("a page of the change feed is unusable; reloading the tenant directory", e);
@@ -253,7 +253,7 @@ public final class ChangeFollower implements AutoCloseable {
       }
     }
     if (all) {
-      directory.doubtAll();
+      directory.markAllStale();
       loading = FIRST_PAGE;
       listener.changed(Listener.ALL, "");
     } else if (!settingsKnown) {
@@ -307,13 +307,13 @@ public final class ChangeFollower implements AutoCloseable {
         loading = null;
         applied.run();
       }
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       LOG.debug("can't load a page of the tenant directory, will retry: {}", e.getMessage());
       directory.recall();
     }
   }
 
-  private void noteAway(StateAwayException e) {
+  private void noteUnavailable(StateUnavailableException e) {
     directory.freshness.lost();
     if (connected && !closed) {
       lostAtNanos = System.nanoTime();

@@ -21,10 +21,10 @@ import java.util.stream.Stream;
  * The proxy's cache of clusters, API keys and sessions, by the names that requests carry. Clusters
  * and keys are a {@link Replica} that the {@link ChangeFollower} loads and keeps up to date, so
  * they cost the tenant-state service nothing while they don't change. Sessions are looked up at
- * their first use, and cached for a time in {@link Remembered}.
+ * their first use, and cached for a time in {@link LookupCache}.
  *
- * <p>Thread-safe. A lookup that may block on the service can throw {@link StateAwayException}; one
- * that may not throws {@link NotRememberedException} on a cache miss.
+ * <p>Thread-safe. A lookup that may block on the service can throw {@link
+ * StateUnavailableException}; one that may not throws {@link CacheMissException} on a cache miss.
  */
 public final class Directory {
   /**
@@ -43,7 +43,7 @@ public final class Directory {
    *
    * @param kind selects which of these the name is
    */
-  private record Question(Function<Names, Set<String>> kind, String name) {}
+  private record Lookup(Function<Names, Set<String>> kind, String name) {}
 
   /** The {@link #revision} while the change feed is not followed: callers may cache nothing. */
   public static final long NO_REVISION = -1;
@@ -52,7 +52,7 @@ public final class Directory {
   private static final long KEYS_MAX = 2 * CLUSTERS_MAX;
   private static final long SESSIONS_MAX = 20_000;
   private static final long TERMS_MAX = 1_000;
-  private static final int QUESTIONS_MAX = 1_000;
+  private static final int LOOKUPS_MAX = 1_000;
 
   final Times times;
   final Freshness freshness;
@@ -72,10 +72,10 @@ public final class Directory {
   /** The hashes of keys by their ids. Whether a key is live is decided in {@link #keys} alone. */
   private final Replica<String> keyHashes;
 
-  private final Remembered<SessionView> sessions;
+  private final LookupCache<SessionView> sessions;
   private final StateClient service;
   private final StateOutage outage;
-  private final Batcher<Question, Listing> questions;
+  private final Batcher<Lookup, Listing> lookups;
 
   /** One cluster for each text of terms, whose limits, features and cell the others share. */
   private final Cache<String, ClusterView> byTerms =
@@ -88,7 +88,7 @@ public final class Directory {
     this.times = times;
     freshness = new Freshness(times, clock);
     outage = new StateOutage(clock, times.retryMs());
-    questions = new Batcher<>("first-contacts", QUESTIONS_MAX, this::lookUp);
+    lookups = new Batcher<>("first-contacts", LOOKUPS_MAX, this::lookUp);
     bySlug = clusters(Names::slugs, Listing::bySlug);
     byId = clusters(Names::ids, Listing::byId);
     keys =
@@ -108,7 +108,7 @@ public final class Directory {
             (_, _) -> {});
     // Its own circuit breaker: a client controls its session's lookup, and can make it fail.
     sessions =
-        new Remembered<>(times, SESSIONS_MAX, clock, new StateOutage(clock, times.retryMs()));
+        new LookupCache<>(times, SESSIONS_MAX, clock, new StateOutage(clock, times.retryMs()));
   }
 
   /**
@@ -119,42 +119,40 @@ public final class Directory {
     return freshness.revision();
   }
 
-  public Optional<ClusterView> clusterBySlug(String slug, boolean mayAsk) {
-    return bySlug.get(slug, mayAsk);
+  public Optional<ClusterView> clusterBySlug(String slug, boolean mayBlock) {
+    return bySlug.get(slug, mayBlock);
   }
 
-  public Optional<ClusterView> clusterById(String id, boolean mayAsk) {
-    return byId.get(id, mayAsk);
+  public Optional<ClusterView> clusterById(String id, boolean mayBlock) {
+    return byId.get(id, mayBlock);
   }
 
   /** A live key, by the lower-case hex SHA-256 of the whole key. */
-  public Optional<KeyView> keyByHash(String hash, boolean mayAsk) {
-    return keys.get(hash, mayAsk);
+  public Optional<KeyView> keyByHash(String hash, boolean mayBlock) {
+    return keys.get(hash, mayBlock);
   }
 
-  /**
-   * The hash of the key with an id. The key may have been revoked: {@link #keyByHash} shows that.
-   */
-  public Optional<String> keyHashById(String id, boolean mayAsk) {
-    return keyHashes.get(id, mayAsk);
+  /** The hash of the key with an id. The key may be revoked: {@link #keyByHash} shows that. */
+  public Optional<String> keyHashById(String id, boolean mayBlock) {
+    return keyHashes.get(id, mayBlock);
   }
 
   /** A session's permissions, or its refusal. No cached result outlives the session's expiry. */
-  public SessionView session(SessionQuestion question, boolean mayAsk) {
-    if (!mayAsk) {
-      throw NotRememberedException.INSTANCE;
+  public SessionView session(SessionLookup lookup, boolean mayBlock) {
+    if (!mayBlock) {
+      throw CacheMissException.INSTANCE;
     }
-    var session = liveSession(question);
+    var session = liveSession(lookup);
     if (session.isEmpty()) {
-      sessions.forget(question.hash());
-      session = liveSession(question);
+      sessions.forget(lookup.hash());
+      session = liveSession(lookup);
     }
-    return session.orElseThrow(() -> new StateAwayException("the session has ended", null));
+    return session.orElseThrow(() -> new StateUnavailableException("the session has ended", null));
   }
 
-  private Optional<SessionView> liveSession(SessionQuestion question) {
+  private Optional<SessionView> liveSession(SessionLookup lookup) {
     return sessions
-        .get(question.hash(), _ -> Optional.of(service.session(question)))
+        .get(lookup.hash(), _ -> Optional.of(service.session(lookup)))
         .filter(view -> !view.hasEnded());
   }
 
@@ -168,7 +166,7 @@ public final class Directory {
           .get(known.slug(), false)
           .filter(view -> view.id().equals(known.id()))
           .orElse(known);
-    } catch (NotRememberedException e) {
+    } catch (CacheMissException e) {
       var _ = bySlug.ask(known.slug());
       return known;
     }
@@ -215,7 +213,7 @@ public final class Directory {
    * Rereads some changed clusters and keys. A changed key has usually been revoked, so it is
    * evicted before the lookup; a cluster stays in use until the response arrives.
    *
-   * @throws StateAwayException after the entries are evicted
+   * @throws StateUnavailableException after the entries are evicted
    */
   void renew(Names changed) {
     changed.keyHashes().forEach(keys::forget);
@@ -223,10 +221,10 @@ public final class Directory {
     try {
       var found = service.lookUp(changed);
       take(found, stamp);
-      noteAbsent(bySlug, changed.slugs(), found.bySlug(), stamp);
-      noteAbsent(byId, changed.ids(), found.byId(), stamp);
-      noteAbsent(keys, changed.keyHashes(), found.keys(), stamp);
-    } catch (StateAwayException e) {
+      noteMissing(bySlug, changed.slugs(), found.bySlug(), stamp);
+      noteMissing(byId, changed.ids(), found.byId(), stamp);
+      noteMissing(keys, changed.keyHashes(), found.keys(), stamp);
+    } catch (StateUnavailableException e) {
       changed.slugs().forEach(bySlug::forget);
       changed.ids().forEach(byId::forget);
       changed.keyHashes().forEach(keys::forget);
@@ -270,13 +268,13 @@ public final class Directory {
    * Marks everything as stale until {@link #renewed}: the feed has a gap, or a change affects all
    * entries.
    */
-  void doubtAll() {
+  void markAllStale() {
     outage.ended();
     freshness.gap();
-    sessions.doubtAll();
+    sessions.markAllStale();
   }
 
-  /** All clusters and keys have been reloaded since the last {@link #doubtAll}. */
+  /** All clusters and keys have been reloaded since the last {@link #markAllStale}. */
   synchronized void renewed() {
     isLoaded = true;
     List.of(bySlug, byId, keys, keyHashes).forEach(Replica::forgetOutdated);
@@ -288,10 +286,10 @@ public final class Directory {
     listener = changes;
   }
 
-  private <T> T orRecall(Supplier<T> question) {
+  private <T> T orRecall(Supplier<T> lookup) {
     try {
-      return question.get();
-    } catch (StateAwayException e) {
+      return lookup.get();
+    } catch (StateUnavailableException e) {
       recall();
       throw e;
     }
@@ -315,7 +313,7 @@ public final class Directory {
         entriesMax,
         freshness,
         outage,
-        name -> questions.ask(new Question(kind, name)).thenApply(found -> pick.apply(found, name)),
+        name -> lookups.ask(new Lookup(kind, name)).thenApply(found -> pick.apply(found, name)),
         (name, before) -> {
           if (snapshot != null) {
             snapshot.note(kind, name);
@@ -326,9 +324,9 @@ public final class Directory {
         });
   }
 
-  private Function<Question, Listing> lookUp(List<Question> batch) {
+  private Function<Lookup, Listing> lookUp(List<Lookup> batch) {
     var names = new Names();
-    batch.forEach(question -> question.kind().apply(names).add(question.name()));
+    batch.forEach(lookup -> lookup.kind().apply(names).add(lookup.name()));
     var found = orRecall(() -> service.lookUp(names));
     return _ -> found;
   }
@@ -339,7 +337,7 @@ public final class Directory {
         .named(cluster.id(), cluster.slug(), cluster.brokerTenantUuid());
   }
 
-  private static void noteAbsent(
+  private static void noteMissing(
       Replica<?> replica, Set<String> asked, Map<String, ?> found, Freshness.Stamp stamp) {
     asked.stream()
         .filter(name -> !found.containsKey(name))

@@ -67,9 +67,7 @@ final class Freshness {
     return stamp.generation() == generation;
   }
 
-  /**
-   * Invalidates the copies that readers have cached: an entry has changed, or was read while stale.
-   */
+  /** Invalidates readers' cached copies: an entry has changed, or was read while stale. */
   void revise() {
     revision.incrementAndGet();
   }

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 final class Replica<V> {
   private record Entry<V>(V value, Freshness.Stamp stamp) {}
 
-  private static final int ABSENT_MAX = 10_000;
+  private static final int MISSING_MAX = 10_000;
 
   /** A lookup may first wait for the calls before it. */
   private static final long RESPONSE_WAIT_MS = StateClient.PATIENT_MS + 2_000;
@@ -40,8 +40,8 @@ final class Replica<V> {
   private final Function<String, CompletableFuture<Optional<V>>> source;
   private final BiConsumer<String, V> listener;
   private final Cache<String, Entry<V>> entries;
-  private final Cache<String, Freshness.Stamp> absent =
-      Caffeine.newBuilder().maximumSize(ABSENT_MAX).executor(Runnable::run).build();
+  private final Cache<String, Freshness.Stamp> missing =
+      Caffeine.newBuilder().maximumSize(MISSING_MAX).executor(Runnable::run).build();
   private final Map<String, CompletableFuture<Optional<V>>> running = new HashMap<>();
 
   /**
@@ -75,10 +75,11 @@ final class Replica<V> {
   /**
    * The value of a name, or empty if there is none.
    *
-   * @throws NotRememberedException when the caller would have to wait and may not
-   * @throws StateAwayException when the tenant state does not respond and nothing usable is cached
+   * @throws CacheMissException when the caller would have to wait and may not
+   * @throws StateUnavailableException when the tenant state does not respond and nothing usable is
+   *     cached
    */
-  Optional<V> get(String name, boolean mayAsk) {
+  Optional<V> get(String name, boolean mayBlock) {
     var entry = entries.getIfPresent(name);
     if (entry != null && freshness.isFresh(entry.stamp())) {
       return Optional.of(entry.value());
@@ -90,17 +91,17 @@ final class Replica<V> {
       }
       return Optional.of(entry.value());
     }
-    var none = absent.getIfPresent(name);
+    var none = missing.getIfPresent(name);
     boolean noneStandsIn = none != null && freshness.isUsable(none);
     if ((none != null && freshness.isFresh(none)) || (noneStandsIn && outage.isLeftAlone())) {
       return Optional.empty();
     }
-    if (!mayAsk) {
-      throw NotRememberedException.INSTANCE;
+    if (!mayBlock) {
+      throw CacheMissException.INSTANCE;
     }
     try {
       return await(ask(name));
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       // The failure may have caused the snapshot to be read.
       entry = entries.getIfPresent(name);
       if (entry != null && freshness.isUsable(entry.stamp())) {
@@ -118,11 +119,11 @@ final class Replica<V> {
     running.remove(name);
     Entry<V> before;
     if (value == null) {
-      absent.put(name, stamp);
+      missing.put(name, stamp);
       before = entries.asMap().remove(name);
     } else {
       before = entries.asMap().put(name, new Entry<>(value, stamp));
-      absent.invalidate(name);
+      missing.invalidate(name);
     }
     var old = before == null ? null : before.value();
     if (!Objects.equals(old, value)) {
@@ -132,7 +133,7 @@ final class Replica<V> {
 
   /** Stores a value from an earlier process, unless this one has newer information. */
   synchronized void restore(String name, V value, Freshness.Stamp stamp, Set<String> changed) {
-    if (!changed.contains(name) && absent.getIfPresent(name) == null) {
+    if (!changed.contains(name) && missing.getIfPresent(name) == null) {
       entries.asMap().putIfAbsent(name, new Entry<>(value, stamp));
     }
   }
@@ -140,7 +141,7 @@ final class Replica<V> {
   /** Evicts a name, so that its next reader looks it up. */
   synchronized void forget(String name) {
     running.remove(name);
-    absent.invalidate(name);
+    missing.invalidate(name);
     var before = entries.asMap().remove(name);
     if (before != null) {
       listener.accept(name, before.value());
@@ -188,41 +189,41 @@ final class Replica<V> {
       return others;
     }
     var stamp = freshness.stamp(0);
-    var question = source.apply(name);
+    var lookup = source.apply(name);
     var kept = new CompletableFuture<Optional<V>>();
     running.put(name, kept);
-    var _ = question.whenComplete((value, failure) -> responded(name, stamp, kept, value, failure));
+    var _ = lookup.whenComplete((value, failure) -> responded(name, stamp, kept, value, failure));
     return kept;
   }
 
   private synchronized void responded(
       String name,
       Freshness.Stamp stamp,
-      CompletableFuture<Optional<V>> question,
+      CompletableFuture<Optional<V>> lookup,
       Optional<V> value,
       Throwable failure) {
-    boolean isLatest = running.remove(name, question);
+    boolean isLatest = running.remove(name, lookup);
     if (failure != null) {
       outage.began();
-      question.completeExceptionally(failure);
+      lookup.completeExceptionally(failure);
       return;
     }
     outage.ended();
     if (isLatest) {
       put(name, value.orElse(null), stamp);
     }
-    question.complete(value);
+    lookup.complete(value);
   }
 
-  private Optional<V> await(CompletableFuture<Optional<V>> question) {
+  private Optional<V> await(CompletableFuture<Optional<V>> lookup) {
     try {
-      return question.get(RESPONSE_WAIT_MS, TimeUnit.MILLISECONDS);
+      return lookup.get(RESPONSE_WAIT_MS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      throw new StateAwayException(
+      throw new StateUnavailableException(
           "the tenant-state service is unavailable: a lookup got no response", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StateAwayException("a look-up was interrupted", e);
+      throw new StateUnavailableException("a look-up was interrupted", e);
     }
   }
 }

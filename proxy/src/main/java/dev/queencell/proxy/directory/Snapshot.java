@@ -82,7 +82,7 @@ public final class Snapshot implements AutoCloseable {
       isUnread = false;
     }
     if (directory.position == null) {
-      directory.doubtAll();
+      directory.markAllStale();
       rewriteAtBytes = isUnread ? rewriteAtBytes : 0;
     }
     directory.snapshot = this;

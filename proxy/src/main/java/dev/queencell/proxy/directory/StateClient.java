@@ -27,26 +27,26 @@ import tools.jackson.databind.node.ObjectNode;
  * The proxy's HTTP client for the tenant-state service, which it authenticates to with the edge
  * token.
  *
- * <p>Thread-safe. Every failure to get a response is a {@link StateAwayException}.
+ * <p>Thread-safe. Every failure to get a response is a {@link StateUnavailableException}.
  */
 public final class StateClient {
   /** An HTTP response of the tenant-state service, of any status. */
   public record Response(int status, List<Header> headers, byte[] body) {
-    public StateAwayException unexpected() {
-      return new StateAwayException(
+    public StateUnavailableException unexpected() {
+      return new StateUnavailableException(
           "the tenant-state service is unavailable: it returned " + status, null);
     }
 
     /**
      * The body as an object.
      *
-     * @throws StateAwayException when it is none
+     * @throws StateUnavailableException when it is none
      */
     public ObjectNode json() {
       try {
         return (ObjectNode) Json.mapper().readTree(body);
       } catch (JacksonException | ClassCastException e) {
-        throw new StateAwayException(
+        throw new StateUnavailableException(
             "the tenant-state service is unavailable: its response is not JSON", e);
       }
     }
@@ -124,7 +124,7 @@ public final class StateClient {
 
   /** The 200 fullest quotas of all clusters. */
   public List<QuotaUse> fullestQuotas() {
-    var fullest = ask("/api/edge/quotas");
+    var fullest = get("/api/edge/quotas");
     if (fullest.isPresent()) {
       return fullest.get().path("quotas").valueStream().map(QuotaUse::ofRow).toList();
     }
@@ -140,10 +140,10 @@ public final class StateClient {
     var quotas = new ArrayList<QuotaUse>();
     for (var query = ""; query != null; ) {
       var page =
-          ask("/api/edge/clusters" + query)
+          get("/api/edge/clusters" + query)
               .orElseThrow(
                   () ->
-                      new StateAwayException(
+                      new StateUnavailableException(
                           "the tenant-state service returned no list of clusters", null));
       page.path("clusters").valueStream().flatMap(QuotaUse::of).forEach(quotas::add);
       query =
@@ -157,7 +157,7 @@ public final class StateClient {
 
   /** Whether limits are enforced; nothing when every proxy goes by its own setting. */
   public Optional<Boolean> enforce() {
-    return ask("/api/edge/settings")
+    return get("/api/edge/settings")
         .map(settings -> settings.path("enforce"))
         .filter(JsonNode::isBoolean)
         .map(JsonNode::booleanValue);
@@ -165,7 +165,7 @@ public final class StateClient {
 
   /** A page of all clusters and live keys; nothing from a service that has no such pages. */
   Optional<ObjectNode> directoryPage(String afterSlug, String afterHash) {
-    return ask(
+    return get(
         "/api/edge/directory?"
             + (afterSlug.isEmpty() ? "" : "after=" + encode(afterSlug) + "&")
             + (afterHash.isEmpty() ? "" : "after_key=" + encode(afterHash)));
@@ -187,13 +187,13 @@ public final class StateClient {
     }
     var found = new Listing();
     for (var slug : names.slugs()) {
-      ask("/api/edge/clusters/by-slug/" + encode(slug)).map(ClusterView::of).ifPresent(found::add);
+      get("/api/edge/clusters/by-slug/" + encode(slug)).map(ClusterView::of).ifPresent(found::add);
     }
     for (var id : names.ids()) {
-      ask("/api/edge/clusters/by-id/" + encode(id)).map(ClusterView::of).ifPresent(found::add);
+      get("/api/edge/clusters/by-id/" + encode(id)).map(ClusterView::of).ifPresent(found::add);
     }
     for (var hash : names.keyHashes()) {
-      ask("/api/edge/keys/" + encode(hash))
+      get("/api/edge/keys/" + encode(hash))
           .ifPresent(key -> found.keys().put(hash, KeyView.of(key)));
     }
     return found;
@@ -201,13 +201,13 @@ public final class StateClient {
 
   /** The hash of the live key with an id. */
   Optional<String> keyHash(String keyId) {
-    return ask("/api/edge/keys/by-id/" + encode(keyId))
+    return get("/api/edge/keys/by-id/" + encode(keyId))
         .flatMap(key -> key.path("hash").stringValueOpt());
   }
 
   /** Verifies a session, and returns its permissions. */
-  SessionView session(SessionQuestion question) {
-    var response = send("POST", "/api/edge/sessions/verify", question.body());
+  SessionView session(SessionLookup lookup) {
+    var response = send("POST", "/api/edge/sessions/verify", lookup.body());
     return switch (response.status()) {
       case 200 -> SessionView.of(response.json());
       case 401, 403 -> SessionView.refused(response.status(), response.json());
@@ -231,10 +231,11 @@ public final class StateClient {
     }
     try {
       var page =
-          ask(path, waitMs + timeoutMs())
+          get(path, waitMs + timeoutMs())
               .orElseThrow(
                   () ->
-                      new StateAwayException("the tenant-state service has no change feed", null));
+                      new StateUnavailableException(
+                          "the tenant-state service has no change feed", null));
       feedResponds.set(true);
       return new Feed(
           Position.of(page),
@@ -244,7 +245,7 @@ public final class StateClient {
           DatabaseAges.of(page.path("ages")),
           page.path("mail"),
           page.path("purge_age_seconds").asLong(0));
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       if (feedResponds.get()) {
         feedLostNanos.set(System.nanoTime());
       }
@@ -262,7 +263,7 @@ public final class StateClient {
   void leaveFeed(UUID follower) {
     try {
       carry("DELETE", "/api/edge/followers/" + follower, List.of(), new byte[0], LEAVE_TIMEOUT_MS);
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       // The service gives up on a silent follower by itself.
     }
   }
@@ -301,7 +302,8 @@ public final class StateClient {
       return new Response(response.status(), response.headers(), response.body());
     } catch (IOException e) {
       requestsFailed.incrementAndGet();
-      throw new StateAwayException("the tenant-state service is unavailable: " + e.getMessage(), e);
+      throw new StateUnavailableException(
+          "the tenant-state service is unavailable: " + e.getMessage(), e);
     }
   }
 
@@ -319,16 +321,16 @@ public final class StateClient {
     try {
       return URI.create(base + pathAndQuery);
     } catch (IllegalArgumentException e) {
-      throw new StateAwayException("invalid request to the tenant-state service", e);
+      throw new StateUnavailableException("invalid request to the tenant-state service", e);
     }
   }
 
   /** The object at a path, or nothing if there is none. */
-  private Optional<ObjectNode> ask(String pathAndQuery) {
-    return ask(pathAndQuery, timeoutMs());
+  private Optional<ObjectNode> get(String pathAndQuery) {
+    return get(pathAndQuery, timeoutMs());
   }
 
-  private Optional<ObjectNode> ask(String pathAndQuery, long timeoutMs) {
+  private Optional<ObjectNode> get(String pathAndQuery, long timeoutMs) {
     var response = carry("GET", pathAndQuery, List.of(), new byte[0], timeoutMs);
     return switch (response.status()) {
       case 200 -> Optional.of(response.json());

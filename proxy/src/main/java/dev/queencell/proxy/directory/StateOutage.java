@@ -13,15 +13,13 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread-safe.
  */
 final class StateOutage {
-  /**
-   * Without a further lookup for so long, it is unknown whether the service is still unavailable.
-   */
+  /** After so long without a lookup, it is unknown whether the service is still unavailable. */
   private static final long RECENT_NS = TimeUnit.SECONDS.toNanos(30);
 
   private final Ticker clock;
   private final long pauseNs;
   private final AtomicLong nextTryNs = new AtomicLong();
-  private volatile boolean away;
+  private volatile boolean unavailable;
 
   /**
    * @param pauseMs the time between two probes while the service is unavailable
@@ -36,7 +34,7 @@ final class StateOutage {
    * and probes.
    */
   boolean leaveAlone() {
-    if (!away) {
+    if (!unavailable) {
       return false;
     }
     long turnNs = nextTryNs.get();
@@ -44,26 +42,24 @@ final class StateOutage {
     return nowNs - turnNs < 0 || !nextTryNs.compareAndSet(turnNs, nowNs + pauseNs);
   }
 
-  /**
-   * True while no probe is due in an outage; unlike {@link #leaveAlone}, never claims the probe.
-   */
+  /** True while no probe is due in an outage; unlike {@link #leaveAlone}, claims no probe. */
   boolean isLeftAlone() {
-    return away && clock.read() - nextTryNs.get() < 0;
+    return unavailable && clock.read() - nextTryNs.get() < 0;
   }
 
   /** Whether the last lookup has failed, and was recent. */
   boolean isRecent() {
-    return away && clock.read() - nextTryNs.get() < RECENT_NS;
+    return unavailable && clock.read() - nextTryNs.get() < RECENT_NS;
   }
 
   /** Records a failed lookup. */
   void began() {
     nextTryNs.set(clock.read() + pauseNs);
-    away = true;
+    unavailable = true;
   }
 
   /** Records a successful lookup. */
   void ended() {
-    away = false;
+    unavailable = false;
   }
 }

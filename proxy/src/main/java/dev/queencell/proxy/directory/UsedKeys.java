@@ -32,11 +32,11 @@ public final class UsedKeys implements AutoCloseable {
 
   private final StateClient service;
   private final Set<String> noted = ConcurrentHashMap.newKeySet();
-  private final Housekeeping telling = new Housekeeping("used-keys");
+  private final Housekeeping reporting = new Housekeeping("used-keys");
 
   public UsedKeys(StateClient service) {
     this.service = service;
-    telling.every("report which API keys were used", FIRST_MS, INTERVAL_MS, this::flush);
+    reporting.every("report which API keys were used", FIRST_MS, INTERVAL_MS, this::flush);
   }
 
   /** Costs one lookup for a key that was noted already. */
@@ -48,7 +48,7 @@ public final class UsedKeys implements AutoCloseable {
 
   @Override
   public void close() {
-    telling.close();
+    reporting.close();
   }
 
   private void flush() {
@@ -62,7 +62,7 @@ public final class UsedKeys implements AutoCloseable {
           return;
         }
       }
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       LOG.debug("can't report which API keys were used, will retry: {}", e.getMessage());
     }
   }

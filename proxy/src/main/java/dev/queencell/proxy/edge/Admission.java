@@ -8,9 +8,9 @@ import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.proxy.body.BodyMemory;
+import dev.queencell.proxy.directory.CacheMissException;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
-import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.edge.Window.Kind;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
@@ -114,10 +114,10 @@ public final class Admission {
     ClusterView cluster;
     try {
       cluster = edge.gatekeeper.admitAtOnce(exchange);
-    } catch (NotRememberedException | HttpProblem e) {
+    } catch (CacheMissException | HttpProblem e) {
       return false;
     }
-    if (edge.cell.mayAsk(cluster) || exchange.credential.session() != null) {
+    if (edge.cell.mayBlock(cluster) || exchange.credential.session() != null) {
       return false;
     }
     enter(cluster);
@@ -186,7 +186,7 @@ public final class Admission {
     try {
       try {
         return edge.gatekeeper.admit(exchange, false);
-      } catch (NotRememberedException e) {
+      } catch (CacheMissException e) {
         return exchange.lookUp(() -> edge.gatekeeper.admit(exchange, true));
       }
     } catch (HttpProblem e) {
@@ -336,7 +336,7 @@ public final class Admission {
       // A streamed body holds one chunk, a thread and a connection to the broker.
       exchange.share.waitAtMost(exchange.leftMs());
       exchange.share.take(
-          exchange.hasSmallBody() ? exchange.bodyLength : ProxyExchange.ONE_PIECE_BYTES_MAX);
+          exchange.hasSmallBody() ? exchange.bodyLength : ProxyExchange.BUFFERED_BYTES_MAX);
     }
     return bodyRead;
   }

@@ -34,9 +34,7 @@ final class Attempts {
   /** A pop that was queued in the proxy keeps this much of its timeout, to read a backlog. */
   private static final long DELAYED_POP_MS_MIN = 1_000;
 
-  /**
-   * After this many lost connections the request is not retried: it may be what crashes the broker.
-   */
+  /** No retry after this many lost connections: the request may be what crashes the broker. */
   private static final int BREAKS_MAX = 2;
 
   /** A broker searches twice this period for earlier attempts of a named push. */
@@ -101,9 +99,7 @@ final class Attempts {
         && exchange.route.acksAndPops();
   }
 
-  /**
-   * Drops the body of such a long poll. Only {@link #returnLease} may follow, which needs no body.
-   */
+  /** Drops such a body. Only {@link #returnLease} may follow, which needs no body. */
   void releaseBody() {
     body = ProxyExchange.NO_BODY;
     isBodyReleased = true;
@@ -131,9 +127,7 @@ final class Attempts {
     return cluster.brokers();
   }
 
-  /**
-   * Sends the next attempt to the cluster's current cell: the cluster may have moved during a wait.
-   */
+  /** Sends the next attempt to the cluster's current cell: it may have moved during a wait. */
   void followCluster() {
     cluster = edge.directory.newest(cluster);
   }
@@ -180,7 +174,7 @@ final class Attempts {
       call.forHead();
     }
     boolean fitsLink =
-        exchange.route.operation().isFrequent() && body.length <= ProxyExchange.ONE_PIECE_BYTES_MAX;
+        exchange.route.operation().isFrequent() && body.length <= ProxyExchange.BUFFERED_BYTES_MAX;
     return fitsLink ? call : call.overHttp();
   }
 
@@ -197,7 +191,7 @@ final class Attempts {
       head.lines(tenant.ofPlan());
     }
     if (exchange.route.is(Operation.TIMERS_BATCH) || exchange.route.is(Operation.TRANSACTION)) {
-      edge.tellLimits(cluster, InternalHeader.Use.TIMER_LIMIT, head);
+      edge.writeLimits(cluster, InternalHeader.Use.TIMER_LIMIT, head);
     }
     if (pushName != null && (!inDoubt || isByName() || exchange.elapsedMs() < NAME_MS_MAX)) {
       head.header(
@@ -231,9 +225,7 @@ final class Attempts {
     return inDoubt && (isByName() || exchange.route.is(Operation.PUSH));
   }
 
-  /**
-   * Whether the next attempt could store a message twice: the broker can't find the push by name.
-   */
+  /** Whether a retry could store a message twice: the broker can't find the push by name. */
   boolean mayDouble() {
     return mayHaveStored()
         && (!edge.owners.findsRepeats(cell()) || exchange.elapsedMs() >= NAME_MS_MAX)
@@ -313,7 +305,7 @@ final class Attempts {
     long waitMs = sharesItsWait() ? popMs() : exchange.wire.brokerWaitMs(policy);
     long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(waitMs);
     return edge.outageQueue.enter(
-        new OutageQueue.Guest(
+        new OutageQueue.WaitingRequest(
             cell(), cluster.id(), !query.waits(), body.length, needsOwner, deadlineNs, back, late));
   }
 

@@ -68,13 +68,11 @@ final class Bill {
   }
 
   /** Meters a request that got no response from a broker: one request, and no messages. */
-  static void unanswered(ProxyExchange exchange) {
+  static void withoutResponse(ProxyExchange exchange) {
     new Bill(exchange, null).settle();
   }
 
-  /**
-   * True when the count is known only at the response's end, so the last chunk must be held back.
-   */
+  /** True when the count is known only at the end, so the last chunk must be held back. */
   boolean needsEnd() {
     return exchange.route.is(Operation.TRANSACTION) || exchange.route.is(Operation.STREAMS_CYCLE);
   }
@@ -87,10 +85,10 @@ final class Bill {
   }
 
   /** Counts the next chunk; {@link #meter} or {@link #settle} must follow before it is sent. */
-  void feed(ByteBuffer piece) {
-    bytesUnmetered += piece.remaining();
+  void feed(ByteBuffer chunk) {
+    bytesUnmetered += chunk.remaining();
     if (counter != null) {
-      counter.feed(piece.array(), piece.arrayOffset() + piece.position(), piece.remaining());
+      counter.feed(chunk.array(), chunk.arrayOffset() + chunk.position(), chunk.remaining());
     }
   }
 
@@ -104,7 +102,7 @@ final class Bill {
     if (counter != null && 2 * counter.buffered() > exchange.limits.pushItems()) {
       edge.notes.spooling(exchange.cluster());
     }
-    if (responseBytes > ProxyExchange.ONE_PIECE_BYTES_MAX) {
+    if (responseBytes > ProxyExchange.BUFFERED_BYTES_MAX) {
       exchange.limits.use().noteLargeResponse(responseBytes);
     }
   }

@@ -58,9 +58,9 @@ record BrokerRefusal(Trouble trouble, HttpProblem problem) {
    * @param retryAfter value of the header; null for none
    */
   static BrokerRefusal of(int status, String done, String retryAfter, byte[] body) {
-    var said = Members.of(body, "error", "code");
-    var text = Objects.requireNonNullElse(said.text("error"), "the broker is not available");
-    var code = said.text("code");
+    var error = Members.of(body, "error", "code");
+    var text = Objects.requireNonNullElse(error.text("error"), "the broker is not available");
+    var code = error.text("code");
     Trouble trouble = null;
     if (status == ELSEWHERE) {
       trouble = Trouble.REFUSED;

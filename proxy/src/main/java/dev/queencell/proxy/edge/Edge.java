@@ -121,31 +121,31 @@ public final class Edge implements ChangeFollower.Listener {
     var known = use.headers;
     boolean isEnforced = enforcement.isOn();
     if (known == null || known.isEnforced() != isEnforced || !known.cluster().equals(cluster)) {
-      var ofAll = RequestBytes.encode(head -> tellTenant(cluster, head));
-      var ofPlan = RequestBytes.encode(head -> tellPlan(cluster, head));
+      var ofAll = RequestBytes.encode(head -> writeTenant(cluster, head));
+      var ofPlan = RequestBytes.encode(head -> writePlan(cluster, head));
       known = new TenantHeaders(cluster, isEnforced, ofAll, ofPlan);
       use.headers = known;
     }
     return known;
   }
 
-  private void tellTenant(ClusterView cluster, RequestBytes head) {
+  private void writeTenant(ClusterView cluster, RequestBytes head) {
     cluster.identify(policy.tenantHeader(), head::header);
 
-    tellLimits(cluster, Use.LIMIT, head);
+    writeLimits(cluster, Use.LIMIT, head);
   }
 
-  private void tellPlan(ClusterView cluster, RequestBytes head) {
+  private void writePlan(ClusterView cluster, RequestBytes head) {
     head.header(InternalHeader.PLAN.field, cluster.planCode());
-    tellLimits(cluster, Use.STORED_LIMIT, head);
-    tellLimits(cluster, Use.SHADOW_LIMIT, head);
+    writeLimits(cluster, Use.STORED_LIMIT, head);
+    writeLimits(cluster, Use.SHADOW_LIMIT, head);
   }
 
   /**
    * Writes the cluster's limits of one kind as headers, if they apply in the present enforcement
    * mode.
    */
-  public void tellLimits(ClusterView cluster, Use use, RequestBytes head) {
+  public void writeLimits(ClusterView cluster, Use use, RequestBytes head) {
     boolean fitsMode = enforcement.isOn() != (use == Use.SHADOW_LIMIT);
     for (var header : InternalHeader.ALL) {
       if (header.use != use) {

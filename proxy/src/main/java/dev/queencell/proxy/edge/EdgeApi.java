@@ -50,7 +50,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
                       SessionCookie.token(HttpServer.headers(ctx).all("Cookie")).isPresent()));
   private final Edge edge;
   private final AsyncRoutes<ConnectionExchange> sqs;
-  private final FrontDoor frontDoor;
+  private final StateForwarder stateForwarder;
   private final BooleanSupplier knowsTenants;
   private final HttpServer server;
 
@@ -72,8 +72,8 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
     this.edge = edge;
     this.sqs = sqs;
     this.knowsTenants = knowsTenants;
-    this.frontDoor =
-        new FrontDoor(
+    this.stateForwarder =
+        new StateForwarder(
             edge.state,
             edge.gatekeeper,
             edge.policy.trustedProxies(),
@@ -131,9 +131,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
     sqs.refuse(http, problem);
   }
 
-  /**
-   * Throttles console calls and sign-in attempts; refuses them once the delay reaches its maximum.
-   */
+  /** Throttles console calls and sign-in attempts; refuses them at the maximum delay. */
   private void pace(ConnectionExchange http) {
     var client = edge.client(http);
     long pauseMs;
@@ -141,7 +139,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
       pauseMs = edge.visitors.signInPauseMs(client);
     } else {
       var session =
-          FrontDoor.carries(http.path()) || FrontDoor.isControlPlane(http.path())
+          StateForwarder.carries(http.path()) || StateForwarder.isControlPlane(http.path())
               ? Credential.of(http.headers(), "/", true, false).sessionHash()
               : null;
       pauseMs = edge.visitors.callPauseMs(client, session);
@@ -167,9 +165,9 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
   /** True for the paths that are not forwarded to a broker. */
   private boolean isOwn(String path) {
     return PROBES.contains(path)
-        || FrontDoor.carries(path)
+        || StateForwarder.carries(path)
         || ConsolePage.owns(path)
-        || (edge.policy.operatorEnabled() && FrontDoor.isControlPlane(path));
+        || (edge.policy.operatorEnabled() && StateForwarder.isControlPlane(path));
   }
 
   private void serveOwn(Context ctx) throws IOException {
@@ -182,7 +180,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
       case "/live" -> probed(ctx, 200, "live");
       case "/ready" -> ready(ctx);
       case String path when ConsolePage.owns(path) -> console.serve(ctx);
-      default -> frontDoor.handle(ctx);
+      default -> stateForwarder.handle(ctx);
     }
   }
 
@@ -225,7 +223,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
     }
   }
 
-  private static void probed(Context ctx, int status, String word) throws IOException {
-    HttpServer.json(ctx, status, Json.bytes(Json.object().put("status", word)));
+  private static void probed(Context ctx, int status, String state) throws IOException {
+    HttpServer.json(ctx, status, Json.bytes(Json.object().put("status", state)));
   }
 }

@@ -1,6 +1,6 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -34,7 +34,7 @@ public final class Enforcement {
     try {
       decided(setting.get());
       isReadMissed = false;
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       isReadMissed = true;
       LOG.warn("can't read the cell's settings: {}", e.getMessage());
     }

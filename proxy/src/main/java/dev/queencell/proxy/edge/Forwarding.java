@@ -61,9 +61,7 @@ final class Forwarding implements ResponseReceiver {
   private State state = Phase.ADMITTED;
   private ClientWatch watch = NO_WATCH;
 
-  /**
-   * The client has half-closed its connection, and may or may not still read. Set by any thread.
-   */
+  /** The client has half-closed its connection, and may or may not read. Set by any thread. */
   private volatile boolean clientEnded;
 
   /** The proxy is stopping, so this long poll must return now. */
@@ -106,11 +104,11 @@ final class Forwarding implements ResponseReceiver {
       exchange.place.leave(bodyBytes(), responded.response.receivedBytes());
     } else if (next instanceof AwaitsBroker) {
       exchange.place.leave();
-    } else if (response != null && !response.isInOnePiece()) {
+    } else if (response != null && !response.isBuffered()) {
       exchange.place.streams(response.announcedBytes());
     }
     // A buffered response may turn out to be a refusal, after which a retry follows.
-    if (next == Phase.OVER || (response != null && !response.isInOnePiece())) {
+    if (next == Phase.OVER || (response != null && !response.isBuffered())) {
       watch.close();
       if (exchange.limits.unpark()) {
         edge.parkedPops.remove(exchange);
@@ -247,7 +245,7 @@ final class Forwarding implements ResponseReceiver {
 
   private void giveUp(Trouble trouble, HttpProblem problem) {
     enter(Phase.OVER);
-    Bill.unanswered(exchange);
+    Bill.withoutResponse(exchange);
     if (exchange.route.is(Operation.ACK) && !attempts.uploads() && attempts.mayRepeat(trouble)) {
       new LateAcknowledgement(edge, attempts).await();
     }
@@ -289,7 +287,7 @@ final class Forwarding implements ResponseReceiver {
       reply.nothing();
     } else {
       if (!wasParked) {
-        Bill.unanswered(exchange);
+        Bill.withoutResponse(exchange);
       }
       reply.abandon();
     }
@@ -327,7 +325,7 @@ final class Forwarding implements ResponseReceiver {
   }
 
   @Override
-  public void piece(ByteBuffer bytes) {
+  public void chunk(ByteBuffer bytes) {
     if (state instanceof Responding responding) {
       responding.response.borrow(bytes);
     }
@@ -338,7 +336,7 @@ final class Forwarding implements ResponseReceiver {
     if (!(state instanceof Responding(var call, var response))) {
       return false;
     }
-    if (response.isInOnePiece()) {
+    if (response.isBuffered()) {
       return true;
     }
     if (crossesClientEnd(response)) {
@@ -354,7 +352,7 @@ final class Forwarding implements ResponseReceiver {
     return clientEnded
         && attempts.mayLease(response.status())
         && !response.isBegun()
-        && !(exchange.route.acksAndPops() && response.isInOnePiece() && !response.hasMessages());
+        && !(exchange.route.acksAndPops() && response.isBuffered() && !response.hasMessages());
   }
 
   /** Releases the lease, and responds without its messages. */
@@ -374,7 +372,7 @@ final class Forwarding implements ResponseReceiver {
     if (response.isRefusal()) {
       var refusal = response.refusal();
       guarded(() -> failed(refusal.trouble(), refusal.problem()));
-    } else if (response.isInOnePiece() && response.status() >= 400 && attempts.mayHaveStored()) {
+    } else if (response.isBuffered() && response.status() >= 400 && attempts.mayHaveStored()) {
       guarded(() -> giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff()));
     } else if (denial != null) {
       enter(Phase.OVER);
@@ -394,7 +392,7 @@ final class Forwarding implements ResponseReceiver {
 
   @Override
   public void fails(ResponseReceiver.Failure failure) {
-    if (state instanceof Responding(_, var response) && !response.isInOnePiece()) {
+    if (state instanceof Responding(_, var response) && !response.isBuffered()) {
       enter(Phase.OVER);
       reply.breakOff(response);
       return;

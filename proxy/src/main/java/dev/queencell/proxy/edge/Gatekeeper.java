@@ -6,14 +6,14 @@ import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteClass;
 import dev.queencell.http.Headers;
 import dev.queencell.platform.HttpProblem;
+import dev.queencell.proxy.directory.CacheMissException;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.directory.KeyView;
-import dev.queencell.proxy.directory.NotRememberedException;
-import dev.queencell.proxy.directory.SessionQuestion;
+import dev.queencell.proxy.directory.SessionLookup;
 import dev.queencell.proxy.directory.SessionView;
-import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import dev.queencell.proxy.directory.UsedKeys;
 import dev.queencell.proxy.route.Scope;
 import java.time.YearMonth;
@@ -39,20 +39,19 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   /**
    * Authenticates and authorises a request.
    *
-   * @param mayAsk whether the caller may block on a lookup at the tenant state
+   * @param mayBlock whether the caller may block on a lookup at the tenant state
    * @return the request's cluster
    * @throws HttpProblem the refusal
-   * @throws NotRememberedException on a cache miss when the caller may not block; nothing has
-   *     changed
+   * @throws CacheMissException on a cache miss when the caller may not block; nothing has changed
    */
-  ClusterView admit(ProxyExchange exchange, boolean mayAsk) {
+  ClusterView admit(ProxyExchange exchange, boolean mayBlock) {
     try {
-      return exchange.wire.authorize(this, exchange, mayAsk);
+      return exchange.wire.authorize(this, exchange, mayBlock);
     } catch (HttpProblem e) {
       noteUse(exchange.credential, false);
       throw e;
-    } catch (StateAwayException e) {
-      throw Refusals.stateAway();
+    } catch (StateUnavailableException e) {
+      throw Refusals.stateUnavailable();
     }
   }
 
@@ -86,14 +85,14 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
    * Counts a key as used although its request is refused or goes to the tenant state, so that its
    * tenant is not taken for dormant.
    */
-  void noteUse(Credential credential, boolean mayAsk) {
+  void noteUse(Credential credential, boolean mayBlock) {
     if (credential.keyHash() != null) {
       try {
         directory
-            .keyByHash(credential.keyHash(), mayAsk)
+            .keyByHash(credential.keyHash(), mayBlock)
             .map(KeyView::id)
             .ifPresent(usedKeys::note);
-      } catch (NotRememberedException | StateAwayException e) {
+      } catch (CacheMissException | StateUnavailableException e) {
         // The response does not depend on this note.
       }
     }
@@ -106,11 +105,11 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /** The cluster of a host name, or null. */
-  ClusterView clusterAt(String host, boolean mayAsk) {
+  ClusterView clusterAt(String host, boolean mayBlock) {
     var label = HostName.label(host);
-    var cluster = label == null ? null : directory.clusterBySlug(label, mayAsk).orElse(null);
+    var cluster = label == null ? null : directory.clusterBySlug(label, mayBlock).orElse(null);
     if (cluster == null && policy.defaultCluster() != null) {
-      return directory.clusterBySlug(policy.defaultCluster(), mayAsk).orElse(null);
+      return directory.clusterBySlug(policy.defaultCluster(), mayBlock).orElse(null);
     }
     return cluster;
   }
@@ -119,9 +118,9 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
    * Whether the credential selects the cluster: on a shared host, and for a session that names a
    * cluster on a host without one, such as the bare address of the console.
    */
-  boolean isShared(String host, Headers headers, boolean mayAsk) {
+  boolean isShared(String host, Headers headers, boolean mayBlock) {
     return policy.sharedHosts().contains(host)
-        || (headers.contains(ACT_CLUSTER) && clusterAt(host, mayAsk) == null);
+        || (headers.contains(ACT_CLUSTER) && clusterAt(host, mayBlock) == null);
   }
 
   /** The refusal for pushes of a blocked cluster; null when the cluster may push. */
@@ -138,34 +137,34 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
    * used, so that a blocked tenant is not taken for dormant. May block on the tenant state.
    */
   String clusterOfKey(ProxyExchange exchange) {
-    var key = keyUnlessAway(exchange);
+    var key = keyIfAvailable(exchange);
     key.map(KeyView::id).ifPresent(usedKeys::note);
     return key.map(KeyView::clusterId).orElse(null);
   }
 
   /** The checks of {@link #admit} for a request that carries its key or session. */
-  public ClusterView check(ProxyExchange exchange, boolean mayAsk) {
+  public ClusterView check(ProxyExchange exchange, boolean mayBlock) {
     boolean sharing = !policy.sharedHosts().isEmpty();
     var host = HostName.whole(exchange.headers.get("Host"));
     Principal principal = null;
     ClusterView named;
-    if (readsApiDocumentAnywhere(exchange, host, mayAsk)) {
-      principal = authenticate(exchange, mayAsk, null, false);
-      named = clusterOf(principal, mayAsk);
-    } else if (isShared(host, exchange.headers, mayAsk) || isKeyAtAddress(exchange, host)) {
-      principal = authenticate(exchange, mayAsk, null, true);
-      named = clusterOf(principal, mayAsk);
+    if (readsApiDocumentAnywhere(exchange, host, mayBlock)) {
+      principal = authenticate(exchange, mayBlock, null, false);
+      named = clusterOf(principal, mayBlock);
+    } else if (isShared(host, exchange.headers, mayBlock) || isKeyAtAddress(exchange, host)) {
+      principal = authenticate(exchange, mayBlock, null, true);
+      named = clusterOf(principal, mayBlock);
     } else {
-      named = clusterAt(host, mayAsk);
+      named = clusterAt(host, mayBlock);
     }
-    if (named == null && keyOf(exchange, mayAsk).isPresent()) {
-      principal = authenticate(exchange, mayAsk, null, true);
-      named = clusterOf(principal, mayAsk);
+    if (named == null && keyOf(exchange, mayBlock).isPresent()) {
+      principal = authenticate(exchange, mayBlock, null, true);
+      named = clusterOf(principal, mayBlock);
     }
     if (named == null) {
       if (sharing) {
         // A client without a valid credential must not learn which clusters exist.
-        authenticateAnywhere(exchange, mayAsk);
+        authenticateAnywhere(exchange, mayBlock);
       }
       throw new HttpProblem(
           421,
@@ -178,8 +177,8 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     refuseByRoute(named, exchange.route);
     var cluster = named;
     if (principal == null) {
-      principal = authenticate(exchange, mayAsk, named.id(), false);
-      cluster = clusterOf(principal, mayAsk);
+      principal = authenticate(exchange, mayBlock, named.id(), false);
+      cluster = clusterOf(principal, mayBlock);
     }
     if (!cluster.id().equals(named.id())) {
       if (principal.key() != null) {
@@ -212,9 +211,9 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /** The cluster of a key that its protocol has authenticated. {@link #checkKey} must follow. */
-  public ClusterView clusterOf(ProxyExchange exchange, KeyView key, boolean mayAsk) {
+  public ClusterView clusterOf(ProxyExchange exchange, KeyView key, boolean mayBlock) {
     noteKey(exchange, key);
-    return clusterOf(new Principal(key, null), mayAsk);
+    return clusterOf(new Principal(key, null), mayBlock);
   }
 
   /** Checks the status of a key's own cluster, the route, and the key's scopes for a class. */
@@ -227,10 +226,10 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   /**
    * A browser that follows a link names no cluster, and the API's description is the same in all.
    */
-  private boolean readsApiDocumentAnywhere(ProxyExchange exchange, String host, boolean mayAsk) {
+  private boolean readsApiDocumentAnywhere(ProxyExchange exchange, String host, boolean mayBlock) {
     return exchange.credential.session() != null
         && (exchange.http.path().equals("/docs") || exchange.http.path().equals("/openapi.json"))
-        && (policy.sharedHosts().contains(host) || clusterAt(host, mayAsk) == null);
+        && (policy.sharedHosts().contains(host) || clusterAt(host, mayBlock) == null);
   }
 
   /** The address is not looked up: a cluster called {@code 127} must not catch others' keys. */
@@ -241,34 +240,34 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /** The valid key that a request carries. */
-  private Optional<KeyView> keyOf(ProxyExchange exchange, boolean mayAsk) {
+  private Optional<KeyView> keyOf(ProxyExchange exchange, boolean mayBlock) {
     var hash = exchange.credential.keyHash();
-    return hash == null ? Optional.empty() : directory.keyByHash(hash, mayAsk);
+    return hash == null ? Optional.empty() : directory.keyByHash(hash, mayBlock);
   }
 
   /** The same for a request that is refused anyway: empty while the tenant state is unavailable. */
-  private Optional<KeyView> keyUnlessAway(ProxyExchange exchange) {
+  private Optional<KeyView> keyIfAvailable(ProxyExchange exchange) {
     try {
       return keyOf(exchange, true);
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       return Optional.empty();
     }
   }
 
-  private ClusterView clusterOf(Principal principal, boolean mayAsk) {
+  private ClusterView clusterOf(Principal principal, boolean mayBlock) {
     if (principal.session() != null) {
       return principal.session().cluster();
     }
     return directory
-        .clusterById(principal.key().clusterId(), mayAsk)
+        .clusterById(principal.key().clusterId(), mayBlock)
         .orElseThrow(Refusals::unauthorized);
   }
 
   private Principal authenticate(
-      ProxyExchange exchange, boolean mayAsk, String clusterId, boolean shared) {
+      ProxyExchange exchange, boolean mayBlock, String clusterId, boolean shared) {
     var credential = exchange.credential;
     if (credential.keyHash() != null) {
-      var key = keyOf(exchange, mayAsk).orElseThrow(Refusals::unauthorized);
+      var key = keyOf(exchange, mayBlock).orElseThrow(Refusals::unauthorized);
       if (exchange.headers.contains(ACT_CLUSTER)) {
         throw new HttpProblem(
             403, "an API key is bound to its cluster; leave x-queen-act-cluster out", "forbidden");
@@ -279,8 +278,8 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
       throw Refusals.unauthorized();
     }
     var actCluster = exchange.headers.get(ACT_CLUSTER);
-    var question = new SessionQuestion(credential.session(), clusterId, actCluster, shared);
-    var session = directory.session(question, mayAsk);
+    var lookup = new SessionLookup(credential.session(), clusterId, actCluster, shared);
+    var session = directory.session(lookup, mayBlock);
     if (session.refusal() != null) {
       throw session.refusal();
     }
@@ -288,9 +287,9 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   }
 
   /** Requires a valid key or session of any cluster. */
-  private void authenticateAnywhere(ProxyExchange exchange, boolean mayAsk) {
+  private void authenticateAnywhere(ProxyExchange exchange, boolean mayBlock) {
     try {
-      authenticate(exchange, mayAsk, null, false);
+      authenticate(exchange, mayBlock, null, false);
     } catch (HttpProblem e) {
       // A session that names no cluster is refused, but it is a session.
       if (e.status() == Refusals.unauthorized().status()

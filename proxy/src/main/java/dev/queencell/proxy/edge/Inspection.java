@@ -18,9 +18,7 @@ record Inspection(ProxyExchange exchange) {
     return operation == Operation.TRANSACTION || operation == Operation.KV_BATCH;
   }
 
-  /**
-   * Whether a small body contains only acknowledgements, or only renewals and releases of locks.
-   */
+  /** Whether a small body has only acknowledgements, or only renewals and releases of locks. */
   static boolean onlySettles(Operation operation, byte[] body) {
     var request = Members.of(body, "operations", "kv", "timers", "op", "type");
     boolean locks = operation == Operation.KV_BATCH;

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 final class LateAcknowledgement implements ResponseReceiver {
   private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);
 
-  /** Late acknowledgements share one tenant's part of the waiting room, so they can't fill it. */
+  /** Late acknowledgements count as one tenant of the outage queue, so they can't fill it. */
   private static final String TENANT = "late";
 
   /** An estimate of the memory that a request holds beside its body. */
@@ -38,7 +38,7 @@ final class LateAcknowledgement implements ResponseReceiver {
     if (System.nanoTime() - deadlineNanos < 0) {
       long bytes = REQUEST_BYTES + attempts.bytesInMemory();
       edge.outageQueue.enter(
-          new OutageQueue.Guest(
+          new OutageQueue.WaitingRequest(
               attempts.cell(), TENANT, true, bytes, true, deadlineNanos, this::send, () -> {}));
     }
   }

@@ -15,8 +15,8 @@ enum NativeWire implements Wire {
   INSTANCE;
 
   @Override
-  public ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayAsk) {
-    return gatekeeper.check(exchange, mayAsk);
+  public ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayBlock) {
+    return gatekeeper.check(exchange, mayBlock);
   }
 
   @Override

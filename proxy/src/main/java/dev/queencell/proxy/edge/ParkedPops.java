@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * the connection limit.
  */
 public final class ParkedPops {
-  private static final int STATE_AWAY = 502;
+  private static final int STATE_UNAVAILABLE = 502;
   private static final long GATHER_MS = 50;
 
   private final Gatekeeper gatekeeper;
@@ -94,7 +94,7 @@ public final class ParkedPops {
           try {
             gatekeeper.admit(exchange, true);
           } catch (HttpProblem e) {
-            if (e.status() != STATE_AWAY) {
+            if (e.status() != STATE_UNAVAILABLE) {
               cut.accept(e);
             }
           }

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  */
 public final class ProxyExchange implements Deadline {
   /** The largest request or response body that is not streamed. */
-  static final int ONE_PIECE_BYTES_MAX = 64 * 1024;
+  static final int BUFFERED_BYTES_MAX = 64 * 1024;
 
   static final byte[] NO_BODY = new byte[0];
 
@@ -104,7 +104,7 @@ public final class ProxyExchange implements Deadline {
 
   /** True when the body has a known length and is not worth streaming. */
   public boolean hasSmallBody() {
-    return bodyLength >= 0 && bodyLength <= ONE_PIECE_BYTES_MAX;
+    return bodyLength >= 0 && bodyLength <= BUFFERED_BYTES_MAX;
   }
 
   /** The bound of a body that is held in memory here. */
@@ -161,9 +161,9 @@ public final class ProxyExchange implements Deadline {
     }
   }
 
-  /** The body's length; an unknown length counts as {@link #ONE_PIECE_BYTES_MAX}. */
+  /** The body's length; an unknown length counts as {@link #BUFFERED_BYTES_MAX}. */
   long expectedBodyBytes() {
-    return bodyLength < 0 ? ONE_PIECE_BYTES_MAX : bodyLength;
+    return bodyLength < 0 ? BUFFERED_BYTES_MAX : bodyLength;
   }
 
   /**
@@ -188,9 +188,9 @@ public final class ProxyExchange implements Deadline {
   }
 
   /** Runs a lookup at the tenant state, throttled by the client's address, until the deadline. */
-  public <T> T lookUp(Supplier<T> question) {
+  public <T> T lookUp(Supplier<T> lookup) {
     var client = edge.client(http);
-    return await(() -> edge.visitors.lookUp(client, question));
+    return await(() -> edge.visitors.lookUp(client, lookup));
   }
 
   /** True for a list, a search or a probe: a call that the scope {@code read} allows. */

@@ -98,7 +98,7 @@ public final class Refusals {
     return new HttpProblem(404, "no such route", "route_blocked");
   }
 
-  public static HttpProblem stateAway() {
+  public static HttpProblem stateUnavailable() {
     return retryable(502, "the tenant-state service is unavailable", "bad_gateway");
   }
 

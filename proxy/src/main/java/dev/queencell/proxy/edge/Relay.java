@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>Not thread-safe; one instance per response.
  */
 final class Relay {
-  private static final int PIECE_BYTES = 32 * 1024;
+  private static final int CHUNK_BYTES = 32 * 1024;
 
   /** A response is aborted when the client reads nothing for this long. */
   private static final long UNREAD_MS_MAX = 15_000;
@@ -33,7 +33,7 @@ final class Relay {
   private final int status;
   private final Headers headers;
   final Bill bill;
-  private final boolean inOnePiece;
+  private final boolean isBuffered;
   private final long lengthBytes;
 
   /** The copied bytes that have not been sent, in fill mode; null for none. */
@@ -57,7 +57,7 @@ final class Relay {
     this.status = status;
     this.headers = headers;
     this.bill = bill;
-    this.inOnePiece = lengthBytes >= 0 && lengthBytes <= ProxyExchange.ONE_PIECE_BYTES_MAX;
+    this.isBuffered = lengthBytes >= 0 && lengthBytes <= ProxyExchange.BUFFERED_BYTES_MAX;
     this.lengthBytes = lengthBytes;
   }
 
@@ -75,8 +75,8 @@ final class Relay {
   }
 
   /** Whether the response is buffered whole before the client sees any of it. */
-  boolean isInOnePiece() {
-    return inOnePiece;
+  boolean isBuffered() {
+    return isBuffered;
   }
 
   /** Whether a part of the response has been sent to the client. */
@@ -84,27 +84,25 @@ final class Relay {
     return begun;
   }
 
-  /**
-   * Appends bytes of the response. Only the first bytes of a chunk may exceed the buffer's size.
-   */
+  /** Appends bytes of the response. Only a chunk's first bytes may exceed the buffer's size. */
   void take(ByteBuffer bytes) {
     if (copied == null) {
       copied =
           ByteBuffer.allocate(
-              Math.max(inOnePiece ? (int) lengthBytes : PIECE_BYTES, bytes.remaining()));
+              Math.max(isBuffered ? (int) lengthBytes : CHUNK_BYTES, bytes.remaining()));
     }
     receivedBytes += bytes.remaining();
     copied.put(bytes);
   }
 
   /** Takes a chunk that is valid until the next {@link #pass} or {@link #end} has returned. */
-  void borrow(ByteBuffer piece) {
-    boolean goesOnNow = inOnePiece ? piece.remaining() == lengthBytes : !bill.needsEnd();
+  void borrow(ByteBuffer chunk) {
+    boolean goesOnNow = isBuffered ? chunk.remaining() == lengthBytes : !bill.needsEnd();
     if (goesOnNow && !isRefusal()) {
-      lent = piece.slice();
+      lent = chunk.slice();
       receivedBytes += lent.remaining();
     } else {
-      take(piece);
+      take(chunk);
     }
   }
 
@@ -115,13 +113,13 @@ final class Relay {
     return copied == null ? NOTHING : copied.slice(0, copied.position());
   }
 
-  private void write(ByteBuffer piece, boolean last, Runnable onWritten, Runnable onLeft) {
+  private void write(ByteBuffer chunk, boolean last, Runnable onWritten, Runnable onLeft) {
     writeHead();
     if (lent == null) {
-      http.write(piece, last, onWritten, onLeft);
+      http.write(chunk, last, onWritten, onLeft);
     } else {
       lent = null;
-      http.writeLent(piece, last, onWritten, onLeft);
+      http.writeLent(chunk, last, onWritten, onLeft);
     }
   }
 
@@ -189,13 +187,13 @@ final class Relay {
   }
 
   boolean isRefusal() {
-    return inOnePiece && exchange.wire.isRefusal(status, headers);
+    return isBuffered && exchange.wire.isRefusal(status, headers);
   }
 
   /** The broker's refusal for an exceeded cap, as a denial; null for any other response. */
   Denial denial() {
     var cap =
-        inOnePiece && Status.isClientError(status) ? BrokerRefusal.exceededCap(headers) : null;
+        isBuffered && Status.isClientError(status) ? BrokerRefusal.exceededCap(headers) : null;
     if (cap == null) {
       return null;
     }
@@ -214,7 +212,7 @@ final class Relay {
   private void writeHead() {
     if (!begun) {
       begun = true;
-      if (!inOnePiece) {
+      if (!isBuffered) {
         http.shortenIdleTimeout(UNREAD_MS_MAX);
       }
       http.responseStatus(status);

@@ -41,9 +41,7 @@ public final class Reply {
     this.http = exchange.http;
   }
 
-  /**
-   * Adds the RateLimit headers if the cluster has rate limits. Only the first call has an effect.
-   */
+  /** Adds the RateLimit headers if the cluster has rate limits. Later calls do nothing. */
   void showLimits() {
     var left = limitsShown || exchange.limits == null ? null : exchange.limits.use().rateLeft();
     limitsShown = true;
@@ -81,7 +79,7 @@ public final class Reply {
 
   /** Bills a request that no broker saw, and sends the proxy's own response, by default as JSON. */
   void own(byte[] json) {
-    Bill.unanswered(exchange);
+    Bill.withoutResponse(exchange);
     showLimits();
     finish();
     count(Status.OK);
@@ -90,7 +88,7 @@ public final class Reply {
 
   /** Responds to a long poll that got no messages. */
   void nothing() {
-    Bill.unanswered(exchange);
+    Bill.withoutResponse(exchange);
     if (exchange.route.acksAndPops()) {
       refuse(AckAndPop.unconfirmed());
       return;

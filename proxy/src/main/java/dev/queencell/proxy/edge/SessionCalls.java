@@ -3,7 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.RouteClass;
 import dev.queencell.platform.Json;
-import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,7 +48,7 @@ record SessionCalls(Edge edge) {
       if (response.status() != 200) {
         throw response.unexpected();
       }
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       LOG.warn(
           "not in the audit trail: somebody called {} on cluster {}",
           call,

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.platform.Interrupts;
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import java.net.ConnectException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +33,7 @@ final class StateRestart {
         if (!isStopping(response) || !backOff(deadlineNanos)) {
           return response;
         }
-      } catch (StateAwayException e) {
+      } catch (StateUnavailableException e) {
         if (!(e.getCause() instanceof ConnectException) || !backOff(deadlineNanos)) {
           throw e;
         }
@@ -50,7 +50,7 @@ final class StateRestart {
     while (true) {
       try {
         return lookUp.get();
-      } catch (StateAwayException e) {
+      } catch (StateUnavailableException e) {
         if (!backOff(deadlineNanos)) {
           throw e;
         }

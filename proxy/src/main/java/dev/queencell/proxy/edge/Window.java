@@ -36,22 +36,16 @@ import java.util.function.LongSupplier;
  * number. Thread-safe.
  */
 final class Window {
-  /**
-   * The bytes of small requests that one tenant may have in flight per kind, outside the window.
-   */
+  /** The bytes of small requests that a tenant may have in flight per kind, beside the window. */
   private static final long SMALL_BYTES = 16 * 1024;
 
-  /**
-   * The minimum size charged for a request: a request costs about as much CPU as this many bytes.
-   */
+  /** The minimum size of a request, which costs about as much CPU as this many bytes. */
   private static final long REQUEST_BYTES = 4 * 1024;
 
   /** A smaller window makes commits and pops smaller and costlier; a larger one adds latency. */
   private static final long BYTES_PER_CPU = 1280 * 1024;
 
-  /**
-   * The maximum size of one place, which leaves capacity for smaller requests beside a large one.
-   */
+  /** The maximum size of one place, which leaves capacity for smaller requests beside it. */
   private static final long PLACE_BYTES_MAX = 1024 * 1024;
 
   private static final int LONE_FACTOR = 16;

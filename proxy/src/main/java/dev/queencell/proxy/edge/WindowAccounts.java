@@ -33,7 +33,7 @@ final class WindowAccounts {
   /** One empty response says little about the next, so a large one fades by this factor. */
   private static final int RESPONSE_FADE = 4;
 
-  /** A tenant's requests, bytes and seconds of waiting, each per second. */
+  /** A tenant's recent load on the proxy: requests, bytes and time queued, each per second. */
   record Load(String tenant, double requests, double bytes, double waitSeconds) {}
 
   /**

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  */
 public interface Wire {
   /** Checks the request's key or session, see {@link Gatekeeper#admit}. */
-  ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayAsk);
+  ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayBlock);
 
   /** Whether the request would have to wait for a token, for which it needs a thread. */
   default boolean lacksTokens(ProxyExchange exchange) {

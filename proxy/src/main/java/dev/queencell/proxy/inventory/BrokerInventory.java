@@ -87,7 +87,7 @@ public final class BrokerInventory implements Inventory {
   Optional<Changes> changes(Cell cell, String cursor) throws IOException {
     var query = cursor == null ? "" : "?since=" + URLEncoder.encode(cursor, StandardCharsets.UTF_8);
     var response =
-        askCell(cell, new HttpGet(owners.of(cell.brokers()).url(MANY + "/changes" + query)));
+        callCell(cell, new HttpGet(owners.of(cell.brokers()).url(MANY + "/changes" + query)));
     var tenants = texts(response.path("tenants"));
     return response
         .path("next")
@@ -120,7 +120,7 @@ public final class BrokerInventory implements Inventory {
           .forEach(body.putArray("blocked")::add);
       var request = new HttpPost(owners.of(cell.brokers()).url(MANY));
       request.setEntity(new ByteArrayEntity(Json.bytes(body), ContentType.APPLICATION_JSON));
-      var listed = askCell(cell, request).path("tenants");
+      var listed = callCell(cell, request).path("tenants");
       if (listed.isEmpty()) {
         break;
       }
@@ -133,7 +133,7 @@ public final class BrokerInventory implements Inventory {
   }
 
   /** Calls a broker without a tenant; an empty object if the broker does not offer the call. */
-  private JsonNode askCell(Cell cell, HttpUriRequestBase request) throws IOException {
+  private JsonNode callCell(Cell cell, HttpUriRequestBase request) throws IOException {
     if (!tenantHeader) {
       return Json.object();
     }

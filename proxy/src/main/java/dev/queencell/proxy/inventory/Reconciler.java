@@ -3,14 +3,14 @@ package dev.queencell.proxy.inventory;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
+import dev.queencell.proxy.directory.CacheMissException;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.directory.Directory;
-import dev.queencell.proxy.directory.NotRememberedException;
 import dev.queencell.proxy.directory.QuotaUse;
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import dev.queencell.proxy.limit.CellUse;
 import dev.queencell.proxy.limit.Inventory;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   private final BrokerInventory inventory;
   private final CellUse use;
   private final AtomicLong rounds = new AtomicLong();
-  private final Housekeeping looking = new Housekeeping("reconciler");
+  private final Housekeeping housekeeping = new Housekeeping("reconciler");
   private volatile List<QuotaUse> quotas = List.of();
 
   /** The ids of the clusters that have changed since their blocks were last compared. */
@@ -83,8 +83,8 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     this.use = use;
     // Jitter, so that proxies that start together don't call together.
     long pauseMs = intervalMs - ThreadLocalRandom.current().nextLong(intervalMs / 10 + 1);
-    looking.every("reconcile", pauseMs, pauseMs, this::round);
-    looking.every("send push blocks", CHANGES_PAUSE_MS, CHANGES_PAUSE_MS, this::tellBlocks);
+    housekeeping.every("reconcile", pauseMs, pauseMs, this::round);
+    housekeeping.every("send push blocks", CHANGES_PAUSE_MS, CHANGES_PAUSE_MS, this::sendBlocks);
   }
 
   @Override
@@ -108,14 +108,14 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   public List<QuotaUse> allQuotas() {
     try {
       return state.allQuotas();
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       return quotas;
     }
   }
 
   @Override
   public void close() {
-    looking.close();
+    housekeeping.close();
   }
 
   private void round() {
@@ -128,7 +128,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
       cursors.keySet().retainAll(byCell.keySet());
       byCell.forEach(this::reconcile);
       quotas = state.fullestQuotas();
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       LOG.debug("can't read quota usage, will retry: {}", e.getMessage());
     } catch (RuntimeException e) {
       LOG.error("a reconciliation pass over the clusters failed", e);
@@ -180,7 +180,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   }
 
   /** Reads the clusters whose block has begun or ended. What fails here, the next round does. */
-  private void tellBlocks() {
+  private void sendBlocks() {
     var ids = List.copyOf(changedIds);
     ids.forEach(changedIds::remove);
     var byCell =
@@ -202,7 +202,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
   private Stream<ClusterView> held(String id) {
     try {
       return directory.clusterById(id, false).stream();
-    } catch (NotRememberedException e) {
+    } catch (CacheMissException e) {
       return Stream.empty();
     }
   }
@@ -226,7 +226,7 @@ public final class Reconciler implements ChangeFollower.Listener, AutoCloseable 
     try {
       new Reports(state).send(found);
       found.keySet().forEach(cluster -> reported.put(cluster.id(), cluster));
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       LOG.debug("can't report {} inventories, will retry: {}", found.size(), e.getMessage());
     }
   }

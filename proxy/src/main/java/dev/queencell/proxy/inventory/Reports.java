@@ -2,8 +2,8 @@ package dev.queencell.proxy.inventory;
 
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.directory.ClusterView;
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import dev.queencell.proxy.limit.Inventory;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,7 @@ record Reports(StateClient state) {
   /**
    * Sends the inventories; sending one again is harmless.
    *
-   * @throws StateAwayException when some may not have arrived
+   * @throws StateUnavailableException when some may not have arrived
    */
   void send(Map<ClusterView, Inventory.Queues> found) {
     var batch = new ArrayList<ObjectNode>();
@@ -67,7 +67,7 @@ record Reports(StateClient state) {
   /** A cluster that is gone needs no report. */
   private static void requireTaken(int status) {
     if (status != 200 && status != 404) {
-      throw new StateAwayException(
+      throw new StateUnavailableException(
           "the tenant-state service responded to an inventory report with " + status, null);
     }
   }

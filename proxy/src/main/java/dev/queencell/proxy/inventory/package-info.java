@@ -1,5 +1,5 @@
 /**
- * Reads each cluster's queues and storage from its broker periodically, and reports them to the
- * tenant state. Decides nothing.
+ * Periodically reads each cluster's queues and stored bytes from its broker, and reports them to
+ * the tenant-state service. Enforces no limit.
  */
 package dev.queencell.proxy.inventory;

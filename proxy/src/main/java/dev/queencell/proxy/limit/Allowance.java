@@ -261,9 +261,7 @@ public final class Allowance {
         : Optional.of(MissingNode.getInstance());
   }
 
-  /**
-   * The broker has refused the request for a cap or the storage quota: refunds its message tokens.
-   */
+  /** Refunds the message tokens after the broker's refusal for a cap or the storage quota. */
   public void refusedByBroker(Reason reason) {
     rules.notes.blocked(cluster, reason.label());
     if (!shadowDenied) {

@@ -49,7 +49,7 @@ public final class CellUse {
   }
 
   /** True when taking a token may have to wait for the tenant state. */
-  public boolean mayAsk(ClusterView cluster) {
+  public boolean mayBlock(ClusterView cluster) {
     var limits = cluster.limits();
     return shared != null
         && (limits.has(PlanLimit.MAX_REQ_PER_SEC) || limits.has(PlanLimit.MAX_MSGS_PER_SEC));

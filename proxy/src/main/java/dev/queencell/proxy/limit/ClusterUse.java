@@ -334,9 +334,7 @@ public final class ClusterUse {
     return policy;
   }
 
-  /**
-   * The value of the header {@code RateLimit} (the remaining tokens), or null without rate limits.
-   */
+  /** The value of the header {@code RateLimit}, or null without rate limits. */
   public String rateLeft() {
     return header(ClusterUse::appendLeft);
   }

@@ -12,9 +12,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Thread-safe.
  */
 final class ConsumerCredit {
-  /**
-   * A pop without a response after this time is a long poll, and its batch is offered to others.
-   */
+  /** A pop still open after this time is a long poll, and its batch is offered to others. */
   private static final long PROMISE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private long requests;

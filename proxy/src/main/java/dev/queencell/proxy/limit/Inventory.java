@@ -33,8 +33,6 @@ public interface Inventory {
     }
   }
 
-  /**
-   * A queue's options; a missing node if there is no such queue, empty without a usable response.
-   */
+  /** A queue's options; a missing node without such a queue, empty without a usable response. */
   Optional<JsonNode> options(ClusterView cluster, String queue);
 }

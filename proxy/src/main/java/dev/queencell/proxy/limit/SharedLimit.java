@@ -1,6 +1,6 @@
 package dev.queencell.proxy.limit;
 
-import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -71,13 +71,13 @@ final class SharedLimit implements Limit {
         reserve -= tokens;
         return GRANTED;
       }
-      if (shared.isAway()) {
+      if (shared.isUnavailable()) {
         return takeFromFallback(tokens);
       }
       if (refusedSeconds > 0 && tokens >= refusedNeed && now - refusedUntilNs < 0) {
         return refusedSeconds;
       }
-      return ask(tokens);
+      return request(tokens);
     } finally {
       lock.unlock();
     }
@@ -170,7 +170,7 @@ final class SharedLimit implements Limit {
    * Takes the debt and the idle reserve for a report to the tenant state; null when there is
    * neither.
    */
-  SharedLimits.Ask settlement(boolean everything) {
+  SharedLimits.TokenRequest settlement(boolean everything) {
     lock.lock();
     try {
       takeDelivered();
@@ -179,23 +179,23 @@ final class SharedLimit implements Limit {
       if (giveBack == 0 && debt == 0) {
         return null;
       }
-      var ask = new SharedLimits.Ask(clusterId, bucket, 0, 0, giveBack, debt);
+      var request = new SharedLimits.TokenRequest(clusterId, bucket, 0, 0, giveBack, debt);
       reserve -= giveBack;
       debt = 0;
-      return ask;
+      return request;
     } finally {
       lock.unlock();
     }
   }
 
-  private int ask(long tokens) {
+  private int request(long tokens) {
     long need = tokens - reserve;
     long want = need + Math.max(1, rate.burst() / RESERVES_PER_BURST) - 1;
-    var ask = new SharedLimits.Ask(clusterId, bucket, need, want, 0, debt);
+    var request = new SharedLimits.TokenRequest(clusterId, bucket, need, want, 0, debt);
     SharedLimits.Grant grant;
     try {
-      grant = shared.ask(List.of(ask)).getFirst();
-    } catch (StateAwayException e) {
+      grant = shared.request(List.of(request)).getFirst();
+    } catch (StateUnavailableException e) {
       return takeFromFallback(tokens);
     }
     fallbackBucket = null;

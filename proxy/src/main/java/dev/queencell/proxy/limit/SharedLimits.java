@@ -3,8 +3,8 @@ package dev.queencell.proxy.limit;
 import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,7 +33,8 @@ public final class SharedLimits implements AutoCloseable {
    * @param want the maximum to grant
    * @param debit tokens to take even if the bucket goes below zero
    */
-  record Ask(String clusterId, String bucket, long need, long want, long giveBack, long debit) {}
+  record TokenRequest(
+      String clusterId, String bucket, long need, long want, long giveBack, long debit) {}
 
   /**
    * The tenant-state service's response to a request for tokens: how many it granted, or when to
@@ -50,7 +51,7 @@ public final class SharedLimits implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(SharedLimits.class);
   private static final long SETTLE_MS = 1_000;
-  private static final int ASKS_MAX = 500;
+  private static final int BATCH_MAX = 500;
 
   /** The timeout of a reservation; after it the proxy decides by its own share. */
   private static final long RESPONSE_MS = 500;
@@ -61,7 +62,7 @@ public final class SharedLimits implements AutoCloseable {
   private final AtomicLong fallbacks = new AtomicLong();
   private final AtomicLong roundTrips = new AtomicLong();
   private final Housekeeping settling = new Housekeeping("shared-limits");
-  private volatile boolean away;
+  private volatile boolean unavailable;
 
   /**
    * @param proxies the number of proxies; while the tenant state is unavailable, each allows an
@@ -98,8 +99,8 @@ public final class SharedLimits implements AutoCloseable {
   }
 
   /** True while the tenant state is unreachable; only the periodic settlement tries it again. */
-  boolean isAway() {
-    return away;
+  boolean isUnavailable() {
+    return unavailable;
   }
 
   void noteFallback() {
@@ -114,18 +115,18 @@ public final class SharedLimits implements AutoCloseable {
   /**
    * Sends requests for tokens.
    *
-   * @throws StateAwayException when the tenant state is unavailable
+   * @throws StateUnavailableException when the tenant state is unavailable
    */
-  List<Grant> ask(Collection<Ask> asks) {
-    var body = Json.object().set("asks", Json.snakeCase().valueToTree(asks));
+  List<Grant> request(Collection<TokenRequest> requests) {
+    var body = Json.object().set("asks", Json.snakeCase().valueToTree(requests));
     roundTrips.incrementAndGet();
     try {
       var response = client.require("POST", "/api/edge/reservations", body, RESPONSE_MS);
-      var grants = grants(response, asks.size());
-      away = false;
+      var grants = grants(response, requests.size());
+      unavailable = false;
       return grants;
-    } catch (StateAwayException e) {
-      away = true;
+    } catch (StateUnavailableException e) {
+      unavailable = true;
       throw e;
     }
   }
@@ -137,7 +138,7 @@ public final class SharedLimits implements AutoCloseable {
       grants.add(new Grant(granted, grant.path("retry_after_ms").asLong(0)));
     }
     if (grants.size() != expected) {
-      throw new StateAwayException(
+      throw new StateUnavailableException(
           "the number of grants differs from the number of reservations", null);
     }
     return grants;
@@ -148,22 +149,22 @@ public final class SharedLimits implements AutoCloseable {
   }
 
   private void settle(boolean everything) {
-    var asks = new LinkedHashMap<SharedLimit, Ask>();
+    var requests = new LinkedHashMap<SharedLimit, TokenRequest>();
     for (var limit : limits) {
-      var ask = limit.settlement(everything);
-      if (ask != null) {
-        asks.put(limit, ask);
+      var request = limit.settlement(everything);
+      if (request != null) {
+        requests.put(limit, request);
       }
-      if (asks.size() == ASKS_MAX) {
-        send(asks);
-        asks.clear();
+      if (requests.size() == BATCH_MAX) {
+        send(requests);
+        requests.clear();
       }
     }
-    if (asks.isEmpty()) {
+    if (requests.isEmpty()) {
       // With nothing to settle, the next reservation probes the tenant state.
-      away = false;
+      unavailable = false;
     } else {
-      send(asks);
+      send(requests);
     }
     limits.forEach(this::forgetIfAtRest);
   }
@@ -175,13 +176,13 @@ public final class SharedLimits implements AutoCloseable {
     }
   }
 
-  private void send(Map<SharedLimit, Ask> asks) {
+  private void send(Map<SharedLimit, TokenRequest> requests) {
     try {
-      ask(asks.values());
-    } catch (StateAwayException e) {
+      request(requests.values());
+    } catch (StateUnavailableException e) {
       LOG.debug("can't settle the reservations of shared rate limits: {}", e.getMessage());
       // A debit is retried, returned tokens are not: both err on the strict side.
-      asks.forEach((limit, ask) -> limit.takeRegardless(ask.debit()));
+      requests.forEach((limit, request) -> limit.takeRegardless(request.debit()));
     }
   }
 }

@@ -86,14 +86,14 @@ public final class Visitors {
    * Runs a lookup at the tenant state for a key, host or session that is not cached. An address
    * whose refusals are being delayed runs one lookup at a time.
    */
-  public <T> T lookUp(InetAddress client, Supplier<T> question) {
+  public <T> T lookUp(InetAddress client, Supplier<T> lookup) {
     var address = addresses.getIfPresent(ClientNetwork.of(client));
     if (address == null || address.refusals.waitNanos(clock.getAsLong()) == 0) {
-      return question.get();
+      return lookup.get();
     }
     address.lookUps.lock();
     try {
-      return question.get();
+      return lookup.get();
     } finally {
       address.lookUps.unlock();
     }

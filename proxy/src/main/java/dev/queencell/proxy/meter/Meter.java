@@ -153,9 +153,7 @@ public final class Meter implements AutoCloseable {
     return sender.rejected() + spool.unreadable();
   }
 
-  /**
-   * Sends the pending batches until the drain timeout; the rest stays on disk for the next process.
-   */
+  /** Sends pending batches until the drain timeout; the next process sends the rest. */
   @Override
   public void close() {
     closing.countDown();
@@ -201,7 +199,7 @@ public final class Meter implements AutoCloseable {
       }
       filling = openFiles();
     }
-    if (!last && spool.size() > (sender.isAway() ? 0 : FAILING_MAX)) {
+    if (!last && spool.size() > (sender.isUnavailable() ? 0 : FAILING_MAX)) {
       filling.forEach(UsageFile::force);
       return;
     }

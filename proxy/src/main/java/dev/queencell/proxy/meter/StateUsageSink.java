@@ -1,7 +1,7 @@
 package dev.queencell.proxy.meter;
 
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -20,10 +20,10 @@ public record StateUsageSink(StateClient client) implements UsageSink {
         case 400, 413, 422 -> Outcome.refused(reason(response));
         case 409, 500 -> Outcome.failed(reason(response));
         // A wrong token, or a service that is starting: not this batch's fault.
-        default -> Outcome.AWAY;
+        default -> Outcome.UNAVAILABLE;
       };
-    } catch (StateAwayException e) {
-      return Outcome.AWAY;
+    } catch (StateUnavailableException e) {
+      return Outcome.UNAVAILABLE;
     }
   }
 

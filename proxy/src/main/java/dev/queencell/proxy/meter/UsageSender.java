@@ -27,7 +27,7 @@ final class UsageSender {
    * How often sending one usage batch has failed. A failure counts only if another batch was
    * accepted since the last failure, so that an outage is not blamed on the batch.
    */
-  private record Doubt(long takenBefore, int failures) {}
+  private record FailureCount(long takenBefore, int failures) {}
 
   private static final Logger LOG = LoggerFactory.getLogger(UsageSender.class);
 
@@ -39,8 +39,8 @@ final class UsageSender {
   private final LongConsumer pause;
   private final AtomicLong taken = new AtomicLong();
   private final AtomicLong rejected = new AtomicLong();
-  private final Map<UUID, Doubt> doubts = new HashMap<>();
-  private boolean away;
+  private final Map<UUID, FailureCount> failureCounts = new HashMap<>();
+  private boolean unavailable;
 
   /**
    * @param pause runs between two batches, and receives the milliseconds that the first one took
@@ -60,8 +60,8 @@ final class UsageSender {
   }
 
   /** Whether the tenant state was unavailable at the last attempt. */
-  boolean isAway() {
-    return away;
+  boolean isUnavailable() {
+    return unavailable;
   }
 
   /** Tries each batch once; stops early when the tenant state is unavailable. */
@@ -76,18 +76,18 @@ final class UsageSender {
       switch (send(waiting)) {
         case TAKEN -> {
           taken.incrementAndGet();
-          doubts.remove(waiting.batch().id());
+          failureCounts.remove(waiting.batch().id());
         }
         case FAILED -> failed.add(waiting.batch().id());
-        case AWAY -> {
-          noteAway(true);
+        case UNAVAILABLE -> {
+          noteUnavailable(true);
           return;
         }
         case REFUSED -> {
           // The batch was split and is first in the spool again, or was set aside.
         }
       }
-      noteAway(false);
+      noteUnavailable(false);
       if (spool.size() > 0) {
         pause.accept(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
       }
@@ -101,8 +101,8 @@ final class UsageSender {
       switch (outcome.kind()) {
         case TAKEN -> {}
         case REFUSED -> refused.put(part, outcome.reason());
-        case AWAY -> {
-          return UsageSink.Kind.AWAY;
+        case UNAVAILABLE -> {
+          return UsageSink.Kind.UNAVAILABLE;
         }
         case FAILED -> {
           doubt(waiting, outcome.reason());
@@ -125,11 +125,11 @@ final class UsageSender {
 
   private void doubt(UsageSpool.Waiting waiting, String reason) {
     long now = taken.get();
-    var doubt = doubts.getOrDefault(waiting.batch().id(), new Doubt(now, 0));
+    var doubt = failureCounts.getOrDefault(waiting.batch().id(), new FailureCount(now, 0));
     if (now > doubt.takenBefore()) {
-      doubt = new Doubt(now, doubt.failures() + 1);
+      doubt = new FailureCount(now, doubt.failures() + 1);
     }
-    doubts.put(waiting.batch().id(), doubt);
+    failureCounts.put(waiting.batch().id(), doubt);
     if (doubt.failures() < FAILURES_MAX) {
       spool.postpone(waiting);
       return;
@@ -141,7 +141,7 @@ final class UsageSender {
 
   private void reject(UsageSpool.Waiting waiting, Map<UsageBatch, String> refused) {
     spool.reject(waiting, refused);
-    doubts.remove(waiting.batch().id());
+    failureCounts.remove(waiting.batch().id());
     rejected.incrementAndGet();
   }
 
@@ -154,9 +154,9 @@ final class UsageSender {
     }
   }
 
-  private void noteAway(boolean now) {
-    if (now != away) {
-      away = now;
+  private void noteUnavailable(boolean now) {
+    if (now != unavailable) {
+      unavailable = now;
       LOG.info(
           now
               ? "usage is spooled to disk: the tenant-state service is unavailable"

@@ -13,7 +13,7 @@ public interface UsageSink {
     public static final Outcome TAKEN = new Outcome(Kind.TAKEN, "");
 
     /** The receiver is unavailable, or the result is unknown; the same batch may be sent again. */
-    public static final Outcome AWAY = new Outcome(Kind.AWAY, "");
+    public static final Outcome UNAVAILABLE = new Outcome(Kind.UNAVAILABLE, "");
 
     /** Something went wrong with this batch; it may have been added, and may be sent again. */
     public static Outcome failed(String reason) {
@@ -32,7 +32,7 @@ public interface UsageSink {
    */
   enum Kind {
     TAKEN,
-    AWAY,
+    UNAVAILABLE,
     FAILED,
     REFUSED
   }

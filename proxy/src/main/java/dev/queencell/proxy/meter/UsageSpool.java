@@ -208,9 +208,7 @@ final class UsageSpool {
     return path.resolveSibling(name.substring(0, name.indexOf(SUFFIX)) + suffix);
   }
 
-  /**
-   * An unreadable file neither stops the proxy from starting nor keeps other files from being sent.
-   */
+  /** An unreadable file blocks neither the proxy's start nor the other files. */
   private void recover(Path path) {
     try {
       var batch = UsageFile.read(path);

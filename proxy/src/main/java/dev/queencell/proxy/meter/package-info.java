@@ -1,5 +1,5 @@
 /**
- * Counts each cluster's usage by minute and class, and keeps the counts until the tenant state has
- * added them exactly once. Decides nothing about requests.
+ * Counts each cluster's usage for billing, by minute and category, and keeps the counts until the
+ * tenant-state service has added them exactly once. Decides nothing about requests.
  */
 package dev.queencell.proxy.meter;

@@ -9,9 +9,9 @@ import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.BodyMemory;
+import dev.queencell.proxy.directory.CacheMissException;
 import dev.queencell.proxy.directory.KeyView;
-import dev.queencell.proxy.directory.NotRememberedException;
-import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import dev.queencell.proxy.edge.Admission;
 import dev.queencell.proxy.edge.Credential;
 import dev.queencell.proxy.edge.Edge;
@@ -57,7 +57,7 @@ final class SqsAdmission {
     }
     try {
       identify(false);
-    } catch (NotRememberedException | SqsException | HttpProblem e) {
+    } catch (CacheMissException | SqsException | HttpProblem e) {
       return false;
     }
     if (callsSts() || !exchange.share.tryTake(exchange.bodyLength)) {
@@ -83,7 +83,7 @@ final class SqsAdmission {
         new Admission(exchange, body).serve();
         return;
       }
-      identifyOrAsk();
+      identifyOrLookUp();
       body = body == null ? exchange.readBody() : body;
       admission = verified(body);
     } catch (RuntimeException | Error e) {
@@ -151,29 +151,29 @@ final class SqsAdmission {
     return Credential.of(exchange.headers, http.path(), exchange.reads(), false);
   }
 
-  private void identifyOrAsk() {
+  private void identifyOrLookUp() {
     try {
       identify(false);
-    } catch (NotRememberedException e) {
+    } catch (CacheMissException e) {
       var _ = exchange.lookUp(() -> identify(true));
     }
   }
 
   /** Finds the key that the signature names, and checks all that needs no body. */
-  private KeyView identify(boolean mayAsk) {
+  private KeyView identify(boolean mayBlock) {
     signature = Signature.of(new AsSent(http));
     try {
       keyHash =
           AccessKeyId.keyId(signature.accessKeyId())
-              .flatMap(id -> edge.directory.keyHashById(id.toString(), mayAsk))
+              .flatMap(id -> edge.directory.keyHashById(id.toString(), mayBlock))
               .orElseThrow(SqsErrors::unknownPair);
       key =
           edge.directory
-              .keyByHash(keyHash, mayAsk)
+              .keyByHash(keyHash, mayBlock)
               .filter(live -> live.sqsSecret() != null)
               .orElseThrow(SqsErrors::unknownPair);
-    } catch (StateAwayException e) {
-      throw Refusals.stateAway();
+    } catch (StateUnavailableException e) {
+      throw Refusals.stateUnavailable();
     }
     signature.checkScope(Instant.now());
     exchange.countAsUnverified(key.clusterId());

@@ -37,11 +37,11 @@ record SqsCall(SqsAction action, int messages, int waitSeconds) {
    */
   static SqsCall ofJson(String target, byte[] body) {
     var action = SqsAction.ofTarget(target).orElseThrow(() -> unknown(target));
-    var said = new Parameters();
+    var parameters = new Parameters();
     if (action == SqsAction.RECEIVE_MESSAGE || action == SqsAction.SEND_MESSAGE_BATCH) {
-      said.read(Members.of(body, BATCH, WAIT, ENTRIES));
+      parameters.read(Members.of(body, BATCH, WAIT, ENTRIES));
     }
-    return said.call(action);
+    return parameters.call(action);
   }
 
   /**
@@ -51,9 +51,10 @@ record SqsCall(SqsAction action, int messages, int waitSeconds) {
    * @throws SqsException when the call names no action of SQS
    */
   static SqsCall ofQuery(String query, byte[] body) {
-    var said = new Parameters();
-    List.of(Form.ofQuery(query), new Form(body)).forEach(said::read);
-    return said.call(SqsAction.named(said.action).orElseThrow(() -> unknown(said.action)));
+    var parameters = new Parameters();
+    List.of(Form.ofQuery(query), new Form(body)).forEach(parameters::read);
+    return parameters.call(
+        SqsAction.named(parameters.action).orElseThrow(() -> unknown(parameters.action)));
   }
 
   /** A query without the parameters of its signature; null when nothing is left. */

@@ -7,7 +7,7 @@ import dev.queencell.http.server.ConnectionExchange;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BudgetUse;
-import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import dev.queencell.proxy.edge.Admission;
 import dev.queencell.proxy.edge.Credential;
 import dev.queencell.proxy.edge.Edge;
@@ -90,8 +90,8 @@ public final class SqsFront implements AsyncRoutes<ConnectionExchange> {
           Json.object()
               .put("access_key_id", AccessKeyId.of(UUID.fromString(key.id())))
               .put("secret_access_key", key.sqsSecret()));
-    } catch (StateAwayException e) {
-      throw Refusals.stateAway();
+    } catch (StateUnavailableException e) {
+      throw Refusals.stateUnavailable();
     }
   }
 }

@@ -93,17 +93,17 @@ final class SqsWire implements Wire {
 
   /** The cluster of a signed call is always its key's. The key must still have the same secret. */
   @Override
-  public ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayAsk) {
+  public ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayBlock) {
     if (signature == null) {
-      return gatekeeper.check(exchange, mayAsk);
+      return gatekeeper.check(exchange, mayBlock);
     }
     var live =
         edge.directory
-            .keyByHash(exchange.credential.keyHash(), mayAsk)
+            .keyByHash(exchange.credential.keyHash(), mayBlock)
             .filter(current -> key.sqsSecret().equals(current.sqsSecret()))
             .orElseThrow(SqsErrors::unknownPair);
-    var cluster = gatekeeper.clusterOf(exchange, live, mayAsk);
-    if (namesOtherCluster(HostName.whole(exchange.headers.get("Host")), cluster, mayAsk)) {
+    var cluster = gatekeeper.clusterOf(exchange, live, mayBlock);
+    if (namesOtherCluster(HostName.whole(exchange.headers.get("Host")), cluster, mayBlock)) {
       throw new HttpProblem(
           403, "the host name and the API key belong to different clusters", "forbidden");
     }
@@ -117,13 +117,13 @@ final class SqsWire implements Wire {
     return cluster;
   }
 
-  private boolean namesOtherCluster(String host, ClusterView own, boolean mayAsk) {
+  private boolean namesOtherCluster(String host, ClusterView own, boolean mayBlock) {
     boolean isShared = HostName.isAddress(host) || edge.policy.sharedHosts().contains(host);
     var label = isShared ? null : HostName.label(host);
     return label != null
         && !label.equals(own.slug())
         && !USUAL_LABEL.matcher(label).matches()
-        && edge.directory.clusterBySlug(label, mayAsk).isPresent();
+        && edge.directory.clusterBySlug(label, mayBlock).isPresent();
   }
 
   /**
@@ -210,7 +210,7 @@ final class SqsWire implements Wire {
       if (signature != null) {
         head.header(SqsHeaders.SENDER, signature.accessKeyId());
       }
-      edge.tellLimits(exchange.cluster(), InternalHeader.Use.SQS_LIMIT, head);
+      edge.writeLimits(exchange.cluster(), InternalHeader.Use.SQS_LIMIT, head);
     }
   }
 
@@ -288,7 +288,7 @@ final class SqsWire implements Wire {
   }
 
   private static long messages(Headers response) {
-    var said = response.get(SqsHeaders.MESSAGES);
-    return said == null ? 0 : Numbers.parse(said, 0, Long.MAX_VALUE).orElse(0);
+    var count = response.get(SqsHeaders.MESSAGES);
+    return count == null ? 0 : Numbers.parse(count, 0, Long.MAX_VALUE).orElse(0);
   }
 }

@@ -18,7 +18,7 @@ import java.util.function.Function;
  * <p>Thread-safe. Uses no thread while idle.
  */
 public final class Batcher<Q, A> {
-  private record Waiting<Q, A>(Q question, CompletableFuture<A> response) {}
+  private record Waiting<Q, A>(Q lookup, CompletableFuture<A> response) {}
 
   private static final long SPACING_MS = 10;
   private static final int CALLS_MAX = 4;
@@ -45,13 +45,13 @@ public final class Batcher<Q, A> {
    * Queues a lookup without blocking. The result fails if its call fails, or with {@link
    * RejectedExecutionException} when too many lookups are waiting.
    */
-  public synchronized CompletableFuture<A> ask(Q question) {
+  public synchronized CompletableFuture<A> ask(Q lookup) {
     if (waiting.size() >= WAITING_MAX) {
       return CompletableFuture.failedFuture(
           new RejectedExecutionException("too many lookups are waiting"));
     }
     var response = new CompletableFuture<A>();
-    waiting.add(new Waiting<>(question, response));
+    waiting.add(new Waiting<>(lookup, response));
     if (!dispatching) {
       dispatching = true;
       Thread.ofVirtual().name(name).start(this::dispatch);
@@ -83,8 +83,8 @@ public final class Batcher<Q, A> {
 
   private void respond(List<Waiting<Q, A>> batch) {
     try {
-      var responses = call.apply(batch.stream().map(Waiting::question).toList());
-      batch.forEach(one -> one.response().complete(responses.apply(one.question())));
+      var responses = call.apply(batch.stream().map(Waiting::lookup).toList());
+      batch.forEach(one -> one.response().complete(responses.apply(one.lookup())));
     } catch (RuntimeException | Error e) {
       batch.forEach(one -> one.response().completeExceptionally(e));
     } finally {

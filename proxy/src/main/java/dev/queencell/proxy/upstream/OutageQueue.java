@@ -42,7 +42,7 @@ public final class OutageQueue implements AutoCloseable {
    * @param back is called when the request may be retried; on any thread, and must not block
    * @param late is called instead when the deadline comes first
    */
-  public record Guest(
+  public record WaitingRequest(
       CellBrokers cell,
       String tenant,
       boolean counts,
@@ -75,7 +75,7 @@ public final class OutageQueue implements AutoCloseable {
   private final ExecutorService threads =
       Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("broker-watch").factory());
 
-  // The budgets, the queues and closed are guarded by the room's monitor.
+  // The budgets, the queues and closed are guarded by this object's monitor.
   private final Budget<String> places = new Budget<>(REQUESTS_MAX);
   private final Budget<String> memory;
   private final Map<CellBrokers, FairQueue<String, Ticket>> queues = new HashMap<>();
@@ -102,11 +102,11 @@ public final class OutageQueue implements AutoCloseable {
    * timeout or cancellation.
    */
   public final class Ticket {
-    private final Guest guest;
+    private final WaitingRequest request;
     private final AtomicBoolean over = new AtomicBoolean();
 
-    private Ticket(Guest guest) {
-      this.guest = guest;
+    private Ticket(WaitingRequest request) {
+      this.request = request;
     }
 
     /** Cancels the wait; false when the request was released or has expired before. */
@@ -115,8 +115,8 @@ public final class OutageQueue implements AutoCloseable {
         return false;
       }
       waiting.decrementAndGet();
-      if (guest.counts) {
-        giveBack(guest);
+      if (request.counts) {
+        giveBack(request);
       }
       return true;
     }
@@ -136,31 +136,31 @@ public final class OutageQueue implements AutoCloseable {
   }
 
   /** Queues a request; null when the limits don't allow it. */
-  public synchronized Ticket enter(Guest guest) {
-    if (closed || (guest.counts && !take(guest))) {
+  public synchronized Ticket enter(WaitingRequest request) {
+    if (closed || (request.counts && !take(request))) {
       refused.incrementAndGet();
       return null;
     }
-    var ticket = new Ticket(guest);
+    var ticket = new Ticket(request);
     waiting.incrementAndGet();
-    queues.computeIfAbsent(guest.cell, this::startWatch).add(ticket);
+    queues.computeIfAbsent(request.cell, this::startWatch).add(ticket);
     notifyAll();
     return ticket;
   }
 
-  private boolean take(Guest guest) {
-    return places.allows(guest.tenant, 1)
-        && memory.tryTake(guest.tenant, countedBytes(guest))
-        && places.tryTake(guest.tenant, 1);
+  private boolean take(WaitingRequest request) {
+    return places.allows(request.tenant, 1)
+        && memory.tryTake(request.tenant, countedBytes(request))
+        && places.tryTake(request.tenant, 1);
   }
 
-  private synchronized void giveBack(Guest guest) {
-    places.giveBack(guest.tenant, 1);
-    memory.giveBack(guest.tenant, countedBytes(guest));
+  private synchronized void giveBack(WaitingRequest request) {
+    places.giveBack(request.tenant, 1);
+    memory.giveBack(request.tenant, countedBytes(request));
   }
 
-  private long countedBytes(Guest guest) {
-    return Math.min(guest.bytes, memory.capacity() / LARGE_REQUESTS);
+  private long countedBytes(WaitingRequest request) {
+    return Math.min(request.bytes, memory.capacity() / LARGE_REQUESTS);
   }
 
   /** True while no broker of the cell responds, so that an attempt would be useless. */
@@ -206,12 +206,12 @@ public final class OutageQueue implements AutoCloseable {
       queues.values().forEach(queue -> all.addAll(queue.removeAll(_ -> true)));
     }
     threads.shutdownNow();
-    all.forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
+    all.forEach(ticket -> ticket.call(gaveUp, ticket.request.late));
   }
 
   /** Starts one thread for probes and one for deadlines, since a probe can outlast a deadline. */
   private FairQueue<String, Ticket> startWatch(CellBrokers cell) {
-    var queue = new FairQueue<String, Ticket>(ticket -> ticket.guest.tenant);
+    var queue = new FairQueue<String, Ticket>(ticket -> ticket.request.tenant);
     threads.execute(() -> watch(cell, queue));
     threads.execute(() -> expireWaiters(cell, queue));
     return queue;
@@ -222,8 +222,8 @@ public final class OutageQueue implements AutoCloseable {
     while (Interrupts.await(() -> awaitWaiter(cell, queue)) && Interrupts.sleep(pauseMs)) {
       var state = probe(cell);
       boolean serves = state == Owners.State.SERVES;
-      boolean responses = serves || state == Owners.State.ANSWERS;
-      boolean released = responses && release(queue, serves);
+      boolean responds = serves || state == Owners.State.RESPONDS;
+      boolean released = responds && release(queue, serves);
       pauseMs =
           released ? Math.min(2 * pauseMs, PROBE_MS_MAX) : Math.max(PROBE_MS_MIN, pauseMs / 2);
     }
@@ -252,7 +252,7 @@ public final class OutageQueue implements AutoCloseable {
   /** Probes the cell's owner, and records whether the cell is unreachable. */
   private Owners.State probe(CellBrokers cell) {
     var state = owners.probe(cell);
-    if (state == Owners.State.AWAY) {
+    if (state == Owners.State.UNAVAILABLE) {
       gone.add(cell);
     } else {
       gone.remove(cell);
@@ -274,7 +274,7 @@ public final class OutageQueue implements AutoCloseable {
       }
       released = true;
       left -= next.size();
-      next.forEach(ticket -> ticket.call(wentOn, ticket.guest.back));
+      next.forEach(ticket -> ticket.call(wentOn, ticket.request.back));
       Interrupts.sleep(STEP_MS);
     }
     return released;
@@ -282,7 +282,8 @@ public final class OutageQueue implements AutoCloseable {
 
   /** Pushes overtake requests that need an owner: a broker without a database can spool them. */
   private synchronized List<Ticket> next(FairQueue<String, Ticket> queue, boolean serves, int max) {
-    return Stream.generate(() -> queue.pollOvertaking(ticket -> serves || !ticket.guest.needsOwner))
+    return Stream.generate(
+            () -> queue.pollOvertaking(ticket -> serves || !ticket.request.needsOwner))
         .limit(max)
         .takeWhile(Objects::nonNull)
         .toList();
@@ -291,12 +292,12 @@ public final class OutageQueue implements AutoCloseable {
   /** Removes the requests that are past their deadline or cancelled. */
   private synchronized List<Ticket> removeEnded(FairQueue<String, Ticket> queue) {
     long now = System.nanoTime();
-    return queue.removeAll(ticket -> ticket.over.get() || now - ticket.guest.deadlineNanos >= 0);
+    return queue.removeAll(ticket -> ticket.over.get() || now - ticket.request.deadlineNanos >= 0);
   }
 
   private void expireWaiters(CellBrokers cell, FairQueue<String, Ticket> queue) {
     while (isWatched(cell, queue) && Interrupts.sleep(EXPIRY_CHECK_MS)) {
-      removeEnded(queue).forEach(ticket -> ticket.call(gaveUp, ticket.guest.late));
+      removeEnded(queue).forEach(ticket -> ticket.call(gaveUp, ticket.request.late));
     }
   }
 }

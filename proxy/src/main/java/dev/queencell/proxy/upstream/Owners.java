@@ -27,9 +27,9 @@ public final class Owners implements AutoCloseable {
   /** The result of a broker's health probe. */
   enum State {
     /** The broker does not respond, or is shutting down. */
-    AWAY,
+    UNAVAILABLE,
     /** The broker responds, but is loading or waits for its database. */
-    ANSWERS,
+    RESPONDS,
     /** Requests can be sent to it. */
     SERVES,
     /** Another broker owns the queues. */
@@ -83,8 +83,8 @@ public final class Owners implements AutoCloseable {
    */
   State probe(CellBrokers cell) {
     var last = last(cell);
-    var states = ask(cell, last);
-    for (var wanted : List.of(State.SERVES, State.ANSWERS)) {
+    var states = probeAll(cell, last);
+    for (var wanted : List.of(State.SERVES, State.RESPONDS)) {
       for (var broker : states.entrySet()) {
         if (broker.getValue() == wanted) {
           choose(cell, broker.getKey(), last, states.get(last));
@@ -99,7 +99,7 @@ public final class Owners implements AutoCloseable {
    * Probes the brokers until the owner responds. A standby may name an owner that the tenant state
    * lacks.
    */
-  private Map<BrokerAddress, State> ask(CellBrokers cell, BrokerAddress last) {
+  private Map<BrokerAddress, State> probeAll(CellBrokers cell, BrokerAddress last) {
     var states = new LinkedHashMap<BrokerAddress, State>();
     var left = new ArrayDeque<>(cell.all());
     left.addFirst(last);
@@ -114,19 +114,21 @@ public final class Owners implements AutoCloseable {
   }
 
   private State health(BrokerAddress broker) {
-    return get(broker, "/health").map(response -> state(broker, response)).orElse(State.AWAY);
+    return get(broker, "/health")
+        .map(response -> state(broker, response))
+        .orElse(State.UNAVAILABLE);
   }
 
   private State state(BrokerAddress broker, HttpCalls.Response response) {
     var health = Json.readObjectOrEmpty(response.body());
     findsRepeats.put(broker, health.path("findsRepeatedPushes").asBoolean(false));
     if (health.path("code").asString("").equals("stopping")) {
-      return State.AWAY;
+      return State.UNAVAILABLE;
     }
     if (health.path("role").asString("").equals("standby")) {
       return State.STANDS_BY;
     }
-    return response.status() < 500 ? State.SERVES : State.ANSWERS;
+    return response.status() < 500 ? State.SERVES : State.RESPONDS;
   }
 
   private Optional<BrokerAddress> ownerNamedBy(BrokerAddress standby) {
@@ -147,7 +149,7 @@ public final class Owners implements AutoCloseable {
   private void choose(CellBrokers cell, BrokerAddress broker, BrokerAddress last, State ofLast) {
     if (!broker.equals(last) && !broker.equals(found.put(cell, broker))) {
       LOG.info("requests go to {} instead of {}", broker.url(""), last.url(""));
-      if (ofLast == State.AWAY) {
+      if (ofLast == State.UNAVAILABLE) {
         onReplaced.accept(last);
       }
     }

@@ -61,7 +61,7 @@ class ReplicaTest {
     assertEquals(ONE, replica.get("k", false));
     assertEquals(1, questions.size(), "asked in the background");
     pass(1);
-    assertThrows(NotRememberedException.class, () -> replica.get("k", false));
+    assertThrows(CacheMissException.class, () -> replica.get("k", false));
   }
 
   @Test
@@ -80,7 +80,7 @@ class ReplicaTest {
     freshness.gap();
     pass(630_000);
     freshness.confirmed();
-    assertThrows(NotRememberedException.class, () -> replica.get("k", false));
+    assertThrows(CacheMissException.class, () -> replica.get("k", false));
   }
 
   @Test

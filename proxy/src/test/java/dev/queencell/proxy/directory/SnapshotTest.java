@@ -102,10 +102,10 @@ class SnapshotTest {
       var second = new Directory(away, TIMES, Ticker.systemTicker());
       try (var _ = new Snapshot(folder, TOKEN, second)) {
         var revoked = new Names(Set.of(), Set.of(), Set.of("hash9"));
-        assertThrows(StateAwayException.class, () -> second.renew(revoked));
+        assertThrows(StateUnavailableException.class, () -> second.renew(revoked));
 
         assertEquals(KEY, second.keyByHash("hash1", true).orElseThrow());
-        assertThrows(StateAwayException.class, () -> second.keyByHash("hash9", true));
+        assertThrows(StateUnavailableException.class, () -> second.keyByHash("hash9", true));
         assertEquals(1_998, second.keys());
       }
     }
@@ -117,7 +117,7 @@ class SnapshotTest {
     for (boolean completes : List.of(false, true)) {
       var next = directory();
       try (var snapshot = new Snapshot(folder, TOKEN, next)) {
-        next.doubtAll();
+        next.markAllStale();
         next.position = new StateClient.Position("other", 1);
         next.keys.put("hash1", KEY, next.freshness.stamp(0));
         next.freshness.confirmed();

@@ -8,7 +8,7 @@ import dev.queencell.proxy.body.Messages;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
-import dev.queencell.proxy.directory.StateAwayException;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import dev.queencell.proxy.directory.TestLimits;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
@@ -165,7 +165,7 @@ class ShadowModeTest {
     var enforcement = new Enforcement(false);
     enforcement.read(
         () -> {
-          throw new StateAwayException("away", null);
+          throw new StateUnavailableException("away", null);
         });
     enforcement.repeatMissedRead(() -> Optional.of(true));
     assertTrue(enforcement.isOn());

@@ -45,13 +45,13 @@ class MeterTest {
       sendings++;
       if (!responses.isEmpty()) {
         var response = responses.removeFirst();
-        if (response.equals(Outcome.AWAY)) {
+        if (response.equals(Outcome.UNAVAILABLE)) {
           // It was added; only the answer got lost.
           batches.put(batch.id(), batch);
         }
         return response;
       }
-      var verdict = there ? verdicts.apply(batch) : Outcome.AWAY;
+      var verdict = there ? verdicts.apply(batch) : Outcome.UNAVAILABLE;
       if (verdict != null) {
         return verdict;
       }
@@ -132,8 +132,8 @@ class MeterTest {
   @Test
   void aLostAnswerCountsOnce() {
     var ledger = new Ledger();
-    ledger.responses.add(UsageSink.Outcome.AWAY);
-    ledger.responses.add(UsageSink.Outcome.AWAY);
+    ledger.responses.add(UsageSink.Outcome.UNAVAILABLE);
+    ledger.responses.add(UsageSink.Outcome.UNAVAILABLE);
     try (var meter = meter(ledger, 10)) {
       push(meter, 3);
       Await.until("the batch is taken", () -> meter.taken() == 1);
@@ -221,7 +221,7 @@ class MeterTest {
             return UsageSink.Outcome.refused("400 not yet");
           }
           return batch.rows().getFirst().usageClass() == UsageClass.TXN
-              ? UsageSink.Outcome.AWAY
+              ? UsageSink.Outcome.UNAVAILABLE
               : null;
         };
     try (var meter = meter(ledger, NEVER_MS)) {

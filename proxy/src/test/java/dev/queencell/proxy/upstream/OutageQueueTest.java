@@ -75,7 +75,7 @@ class OutageQueueTest {
   private OutageQueue.Ticket enter(
       String tenant, String name, boolean needsOwner, long waitMs, long bytes) {
     return outageQueue.enter(
-        new OutageQueue.Guest(
+        new OutageQueue.WaitingRequest(
             address,
             tenant,
             true,
@@ -112,7 +112,7 @@ class OutageQueueTest {
   /** Comes back each time, as one does whose broker says that it is well and refuses it. */
   private void comeAndGo(int times, AtomicInteger went) {
     outageQueue.enter(
-        new OutageQueue.Guest(
+        new OutageQueue.WaitingRequest(
             address,
             "a",
             true,

@@ -6,14 +6,14 @@ import java.io.Serial;
  * Signals a cache miss in the tenant directory to a caller that may not block for a lookup at the
  * tenant-state service.
  */
-public final class NotRememberedException extends RuntimeException {
+public final class CacheMissException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
   /** One shared instance: it has no stack trace and no details. */
   @SuppressWarnings("StaticAssignmentOfThrowable")
-  static final NotRememberedException INSTANCE = new NotRememberedException();
+  static final CacheMissException INSTANCE = new CacheMissException();
 
-  private NotRememberedException() {
+  private CacheMissException() {
     super("not remembered", null, false, false);
   }
 }

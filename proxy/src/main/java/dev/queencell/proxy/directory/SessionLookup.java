@@ -12,10 +12,10 @@ import tools.jackson.databind.node.ObjectNode;
  * @param actCluster the cluster named in a request header, or null
  * @param shared whether the host serves every cluster
  */
-public record SessionQuestion(String token, String clusterId, String actCluster, boolean shared) {
+public record SessionLookup(String token, String clusterId, String actCluster, boolean shared) {
   @Override
   public String toString() {
-    return "SessionQuestion[" + clusterId + "]";
+    return "SessionLookup[" + clusterId + "]";
   }
 
   /** The cache key of the result: the token itself is kept nowhere. */

@@ -5,8 +5,8 @@ import dev.queencell.http.server.BrowserHeaders;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.TrustedProxies;
 import dev.queencell.platform.HttpProblem;
-import dev.queencell.proxy.directory.StateAwayException;
 import dev.queencell.proxy.directory.StateClient;
+import dev.queencell.proxy.directory.StateUnavailableException;
 import io.javalin.http.Context;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -25,7 +25,7 @@ import org.apache.hc.core5.http.message.BasicHeader;
  *
  * <p>Thread-safe.
  */
-record FrontDoor(
+record StateForwarder(
     StateClient state, Gatekeeper gatekeeper, TrustedProxies trusted, StateRestart restart) {
   private static final String PREFIX = "/api/edge/front";
   private static final String CONTROL_PLANE = "/api/cp/";
@@ -95,7 +95,7 @@ record FrontDoor(
       send(
           ctx,
           restart.retry(() -> state.carry(request.getMethod(), target, headers, body, TIMEOUT_MS)));
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       throw Refusals.notConfigured();
     }
   }

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-class RememberedTest {
+class LookupCacheTest {
   private static final Directory.Times TIMES = new Directory.Times(30_000, 600_000, 2_000);
 
   /** The service: what it holds, whether it is away, and who is held up inside a question. */
@@ -30,7 +30,7 @@ class RememberedTest {
 
   private final AtomicLong nowNs = new AtomicLong(5_000_000_000L);
   private final StateOutage outage = new StateOutage(nowNs::get, 2_000);
-  private final Remembered<String> remembered = new Remembered<>(TIMES, 100, nowNs::get, outage);
+  private final LookupCache<String> remembered = new LookupCache<>(TIMES, 100, nowNs::get, outage);
 
   @Test
   void anAnswerIsGoodForItsTimeToLive() {
@@ -76,7 +76,7 @@ class RememberedTest {
     pass(599_000);
     assertEquals(Optional.of("1"), get("k"));
     pass(1_001);
-    assertThrows(StateAwayException.class, () -> get("k"));
+    assertThrows(StateUnavailableException.class, () -> get("k"));
   }
 
   @Test
@@ -126,7 +126,7 @@ class RememberedTest {
     get("k");
     remembered.forget("k");
     away = true;
-    assertThrows(StateAwayException.class, () -> get("k"));
+    assertThrows(StateUnavailableException.class, () -> get("k"));
   }
 
   @Test
@@ -147,10 +147,10 @@ class RememberedTest {
     get("k");
     truth.put("k", "2");
     pass(1);
-    remembered.doubtAll();
+    remembered.markAllStale();
     assertEquals(Optional.of("2"), get("k"));
     pass(1);
-    remembered.doubtAll();
+    remembered.markAllStale();
     away = true;
     assertEquals(Optional.of("2"), get("k"));
   }
@@ -226,7 +226,7 @@ class RememberedTest {
             assertThrows(
                 java.util.concurrent.ExecutionException.class,
                 () -> future.get(10, TimeUnit.SECONDS));
-        assertTrue(thrown.getCause() instanceof StateAwayException, thrown::toString);
+        assertTrue(thrown.getCause() instanceof StateUnavailableException, thrown::toString);
       }
     }
   }
@@ -282,7 +282,7 @@ class RememberedTest {
       throw new AssertionError(e);
     }
     if (away) {
-      throw new StateAwayException("away", null);
+      throw new StateUnavailableException("away", null);
     }
     return response;
   }

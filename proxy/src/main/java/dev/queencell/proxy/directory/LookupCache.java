@@ -20,16 +20,16 @@ import java.util.function.Predicate;
  * {@link StateOutage} limits the retries.
  *
  * <p>{@link #forget} evicts a result at once, and supersedes a lookup in flight: that lookup's
- * result reaches only the callers that already wait, and is not cached. {@link #doubtAll} marks all
- * results as stale, but keeps them for the grace period.
+ * result reaches only the callers that already wait, and is not cached. {@link #markAllStale} marks
+ * all results as stale, but keeps them for the grace period.
  *
  * <p>Thread-safe.
  */
-final class Remembered<V> {
+final class LookupCache<V> {
   private record Entry<V>(Optional<V> value, long loadedAtNs) {}
 
   /** A negative result is cached only briefly: the cluster or key may have been created since. */
-  private static final long ABSENT_TTL_MS = 10_000;
+  private static final long MISSING_TTL_MS = 10_000;
 
   private final Directory.Times times;
   private final Ticker clock;
@@ -41,7 +41,7 @@ final class Remembered<V> {
   /** Entries from before this time are stale. */
   private volatile long trustedSinceNs;
 
-  Remembered(Directory.Times times, long entriesMax, Ticker clock, StateOutage outage) {
+  LookupCache(Directory.Times times, long entriesMax, Ticker clock, StateOutage outage) {
     this.times = times;
     this.clock = clock;
     this.outage = outage;
@@ -59,7 +59,7 @@ final class Remembered<V> {
    * The value of a key, or empty if the service has none.
    *
    * @param source looks the key up at the service
-   * @throws StateAwayException when the service is unavailable and nothing usable is cached
+   * @throws StateUnavailableException when the service is unavailable and nothing usable is cached
    */
   Optional<V> get(String key, Function<String, Optional<V>> source) {
     var entry = entries.getIfPresent(key);
@@ -85,7 +85,7 @@ final class Remembered<V> {
   }
 
   /** Marks all entries as stale, so that each is reloaded before its next use. */
-  void doubtAll() {
+  void markAllStale() {
     trustedSinceNs = clock.read();
   }
 
@@ -94,7 +94,7 @@ final class Remembered<V> {
   }
 
   private boolean isFresh(Entry<V> entry) {
-    long ttlMs = entry.value.isPresent() ? times.ttlMs() : Math.min(times.ttlMs(), ABSENT_TTL_MS);
+    long ttlMs = entry.value.isPresent() ? times.ttlMs() : Math.min(times.ttlMs(), MISSING_TTL_MS);
     return entry.loadedAtNs - trustedSinceNs >= 0 && ageMs(entry) < ttlMs;
   }
 
@@ -131,15 +131,15 @@ final class Remembered<V> {
     if (known != null && isFresh(known)) {
       return known.value;
     }
-    long askedAtNs = clock.read();
+    long startedAtNs = clock.read();
     try {
       var value = source.apply(key);
       outage.ended();
-      var loaded = new Entry<>(value, askedAtNs);
+      var loaded = new Entry<>(value, startedAtNs);
       // Atomic, so that no reader sees the result of a superseded lookup.
       entries.asMap().compute(key, (_, old) -> isCurrent.getAsBoolean() ? loaded : old);
       return value;
-    } catch (StateAwayException e) {
+    } catch (StateUnavailableException e) {
       outage.began();
       // Falls back to the stale result, unless it was evicted meanwhile.
       var old = entries.getIfPresent(key);
@@ -154,7 +154,7 @@ final class Remembered<V> {
     try {
       return others.join();
     } catch (CompletionException e) {
-      throw e.getCause() instanceof StateAwayException away ? away : e;
+      throw e.getCause() instanceof StateUnavailableException unavailable ? unavailable : e;
     }
   }
 }
