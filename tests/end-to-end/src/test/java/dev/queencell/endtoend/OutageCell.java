@@ -20,12 +20,12 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A cell whose tenant state is about to go away, with tenants of every kind: some under the
- * loader's steady load, one that is known and pushes a message when it is asked to, and three that
- * are stopped: suspended, without pushes, and with its month used up.
+ * Tenants for a test of an outage of the tenant-state service: some under the loader's steady load,
+ * one cached tenant that pushes single messages, and three whose pushes are refused (suspended,
+ * push-blocked, and over the monthly quota).
  */
 final class OutageCell {
-  /** Stands for no answer at all. */
+  /** The status of a request that got no response. */
   static final int NONE = 0;
 
   static final int TAKEN = 201;
@@ -85,7 +85,7 @@ final class OutageCell {
     Await.until(slug + " is answered " + status, DEADLINE, () -> push(slug) == status);
   }
 
-  /** Pushes one message of a tenant; the status of the answer. */
+  /** Pushes one message of a tenant; returns the HTTP status. */
   int push(String slug) {
     int status = push(slug, made.get(slug).get("api_key").stringValue());
     if (slug.equals("known") && status == TAKEN) {
@@ -111,7 +111,7 @@ final class OutageCell {
     }
   }
 
-  /** The status with which the proxy answers a probe. */
+  /** The HTTP status of one of the proxy's probes. */
   int probe(String path) {
     try (var transport = new QueenTransport(URI.create(cell.proxyUrl()))) {
       transport.client(Caller.ANONYMOUS).get(path);
@@ -130,7 +130,7 @@ final class OutageCell {
             .formatted(rate, seconds, cell.proxyUrl(), file, folder));
   }
 
-  /** What the loader was told and what was metered, a line for each tenant that differs. */
+  /** A line for each tenant whose metered usage differs from the loader's confirmed counts. */
   List<String> differences() {
     var differing = new ArrayList<String>();
     var accounts = read(folder.resolve("load.json")).get("tenants");
@@ -146,16 +146,6 @@ final class OutageCell {
       differing.add("%s by the meter, %d were taken".formatted(metered, known));
     }
     return differing;
-  }
-
-  /** All that was metered of the tenants under load, and of the known one. */
-  Metered total() {
-    var sum = Metered.of(cell, clusterId("known"));
-    for (var tenant : loaded) {
-      var one = Metered.of(cell, tenant.get("clusterId").stringValue());
-      sum = new Metered(sum.pushed() + one.pushed(), sum.delivered() + one.delivered());
-    }
-    return sum;
   }
 
   private static JsonNode read(Path json) {

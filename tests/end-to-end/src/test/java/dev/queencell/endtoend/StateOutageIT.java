@@ -18,9 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * An outage of the tenant state that is longer than everything that the proxy measures it by: the
- * time that it knows its tenants without asking, the pause between two tries, a batch of usage on
- * disk, and at last the grace. Ten real minutes of it are {@link OutageRun}.
+ * An outage of the tenant-state service that outlasts each of the proxy's timers: the lifetime of
+ * its cached tenants, the retry backoff, the flush of usage to disk, and finally the grace period.
  */
 @Breadth
 class StateOutageIT {
