@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -162,17 +161,10 @@ final class KernelCpuGauge implements CpuGauge {
   private List<Group> findGroups() {
     var mount = root.resolve("sys/fs/cgroup");
     boolean unified = Files.exists(mount.resolve("cgroup.controllers"));
-    var found = new ArrayList<Group>();
-    for (var line : lines(root.resolve("proc/self/cgroup"))) {
-      var fields = line.split(":", 3);
-      if (fields.length == 3 && List.of(fields[1].split(",", -1)).contains(unified ? "" : "cpu")) {
-        for (var path = Path.of(fields[2]); path != null; path = path.getParent()) {
-          var name = path.toString().substring(1);
-          found.add(new Group(new CgroupFiles(mount, name, unified)));
-        }
-      }
-    }
-    return found;
+    var lines = lines(root.resolve("proc/self/cgroup"));
+    return CgroupFiles.ofProcess(mount, lines, unified ? "" : "cpu").stream()
+        .map(Group::new)
+        .toList();
   }
 
   private List<List<String>> cpuRows() {

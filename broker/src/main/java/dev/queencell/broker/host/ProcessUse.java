@@ -1,5 +1,6 @@
 package dev.queencell.broker.host;
 
+import dev.queencell.platform.process.KernelText;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -31,11 +32,7 @@ public final class ProcessUse {
 
   /** Resident memory; 0 where the system reports none. */
   public static long residentBytes() {
-    try {
-      return Long.parseLong(Files.readString(MEMORY).split(" ", 3)[1]) * PAGE_BYTES;
-    } catch (IOException | RuntimeException e) {
-      return 0;
-    }
+    return (long) KernelText.number(KernelText.words(MEMORY), 1) * PAGE_BYTES;
   }
 
   public static Cpu cpu() {
@@ -60,10 +57,6 @@ public final class ProcessUse {
 
   /** The machine's name. */
   public static String hostName() {
-    try {
-      return Files.readString(HOST_NAME).strip();
-    } catch (IOException e) {
-      return "localhost";
-    }
+    return KernelText.lines(HOST_NAME).stream().findFirst().orElse("localhost").strip();
   }
 }

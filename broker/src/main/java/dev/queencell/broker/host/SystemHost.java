@@ -1,10 +1,9 @@
 package dev.queencell.broker.host;
 
 import dev.queencell.platform.Waits;
-import java.io.IOException;
+import dev.queencell.platform.process.KernelText;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -35,11 +34,8 @@ final class SystemHost implements Host, Clock {
    * Linux's monotonic clock counts from the boot. Elsewhere only this process is known to share it.
    */
   private static String readBootId() {
-    try {
-      return Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-    } catch (IOException e) {
-      return UUID.randomUUID().toString();
-    }
+    var lines = KernelText.lines(Path.of("/proc/sys/kernel/random/boot_id"));
+    return lines.isEmpty() ? UUID.randomUUID().toString() : lines.getFirst().strip();
   }
 
   @Override

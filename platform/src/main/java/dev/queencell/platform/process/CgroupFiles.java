@@ -4,6 +4,8 @@ import static dev.queencell.platform.process.KernelText.number;
 import static dev.queencell.platform.process.KernelText.words;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 
 /**
  * Reads the CPU and memory usage and limits of a Linux control group, in version 1 or 2. Needs no
@@ -16,6 +18,25 @@ import java.nio.file.Path;
 public record CgroupFiles(Path mount, String name, boolean isUnified) {
   /** Version 1 writes "no limit" as a number near the largest long. */
   private static final double UNLIMITED_BYTES = 0x1p62;
+
+  /**
+   * Finds a process's control group and all groups above it, innermost first.
+   *
+   * @param lines of the process's {@code /proc/PID/cgroup}
+   * @param controller selects a hierarchy of version 1; empty selects version 2
+   */
+  public static List<CgroupFiles> ofProcess(Path mount, List<String> lines, String controller) {
+    var groups = new ArrayList<CgroupFiles>();
+    for (var line : lines) {
+      var fields = line.split(":", 3);
+      if (fields.length == 3 && List.of(fields[1].split(",", -1)).contains(controller)) {
+        for (var path = Path.of(fields[2]); path != null; path = path.getParent()) {
+          groups.add(new CgroupFiles(mount, path.toString().substring(1), controller.isEmpty()));
+        }
+      }
+    }
+    return groups;
+  }
 
   public double capCpus() {
     if (isUnified) {

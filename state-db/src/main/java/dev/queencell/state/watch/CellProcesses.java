@@ -3,13 +3,12 @@ package dev.queencell.state.watch;
 import dev.queencell.http.BlockingClient;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.platform.process.KernelText;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.control.TransactionRunner;
 import java.io.File;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -172,11 +171,9 @@ public final class CellProcesses {
 
   /** Pages that processes share count in equal parts; 0 for a process that has ended. */
   private static long memoryBytes(ProcessHandle process) {
-    try (var lines = Files.lines(Path.of("/proc", Long.toString(process.pid()), "smaps_rollup"))) {
-      var sizes = lines.filter(line -> line.startsWith("Pss:"));
-      return sizes.mapToLong(line -> 1024 * Long.parseLong(line.replaceAll("\\D", ""))).sum();
-    } catch (IOException | UncheckedIOException e) {
-      return 0;
-    }
+    return KernelText.lines(Path.of("/proc", Long.toString(process.pid()), "smaps_rollup")).stream()
+        .filter(line -> line.startsWith("Pss:"))
+        .mapToLong(line -> 1024 * Long.parseLong(line.replaceAll("\\D", "")))
+        .sum();
   }
 }

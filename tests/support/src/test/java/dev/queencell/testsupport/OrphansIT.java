@@ -2,8 +2,7 @@ package dev.queencell.testsupport;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import dev.queencell.cell.kernel.ProcessStat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,19 +60,8 @@ class OrphansIT {
     return ProcessHandle.of(pid).orElseThrow().children().map(ProcessHandle::pid).toList();
   }
 
-  /** A process that nobody has collected yet (state Z) runs no more. */
+  /** A zombie, which has ended but was not reaped yet, does not count as running. */
   private static boolean isRunning(long pid) {
-    try {
-      return Files.readAllLines(Path.of("/proc/" + pid + "/status")).stream()
-          .filter(line -> line.startsWith("State:"))
-          .noneMatch(line -> line.contains("Z (zombie)") || line.contains("X (dead)"));
-    } catch (java.nio.file.NoSuchFileException e) {
-      return false;
-    } catch (IOException e) {
-      if (e.getMessage() != null && e.getMessage().contains("No such process")) {
-        return false;
-      }
-      throw new UncheckedIOException(e);
-    }
+    return ProcessStat.read(Path.of("/proc"), pid).isPresent();
   }
 }
