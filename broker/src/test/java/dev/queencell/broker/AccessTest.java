@@ -7,7 +7,7 @@ import dev.queencell.broker.auth.Tokens;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.platform.Json;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.ApiResponse;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,12 +32,8 @@ class AccessTest {
     api.close();
   }
 
-  private ApiFixture.Response call(String method, String path, String token) {
-    var request = api.request(path).method(method, BodyPublishers.ofString("{}"));
-    if (token != null) {
-      request.header("Authorization", "Bearer " + token);
-    }
-    return api.send(request);
+  private ApiResponse call(String method, String path, String token) {
+    return api.withBearer(token).send(method, path, "{}");
   }
 
   @Test
@@ -84,11 +80,7 @@ class AccessTest {
         "{\"items\":[{\"queue\":\"q\",\"payload\":1,\"producerSub\":\"forged\"},"
             + "{\"queue\":\"q\",\"payload\":2}]}";
     var token = Tokens.hs(Json.object().put("sub", "änn").put("role", "write-only"));
-    var response =
-        api.send(
-            api.request("/api/v1/push")
-                .header("Authorization", token)
-                .POST(BodyPublishers.ofString(body)));
+    var response = api.with("Authorization", token).post("push", body);
     assertEquals(201, response.status());
     var pushed = engine.pushed.values().iterator().next();
     assertEquals(
@@ -98,10 +90,8 @@ class AccessTest {
   @Test
   void aTokenOfNobodyStampsNothing() {
     var token = Tokens.hs(Json.object().put("role", "admin"));
-    api.send(
-        api.request("/api/v1/push")
-            .header("Authorization", "bEaReR  " + token)
-            .POST(BodyPublishers.ofString("{\"items\":[{\"queue\":\"q\",\"payload\":1}]}")));
+    api.with("Authorization", "bEaReR  " + token)
+        .post("push", "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}");
     assertEquals(null, engine.pushed.values().iterator().next().getFirst().producer());
   }
 }

@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.api.warmup.WarmUp;
+import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.host.Host;
@@ -8,41 +9,34 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
-import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.http.selector.ClientProbes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.Listener;
-import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.platform.process.OwnJar;
 import dev.queencell.platform.sql.DatabaseAddress;
-import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
-import java.util.function.UnaryOperator;
-import tools.jackson.databind.JsonNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
-/** An API on an engine, and a client that speaks to it in few words. */
-public final class ApiFixture implements AutoCloseable {
+/** The broker's HTTP server on an engine in the test's JVM, and a client of that server. */
+public final class ApiFixture extends ApiClient {
   static final BuildIdentity BUILD =
       new BuildIdentity("1.2.3", "abc", OwnJar.NONE, "25", List.of());
   public static final String OWN_URL = "http://own:1";
 
+  private static final ApiConfig.Autopilot.Mode AUTOPILOT = ApiConfig.Autopilot.DEFAULT.mode();
+
   private final BrokerApi api;
   private final GatesFixture gates;
-  private final HttpClient client =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   public ApiFixture(Engine engine, boolean tenancy) {
     this(engine, tenancy, 1 << 20, 64L << 20, null);
@@ -57,19 +51,19 @@ public final class ApiFixture implements AutoCloseable {
         bodyBytesMax,
         budgetBytes,
         corsOrigin,
-        ClientProbes.DEFAULT);
+        ClientProbes.DEFAULT,
+        AUTOPILOT);
   }
 
   public ApiFixture(Engine engine, ClientProbes probes) {
-    this(engine, new GatesFixture(engine), true, 1 << 20, 64L << 20, null, probes);
+    this(engine, new GatesFixture(engine), true, 1 << 20, 64L << 20, null, probes, AUTOPILOT);
   }
 
-  /** With gates of its own, which it closes. */
+  /** Uses the given gates, and closes them when it is closed. */
   public ApiFixture(Engine engine, GatesFixture gates) {
-    this(engine, gates, true, 64 << 20, 256L << 20, null, ClientProbes.DEFAULT);
+    this(engine, gates, true, 64 << 20, 256L << 20, null, ClientProbes.DEFAULT, AUTOPILOT);
   }
 
-  /** Where autopilot is in a mode. */
   public ApiFixture(Engine engine, ApiConfig.Autopilot.Mode mode) {
     this(
         engine,
@@ -89,29 +83,9 @@ public final class ApiFixture implements AutoCloseable {
       int bodyBytesMax,
       long budgetBytes,
       String corsOrigin,
-      ClientProbes probes) {
-    this(
-        engine,
-        gates,
-        tenancy,
-        bodyBytesMax,
-        budgetBytes,
-        corsOrigin,
-        probes,
-        ApiConfig.Autopilot.DEFAULT.mode());
-  }
-
-  private ApiFixture(
-      Engine engine,
-      GatesFixture gates,
-      boolean tenancy,
-      int bodyBytesMax,
-      long budgetBytes,
-      String corsOrigin,
       ClientProbes probes,
       ApiConfig.Autopilot.Mode mode) {
-    this.gates = gates;
-    api =
+    this(
         BrokerApi.start(
             Listener.bind("127.0.0.1", 0),
             new ApiConfig(
@@ -131,10 +105,17 @@ public final class ApiFixture implements AutoCloseable {
             calls(engine),
             gates.gates,
             BUILD,
-            new WarmUp(0));
+            new WarmUp(0)),
+        gates);
   }
 
-  /** The way to the writer; to none for an engine that has no database. */
+  private ApiFixture(BrokerApi api, GatesFixture gates) {
+    super(api.port());
+    this.api = api;
+    this.gates = gates;
+  }
+
+  /** The engine's writer API; for an engine without a database, one that reaches no writer. */
   private static WriterCalls calls(Engine engine) {
     if (engine instanceof FixtureEngine standIn && standIn.calls != null) {
       return standIn.calls;
@@ -148,43 +129,14 @@ public final class ApiFixture implements AutoCloseable {
                 engine.shares()));
   }
 
-  /** The real engine, once it owns the database. */
+  /** Opens the real engine, and waits until it owns the database. */
   public static OwnerEngine engineOn(TestDatabase database) {
-    return engineOn(database, UnaryOperator.identity());
+    return new EngineSetup(database, 8 << 20, 8 << 20).open();
   }
 
-  /** The same on a host of the test's, with a retention that looks ten times a second. */
+  /** Opens the real engine on the test's clock, with retention running every 100 ms. */
   public static OwnerEngine engineOn(TestDatabase database, SkippingHost host) {
-    return engineOn(
-        database, config -> config.with(host).with(new RetentionConfig(100, 1_000, 30, 30)));
-  }
-
-  private static OwnerEngine engineOn(TestDatabase database, UnaryOperator<EngineSetup> settings) {
-    var engine =
-        OwnerEngine.open(
-            settings
-                .apply(
-                    new EngineSetup(
-                        new Database(
-                            new DatabaseAddress(
-                                database.jdbcUrl(), database.user(), database.password())),
-                        OWN_URL,
-                        8 << 20,
-                        8 << 20))
-                .config());
-    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
-    return engine;
-  }
-
-  /** What came back. */
-  public record Response(int status, String body, HttpResponse<String> response) {
-    public JsonNode json() {
-      return Json.mapper().readTree(body);
-    }
-
-    public String header(String name) {
-      return response.headers().firstValue(name).orElse(null);
-    }
+    return new EngineSetup(database, 8 << 20, 8 << 20).with(host).withFastRetention().open();
   }
 
   List<HttpServer.Route> routes() {
@@ -195,51 +147,34 @@ public final class ApiFixture implements AutoCloseable {
     return api.requestsOnThreads();
   }
 
+  /** Opens an API without a spool or authentication, which encrypts with the cipher. */
+  public static ApiFixture encrypting(Engine engine, PayloadCipher cipher) {
+    return new ApiFixture(
+        engine, new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, cipher));
+  }
+
+  /** Writes a tenant's pop to a socket, and reads no response. */
+  public static void sendPop(
+      ApiClient client, Socket socket, String queue, String query, String header)
+      throws IOException {
+    var request =
+        "GET /api/v1/pop/queue/%s?%s HTTP/1.1\r\nHost: localhost\r\nx-queen-tenant: %s\r\n%s\r\n\r\n"
+            .formatted(queue, query, client.tenant(), header);
+    socket.getOutputStream().write(request.getBytes(StandardCharsets.ISO_8859_1));
+  }
+
+  /** Runs a blocking request on a virtual thread. */
+  public static <T> CompletableFuture<T> meanwhile(Supplier<T> call) {
+    return CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
+  }
+
   public int port() {
     return api.port();
   }
 
-  public Response get(String path) {
-    return send(request(path).GET());
-  }
-
-  public Response post(String path, String body) {
-    return send(request(path).POST(BodyPublishers.ofString(body)));
-  }
-
-  Response delete(String path) {
-    return send(request(path).DELETE());
-  }
-
-  public Response getAs(UUID tenant, String path) {
-    return send(request(path).header("x-queen-tenant", tenant.toString()).GET());
-  }
-
-  public Response postAs(UUID tenant, String path, String body) {
-    return send(
-        request(path)
-            .header("x-queen-tenant", tenant.toString())
-            .POST(BodyPublishers.ofString(body)));
-  }
-
-  public HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port() + path));
-  }
-
-  public Response send(HttpRequest.Builder request) {
-    try {
-      var response = client.send(request.build(), BodyHandlers.ofString());
-      return new Response(response.statusCode(), response.body(), response);
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
   @Override
   public void close() {
-    client.close();
+    super.close();
     api.close();
     gates.close();
   }

@@ -73,7 +73,7 @@ class BrokerApiTest {
   void whatWasPushedIsPopped() {
     api.post(
         PUSH, "{\"items\":[{\"queue\":\"q/1 %é\",\"partition\":\"p\",\"payload\":{\"n\": 1.50}}]}");
-    var response = api.get("/api/v1/pop/queue/q%2F1%20%25%C3%A9?consumerGroup=g+1");
+    var response = api.get("pop/queue/q%2F1%20%25%C3%A9?consumerGroup=g+1");
     assertEquals(200, response.status());
     assertEquals("q/1 %é", response.json().get("queue").stringValue());
     assertEquals("g 1", response.json().get("consumerGroup").stringValue());
@@ -106,7 +106,7 @@ class BrokerApiTest {
   @Test
   void aHeadIsAnsweredAsAGetAndTakesNoMessage() {
     for (var path : List.of("/health", "/api/v1/resources/queues/missing", "/api/v1/nosuch")) {
-      var head = api.send(api.request(path).method("HEAD", BodyPublishers.noBody()));
+      var head = api.send("HEAD", path, null);
       var get = api.get(path);
       assertEquals(get.status(), head.status(), path);
       assertEquals(get.header("Content-Length"), head.header("Content-Length"), path);
@@ -114,7 +114,7 @@ class BrokerApiTest {
     }
     api.post(PUSH, "{\"items\":[{\"queue\":\"h\",\"payload\":1}]}");
     var pop = "/api/v1/pop/queue/h";
-    assertEquals(405, api.send(api.request(pop).method("HEAD", BodyPublishers.noBody())).status());
+    assertEquals(405, api.send("HEAD", pop, null).status());
     var taken = api.get(pop);
     assertEquals(200, taken.status());
     assertEquals("no-store", taken.header("Cache-Control"));
@@ -123,7 +123,7 @@ class BrokerApiTest {
 
   @Test
   void anEmptyPopHasNeitherBodyNorLength() {
-    var response = api.get("/api/v1/pop/queue/q");
+    var response = api.get("pop/queue/q");
     assertEquals(204, response.status());
     assertEquals("", response.body());
     assertNull(response.header("Content-Length"));
@@ -233,11 +233,11 @@ class BrokerApiTest {
             "consumerGroup=" + "x".repeat(256),
             "conflation=true",
             "conflation=true&consumerGroup=g&autoAck=true")) {
-      assertEquals(400, api.get("/api/v1/pop/queue/q?" + query).status(), query);
+      assertEquals(400, api.get("pop/queue/q?" + query).status(), query);
     }
-    assertEquals(400, api.get("/api/v1/pop/queue/" + "x".repeat(256)).status());
-    assertEquals(400, api.get("/api/v1/pop/queue/q/partition/a%00b").status());
-    var discovery = api.get("/api/v1/pop?consumerGroup=g");
+    assertEquals(400, api.get("pop/queue/" + "x".repeat(256)).status());
+    assertEquals(400, api.get("pop/queue/q/partition/a%00b").status());
+    var discovery = api.get("pop?consumerGroup=g");
     assertEquals(400, discovery.status());
     assertEquals(
         "{\"success\":false,\"error\":\"namespace or task is required\",\"messages\":[]}",
@@ -247,7 +247,7 @@ class BrokerApiTest {
 
   @Test
   void acknowledgementsAreAnsweredAsArrays() throws Exception {
-    var single = api.post("/api/v1/ack", "{\"transactionId\":\"t\\\"\",\"partitionId\":\"p\"}");
+    var single = api.post("ack", "{\"transactionId\":\"t\\\"\",\"partitionId\":\"p\"}");
     assertEquals(200, single.status());
     assertEquals(
         "[{\"index\":0,\"transactionId\":\"t\\\"\",\"success\":true,\"error\":null,\"leaseReleased\":false,"
@@ -256,7 +256,7 @@ class BrokerApiTest {
     assertEquals("ack __QUEUE_MODE__", engine.asked.take().what());
     var batch =
         api.post(
-            "/api/v1/ack/batch",
+            "ack/batch",
             "{\"consumerGroup\":\"g\",\"acknowledgments\":[{\"transactionId\":\"a\"},{\"transactionId\":\"b\",\"status\":\"nope\"}]}");
     assertEquals(2, batch.json().size());
     assertEquals("b", batch.json().get(1).get("transactionId").stringValue());
@@ -265,7 +265,7 @@ class BrokerApiTest {
     assertEquals(
         List.of("COMPLETED", "FAILED"),
         ((List<?>) asked.details()).stream().map(i -> ((AckItem) i).status().name()).toList());
-    assertEquals(400, api.post("/api/v1/ack", "").status());
+    assertEquals(400, api.post("ack", "").status());
   }
 
   @Test
@@ -288,7 +288,7 @@ class BrokerApiTest {
     assertEquals(1, engine.asked.take().details());
     api.post(path, "{\"seconds\":99999999999999999999999}");
     assertEquals(86_400, engine.asked.take().details());
-    var unknown = api.post("/api/v1/lease/nope/extend", "");
+    var unknown = api.post("lease/nope/extend", "");
     assertEquals(
         "{\"leaseId\":\"nope\",\"success\":false,\"renewed\":0,\"newExpiresAt\":null,\"expiresAt\":null,"
             + "\"lease_expires_at\":null}",
@@ -315,23 +315,21 @@ class BrokerApiTest {
     try (var second = new ApiFixture(standby, true)) {
       var tenant = "0e0ee000-0000-4000-8000-000000000001";
       var pushed =
-          second.send(
-              second
-                  .request(PUSH)
-                  .header("x-queen-tenant", tenant)
-                  .header("Authorization", "Bearer t")
-                  .POST(BodyPublishers.ofString("{\"items\":[{\"queue\":\"q\",\"payload\":1}]}")));
+          second
+              .with("x-queen-tenant", tenant)
+              .with("Authorization", "Bearer t")
+              .post(PUSH, "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}");
       assertEquals(201, pushed.status());
       assertEquals("queued", pushed.json().get(0).get("status").stringValue());
       assertEquals("push", engine.asked.take().what());
-      var popped = second.get("/api/v1/pop/queue/q?batch=1&wait=true&timeout=30000");
+      var popped = second.get("pop/queue/q?batch=1&wait=true&timeout=30000");
       assertEquals(200, popped.status());
       assertEquals(1, popped.json().get("messages").size());
       // Should this answer get lost, the next try gives back what was leased for it.
       assertNotNull(((PopRequest) engine.asked.take().details()).leaseId());
       assertEquals(
           201, second.post(PUSH, "{\"items\":[{\"queue\":\"q\",\"payload\":2}]}").status());
-      assertEquals(200, second.get("/api/v1/pop/queue/q?wait=true&timeout=0").status());
+      assertEquals(200, second.get("pop/queue/q?wait=true&timeout=0").status());
       assertTrue(standby.asked.isEmpty());
     }
   }
@@ -339,7 +337,7 @@ class BrokerApiTest {
   @Test
   void aPopThatWaitsWhileNobodyOwnsTheDatabaseEndsAsEmpty() {
     engine.role = Role.STANDBY;
-    assertEquals(204, api.get("/api/v1/pop/queue/q?wait=true&timeout=300").status());
+    assertEquals(204, api.get("pop/queue/q?wait=true&timeout=300").status());
   }
 
   @Test
@@ -347,17 +345,13 @@ class BrokerApiTest {
     engine.role = Role.STANDBY;
     engine.ownerUrl = ApiFixture.OWN_URL;
     // Two standbys that take each other for the owner must not ask each other for ever.
-    var standby =
-        api.send(
-            api.request(PUSH)
-                .header("x-queen-forwarded", "true")
-                .POST(BodyPublishers.ofString("{\"items\":[]}")));
+    var standby = api.with("x-queen-forwarded", "true").post(PUSH, "{\"items\":[]}");
     assertEquals(503, standby.status());
     assertEquals("1", standby.header("Retry-After"));
     assertEquals("standby", standby.json().get("code").stringValue());
     engine.ownerUrl = null;
     engine.role = Role.LOADING;
-    var loading = api.get("/api/v1/resources/queues");
+    var loading = api.get("resources/queues");
     assertEquals(503, loading.status());
     assertEquals("1", loading.header("Retry-After"));
     assertEquals("loading", loading.json().get("code").stringValue());
@@ -372,30 +366,28 @@ class BrokerApiTest {
     assertEquals(413, api.post(PUSH, large).status());
     var chunked =
         BodyPublishers.ofInputStream(() -> new ByteArrayInputStream(large.getBytes(UTF_8)));
-    assertEquals(413, api.send(api.request(PUSH).POST(chunked)).status());
+    assertEquals(413, api.sendRaw("POST", PUSH, chunked).status());
     var small =
         BodyPublishers.ofInputStream(
             () -> new ByteArrayInputStream("{\"items\":[]}".getBytes(UTF_8)));
-    assertEquals(201, api.send(api.request(PUSH).POST(small)).status());
+    assertEquals(201, api.sendRaw("POST", PUSH, small).status());
   }
 
   @Test
   void withoutTenancyTheHeaderIsNotRead() throws Exception {
-    api.send(api.request("/api/v1/pop/queue/q").header("x-queen-tenant", "rubbish").GET());
+    api.with("x-queen-tenant", "rubbish").get("pop/queue/q");
     assertEquals(Tenancy.DEFAULT_TENANT, engine.asked.take().tenant());
   }
 
   @Test
   void withTenancyTheHeaderNamesTheTenant() throws Exception {
     try (var own = new ApiFixture(engine, true)) {
-      own.send(
-          own.request("/api/v1/pop/queue/q")
-              .header("x-queen-tenant", ALICE.toString().toUpperCase(java.util.Locale.ROOT))
-              .GET());
+      own.with("x-queen-tenant", ALICE.toString().toUpperCase(java.util.Locale.ROOT))
+          .get("pop/queue/q");
       assertEquals(ALICE, engine.asked.take().tenant());
-      own.get("/api/v1/pop/queue/q");
+      own.get("pop/queue/q");
       assertEquals(Tenancy.DEFAULT_TENANT, engine.asked.take().tenant());
-      own.send(own.request("/api/v1/pop/queue/q").header("x-queen-tenant", "  ").GET());
+      own.with("x-queen-tenant", "  ").get("pop/queue/q");
       assertEquals(Tenancy.DEFAULT_TENANT, engine.asked.take().tenant());
       for (var bad :
           List.of(
@@ -404,18 +396,13 @@ class BrokerApiTest {
               ALICE + "0",
               ALICE.toString().replace('-', '0'),
               "{" + ALICE + "}")) {
-        var response =
-            own.send(own.request("/api/v1/pop/queue/q").header("x-queen-tenant", bad).GET());
+        var response = own.with("x-queen-tenant", bad).get("pop/queue/q");
         assertEquals(400, response.status(), bad);
         assertEquals(
             "{\"error\":\"invalid x-queen-tenant header (must be a UUID)\"}", response.body());
       }
-      var twice =
-          own.request(PUSH)
-              .header("x-queen-tenant", ALICE.toString())
-              .header("x-queen-tenant", UUID.randomUUID().toString())
-              .POST(BodyPublishers.ofString("{\"items\":[]}"));
-      assertEquals(400, own.send(twice).status());
+      var twice = own.as(ALICE).asNewTenant();
+      assertEquals(400, twice.post(PUSH, "{'items':[]}").status());
       assertTrue(engine.asked.isEmpty());
     }
   }

@@ -1,18 +1,16 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.WireClient.Message;
-import dev.queencell.broker.engine.SkippingHost;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.Message;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
@@ -22,14 +20,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * The checks of conformance with Queen MQ's API over HTTP, on the real engine and a real
@@ -38,31 +33,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * partition, group and transaction ids of the same names, and must not notice anything.
  */
 @Timeout(120)
-class BrokerConformanceIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class BrokerConformanceIT extends SkippingBrokerCase {
 
-  private static final SkippingHost HOST = new SkippingHost();
-
-  private static OwnerEngine engine;
-  private static ApiFixture api;
-
-  private final WireClient client =
-      new WireClient(api, UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001"));
-  private final WireClient neighbour =
-      new WireClient(api, UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002"));
+  private final ApiClient client = api.as(UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001"));
+  private final ApiClient neighbour =
+      api.as(UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002"));
   private String queue;
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE, HOST);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   @BeforeEach
   void giveTheNeighbourTheSameNames(TestInfo test) {
@@ -96,7 +72,7 @@ class BrokerConformanceIT {
     var middle = client.ack(got.get(1), "completed");
     assertTrue(middle.get("success").booleanValue());
     assertFalse(middle.get("leaseReleased").booleanValue());
-    HOST.skip(engine, Duration.ofMinutes(2));
+    host.skip(engine, Duration.ofMinutes(2));
     var late = popWhenItComes("batch=3");
     assertEquals(List.of("3"), texts(late));
     var first = got.getFirst();
@@ -227,7 +203,7 @@ class BrokerConformanceIT {
     client.pop(queue, "batch=1&leaseSeconds=1");
     for (int poll = 0; poll < 5; poll++) {
       client.pop(queue, "batch=2&leaseSeconds=1&consumerGroup=other");
-      client.get("/api/v1/pop/queue/" + queue + "?batch=2&leaseSeconds=1&wait=true&timeout=20");
+      client.get("pop/queue/" + queue + "?batch=2&leaseSeconds=1&wait=true&timeout=20");
     }
     assertEquals(List.of("1", "2"), texts(popUntilAll("1", "2")));
   }
@@ -248,20 +224,20 @@ class BrokerConformanceIT {
   void check14PayloadIsRequiredAndAnEmptyListIsFine() {
     var item = Json.object();
     item.putArray("items").addObject().put("queue", queue).put("data", 1);
-    var refused = client.post("/api/v1/push", item);
+    var refused = client.post("push", item);
     assertEquals(400, refused.status());
     assertTrue(refused.json().get("error").stringValue().startsWith("bad body: "));
     var empty = Json.object();
     empty.putArray("items");
-    assertEquals(201, client.post("/api/v1/push", empty).status());
-    assertEquals("[]", client.post("/api/v1/push", empty).body());
-    assertEquals(404, client.get("/api/v1/resources/queues/" + queue).status());
+    assertEquals(201, client.post("push", empty).status());
+    assertEquals("[]", client.post("push", empty).body());
+    assertEquals(404, client.get("resources/queues/" + queue).status());
   }
 
   @Test
   void check15NothingIsReallyNothingOnTheWire() throws Exception {
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), api.port())) {
-      client.sendPop(socket, queue, "batch=1", "Connection: close");
+      ApiFixture.sendPop(client, socket, queue, "batch=1", "Connection: close");
       var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1));
       var lines = new ArrayList<String>();
       in.lines().forEach(lines::add);
@@ -293,8 +269,7 @@ class BrokerConformanceIT {
   @Test
   void check16AMissingQueueIsDeletedWithoutAnError() {
     var path = "/api/v1/resources/queues/" + queue;
-    var response =
-        api.send(api.request(path).header("x-queen-tenant", client.tenant().toString()).DELETE());
+    var response = client.delete(path);
     assertEquals(200, response.status());
     assertFalse(response.json().get("deleted").booleanValue());
     assertEquals(200, neighbour.get(path).status());
@@ -310,7 +285,7 @@ class BrokerConformanceIT {
     assertEquals(3, options.get("retryLimit").intValue());
     assertEquals(11, options.get("ttl").intValue());
     var wrong = Json.object().put("queue", queue).put("mode", "Replace").put("leaseTime", 1);
-    var refused = client.post("/api/v1/configure", wrong);
+    var refused = client.post("configure", wrong);
     assertEquals(400, refused.status());
     assertTrue(
         refused
@@ -319,10 +294,10 @@ class BrokerConformanceIT {
             .stringValue()
             .startsWith("mode must be \"merge\" or \"replace\""));
     var replaced =
-        client.post("/api/v1/configure", Json.object().put("queue", queue).put("mode", "replace"));
+        client.post("configure", Json.object().put("queue", queue).put("mode", "replace"));
     assertEquals(300, replaced.json().get("options").get("leaseTime").intValue());
     assertEquals(3600, replaced.json().get("options").get("ttl").intValue());
-    var detail = neighbour.get("/api/v1/resources/queues/" + queue).json();
+    var detail = neighbour.get("resources/queues/" + queue).json();
     assertEquals(60, detail.get("options").get("leaseTime").intValue());
   }
 
@@ -331,10 +306,10 @@ class BrokerConformanceIT {
     // A namespace of its own: what other tests left may be more than one answer holds.
     var pushed = "implicit-lease." + queue;
     client.push(pushed, "p", "1");
-    var detail = client.get("/api/v1/resources/queues/" + pushed).json();
+    var detail = client.get("resources/queues/" + pushed).json();
     assertEquals(60, detail.get("options").get("leaseTime").intValue());
     assertEquals("implicit-lease", detail.get("namespace").stringValue());
-    var found = client.popPath("/api/v1/pop?namespace=implicit-lease");
+    var found = client.popPath("pop?namespace=implicit-lease");
     assertTrue(texts(found).contains("1"), found.toString());
     var configured = client.configure(queue + "-configured", "{}").get("options");
     assertEquals(300, configured.get("leaseTime").intValue());
@@ -351,17 +326,10 @@ class BrokerConformanceIT {
       assertFalse(ack.get("success").booleanValue(), ack.toString());
     }
     var extend =
-        client.post(
-            "/api/v1/lease/" + foreign.leaseId() + "/extend", Json.object().put("seconds", 500));
+        client.post("lease/" + foreign.leaseId() + "/extend", Json.object().put("seconds", 500));
     assertFalse(extend.json().get("success").booleanValue());
     assertEquals(
-        1,
-        client
-            .get("/api/v1/resources/queues/" + queue)
-            .json()
-            .get("totals")
-            .get("total")
-            .intValue());
+        1, client.get("resources/queues/" + queue).json().get("totals").get("total").intValue());
     assertTrue(client.ack(own, "completed").get("success").booleanValue());
     // Back to the first attempt for the check that follows every test.
     assertTrue(neighbour.ack(foreign, "retry").get("leaseReleased").booleanValue());
@@ -377,8 +345,8 @@ class BrokerConformanceIT {
     var body =
         "{\"items\":[{\"queue\":\"%s\",\"transactionId\":\"t\\/\\u00e9\",\"payload\":%s}]}"
             .formatted(queue, payload);
-    assertEquals(201, api.postAs(client.tenant(), "/api/v1/push", body).status());
-    var response = client.get("/api/v1/pop/queue/" + queue);
+    assertEquals(201, client.post("push", body).status());
+    var response = client.get("pop/queue/" + queue);
     assertTrue(response.body().contains("\"data\":" + payload + ","), response.body());
     assertTrue(response.body().contains("\"transactionId\":\"t/é\""), response.body());
     assertTrue(
@@ -407,7 +375,7 @@ class BrokerConformanceIT {
   }
 
   private List<Message> popASecondLater(String query) {
-    HOST.skip(engine, Duration.ofSeconds(1));
+    host.skip(engine, Duration.ofSeconds(1));
     return client.pop(queue, query);
   }
 

@@ -37,4 +37,10 @@ public final class BrokerDatabase {
   public static void migrate(DataSource database) throws SQLException {
     MIGRATIONS.runIn(database);
   }
+
+  /** The broker's source of sessions for a test database. */
+  public static Database sessions(TestDatabase database) {
+    return new Database(
+        new DatabaseAddress(database.jdbcUrl(), database.user(), database.password()));
+  }
 }

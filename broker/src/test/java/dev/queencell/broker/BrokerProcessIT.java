@@ -4,7 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
@@ -13,13 +14,8 @@ import java.io.IOException;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +29,7 @@ class BrokerProcessIT {
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(10);
   private static final String PUSH = "{\"items\":[{\"queue\":\"q\",\"payload\":\"kept\"}]}";
 
-  /** Has a queue of the same name; everybody else here is the tenant of those who name none. */
+  /** Has a queue of the same name. All other requests here belong to the default tenant. */
   private static final UUID NEIGHBOUR = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");
 
   private final HttpClient client =
@@ -45,21 +41,21 @@ class BrokerProcessIT {
       var ownerUrl = owner.awaitReady();
       try (var standby = start(Ports.free())) {
         var standbyUrl = standby.awaitReady();
-        assertTrue(get(standbyUrl, "/health").body().contains("\"role\":\"standby\""));
-        assertEquals(201, post(standbyUrl, "/api/v1/push", PUSH).statusCode());
-        assertTrue(get(ownerUrl, "/health").body().contains("\"role\":\"owner\""));
-        var theirs = BodyPublishers.ofString(PUSH.replace("kept", "theirs"));
-        assertEquals(201, send(asNeighbour(standbyUrl, "/api/v1/push").POST(theirs)).statusCode());
+        assertTrue(at(standbyUrl).get("/health").body().contains("\"role\":\"standby\""));
+        assertEquals(201, at(standbyUrl).post("push", PUSH).status());
+        assertTrue(at(ownerUrl).get("/health").body().contains("\"role\":\"owner\""));
+        var theirs = PUSH.replace("kept", "theirs");
+        assertEquals(201, at(standbyUrl).as(NEIGHBOUR).post("push", theirs).status());
 
         owner.terminate();
         owner.exitCode(STOP_DEADLINE);
         Await.until(
             "the standby owns the database",
-            () -> get(standbyUrl, "/health").body().contains("\"role\":\"owner\""));
-        var popped = get(standbyUrl, "/api/v1/pop/queue/q");
+            () -> at(standbyUrl).get("/health").body().contains("\"role\":\"owner\""));
+        var popped = at(standbyUrl).get("pop/queue/q");
         assertTrue(popped.body().contains("\"data\":\"kept\""), popped.body());
-        assertEquals(204, get(standbyUrl, "/api/v1/pop/queue/q").statusCode());
-        var neighbours = send(asNeighbour(standbyUrl, "/api/v1/pop/queue/q?batch=9")).body();
+        assertEquals(204, at(standbyUrl).get("pop/queue/q").status());
+        var neighbours = at(standbyUrl).as(NEIGHBOUR).get("pop/queue/q?batch=9").body();
         assertTrue(neighbours.contains("\"data\":\"theirs\""), neighbours);
         assertFalse(neighbours.contains("kept"), neighbours);
       }
@@ -71,13 +67,13 @@ class BrokerProcessIT {
     int port = Ports.free();
     try (var killed = start(port)) {
       var url = killed.awaitReady();
-      assertEquals(201, post(url, "/api/v1/push", PUSH).statusCode());
+      assertEquals(201, at(url).post("push", PUSH).status());
       // The same address, but the owner lives: this one waits, and finds its port taken.
       try (var second = start(port)) {
         assertEquals(1, second.exitCode(Duration.ofSeconds(60)));
       }
-      assertTrue(get(url, "/health").body().contains("\"role\":\"owner\""));
-      assertEquals(201, post(url, "/api/v1/push", PUSH).statusCode());
+      assertTrue(at(url).get("/health").body().contains("\"role\":\"owner\""));
+      assertEquals(201, at(url).post("push", PUSH).status());
       killed.kill9();
       try (var leftBehind = DATABASE.connect();
           var statement = leftBehind.createStatement()) {
@@ -96,8 +92,8 @@ class BrokerProcessIT {
       var nextUrl = next.awaitReady();
       Await.until(
           "the successor owns",
-          () -> get(nextUrl, "/health").body().contains("\"role\":\"owner\""));
-      assertEquals(201, post(nextUrl, "/api/v1/push", PUSH).statusCode());
+          () -> at(nextUrl).get("/health").body().contains("\"role\":\"owner\""));
+      assertEquals(201, at(nextUrl).post("push", PUSH).status());
     }
   }
 
@@ -105,16 +101,12 @@ class BrokerProcessIT {
   void aParkedPopDoesNotHoldUpTheStop() throws Exception {
     try (var broker = start(Ports.free())) {
       var url = broker.awaitReady();
-      CompletableFuture<HttpResponse<String>> parked =
-          client.sendAsync(
-              request(url, "/api/v1/pop/queue/idle?wait=true&timeout=60000").build(),
-              BodyHandlers.ofString());
+      var parked = at(url).sendAsync(ApiRequest.pop("idle", "wait=true&timeout=60000"));
       Await.until(
-          "the pop is parked",
-          () -> get(url, "/metrics/prometheus").body().contains("queen_parked_long_polls 1.0"));
+          "the pop is parked", () -> at(url).metrics().contains("queen_parked_long_polls 1.0"));
       broker.terminate();
       // Nothing until now is an answer; the next poll finds another broker.
-      assertEquals(204, parked.get().statusCode());
+      assertEquals(204, parked.get().status());
       broker.exitCode(STOP_DEADLINE);
     }
   }
@@ -146,22 +138,19 @@ class BrokerProcessIT {
     try (var database = TestDatabase.standalone();
         var broker = launch(database, Ports.free()).env("QUEENCELL_WARM_UP_MS", "6000").start()) {
       var url = broker.awaitReady();
-      assertEquals(
-          201,
-          send(asNeighbour(url, "/api/v1/push").POST(BodyPublishers.ofString(PUSH))).statusCode());
+      assertEquals(201, at(url).as(NEIGHBOUR).post("push", PUSH).status());
 
-      Await.until("the broker is warm", () -> !get(url, "/live").body().contains("warming"));
+      Await.until("the broker is warm", () -> !at(url).get("/live").body().contains("warming"));
       assertFalse(
           String.join("", broker.output()).contains("no warm-up"), broker.output()::toString);
-      assertEquals(
-          1, Json.mapper().readTree(get(url, "/metrics").body()).at("/messages/total").asLong());
+      assertEquals(1, at(url).get("/metrics").json().at("/messages/total").asLong());
       assertEquals(1, count(database, "queen.queues"));
       assertEquals(1, count(database, "queen.segments"));
       assertEquals(0, count(database, "queen.cursors"));
       var copies =
           "pg_class WHERE relpersistence = 't' AND relkind = 'r' AND relname <> 'disk_reserve'";
       Await.until("the copies are gone", () -> count(database, copies) == 0);
-      assertTrue(send(asNeighbour(url, "/api/v1/pop/queue/q")).body().contains("kept"));
+      assertTrue(at(url).as(NEIGHBOUR).get("pop/queue/q").body().contains("kept"));
     }
   }
 
@@ -190,29 +179,7 @@ class BrokerProcessIT {
         .env("QUEEN_KV_TRUSTED_PROXY", "true");
   }
 
-  private HttpResponse<String> get(URI base, String path) {
-    return send(request(base, path));
-  }
-
-  private HttpResponse<String> post(URI base, String path, String body) {
-    return send(request(base, path).POST(BodyPublishers.ofString(body)));
-  }
-
-  private static HttpRequest.Builder request(URI base, String path) {
-    return HttpRequest.newBuilder(base.resolve(path));
-  }
-
-  private static HttpRequest.Builder asNeighbour(URI base, String path) {
-    return request(base, path).header("x-queen-tenant", NEIGHBOUR.toString());
-  }
-
-  private HttpResponse<String> send(HttpRequest.Builder request) {
-    try {
-      return client.send(request.build(), BodyHandlers.ofString());
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+  private ApiClient at(URI broker) {
+    return new ApiClient(client, () -> broker);
   }
 }

@@ -3,18 +3,14 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.PostgresServer;
-import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,14 +26,14 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Brokers that are told to stop, or killed, with work under way: what was answered holds, for two
- * tenants with the same names.
+ * Stops or kills broker processes with requests in flight. Every confirmed push must survive, for
+ * two tenants that use the same names.
  */
 @Timeout(240)
 class BrokerStopIT {
   private static final String MAIN = "dev.queencell.broker.BrokerMain";
 
-  /** What the kit grants. */
+  /** The time that the cell's scripts allow for a stop. */
   private static final Duration STOP_DEADLINE = Duration.ofSeconds(15);
 
   private static final int TERMINATED = 128 + 15;
@@ -75,64 +71,34 @@ class BrokerStopIT {
         .start();
   }
 
-  /** A killed owner is taken for alive for a moment; who comes after it stands by until then. */
-  private URI awaitOwner(JavaProcess broker) {
+  /** A killed owner counts as alive for a moment, and its successor stands by until then. */
+  private ApiClient awaitOwner(JavaProcess broker) {
     var url = broker.awaitReady();
+    var api = new ApiClient(client, () -> url);
     Await.until(
-        "it owns the database", () -> get(url, "/health").body().contains("\"role\":\"owner\""));
-    return url;
+        "it owns the database", () -> api.get("/health").body().contains("\"role\":\"owner\""));
+    return api;
   }
 
-  private HttpResponse<String> send(HttpRequest.Builder request) {
-    try {
-      return client.send(request.build(), BodyHandlers.ofString());
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
-  private HttpResponse<String> get(URI base, String path) {
-    return send(HttpRequest.newBuilder(base.resolve(path)));
-  }
-
-  private HttpResponse<String> post(URI base, String path, String body) {
-    return send(HttpRequest.newBuilder(base.resolve(path)).POST(BodyPublishers.ofString(body)));
-  }
-
-  private static HttpRequest.Builder as(UUID tenant, URI base, String path) {
-    return HttpRequest.newBuilder(base.resolve(path)).header("x-queen-tenant", tenant.toString());
-  }
-
-  private String push(URI base, UUID tenant, String queue, String text) {
-    var body =
-        "{\"items\":[{\"queue\":\"%s\",\"transactionId\":\"%s\",\"payload\":\"%s\"}]}"
-            .formatted(queue, text, text);
-    var response = send(as(tenant, base, "/api/v1/push").POST(BodyPublishers.ofString(body)));
-    return response.statusCode() == 201
-        ? Json.mapper().readTree(response.body()).get(0).get("status").stringValue()
+  private String push(ApiClient api, UUID tenant, String queue, String text) {
+    var response = api.as(tenant).send(ApiRequest.push(queue, null, text));
+    return response.status() == 201
+        ? response.json().get(0).get("status").stringValue()
         : "refused";
   }
 
-  private int pending(URI base) {
-    var response = get(base, "/api/v1/status/buffers").body();
-    return Json.mapper().readTree(response).get("pending").intValue();
+  private int pending(ApiClient api) {
+    return api.get("status/buffers").json().get("pending").intValue();
   }
 
-  private List<String> popAll(URI base, UUID tenant, String queue) {
+  private List<String> popAll(ApiClient api, UUID tenant, String queue) {
     var texts = new ArrayList<String>();
     while (true) {
-      var path = "/api/v1/pop/queue/" + queue + "?batch=5000&autoAck=true";
-      var response = send(as(tenant, base, path));
-      if (response.statusCode() == 204) {
+      var response = api.as(tenant).send(ApiRequest.pop(queue, "batch=5000&autoAck=true"));
+      if (response.status() == 204) {
         return texts;
       }
-      assertEquals(200, response.statusCode(), response.body());
-      Json.mapper()
-          .readTree(response.body())
-          .get("messages")
-          .forEach(message -> texts.add(message.get("data").stringValue()));
+      texts.addAll(Message.texts(response.messages()));
     }
   }
 
@@ -141,13 +107,13 @@ class BrokerStopIT {
     var responded = ConcurrentHashMap.<String>newKeySet();
     var neighbours = ConcurrentHashMap.<String>newKeySet();
     try (var broker = start()) {
-      var url = awaitOwner(broker);
+      var api = awaitOwner(broker);
       var producers = new ArrayList<Thread>();
       for (int producer = 0; producer < PRODUCERS_PER_TENANT; producer++) {
         var mine = "t" + producer;
         var theirs = "n" + producer;
-        producers.add(Thread.ofVirtual().start(() -> produce(url, TENANT, mine, responded)));
-        producers.add(Thread.ofVirtual().start(() -> produce(url, NEIGHBOUR, theirs, neighbours)));
+        producers.add(Thread.ofVirtual().start(() -> produce(api, TENANT, mine, responded)));
+        producers.add(Thread.ofVirtual().start(() -> produce(api, NEIGHBOUR, theirs, neighbours)));
       }
       Await.until("pushes are under way", () -> responded.size() > 100 && neighbours.size() > 100);
       broker.terminate();
@@ -157,10 +123,10 @@ class BrokerStopIT {
       }
     }
     try (var broker = start()) {
-      var url = awaitOwner(broker);
-      Await.until("nothing is spooled", () -> pending(url) == 0);
-      assertKept(responded, "t", popAll(url, TENANT, "stop"));
-      assertKept(neighbours, "n", popAll(url, NEIGHBOUR, "stop"));
+      var api = awaitOwner(broker);
+      Await.until("nothing is spooled", () -> pending(api) == 0);
+      assertKept(responded, "t", popAll(api, TENANT, "stop"));
+      assertKept(neighbours, "n", popAll(api, NEIGHBOUR, "stop"));
     }
   }
 
@@ -173,11 +139,11 @@ class BrokerStopIT {
   }
 
   /** Until the broker is gone. */
-  private void produce(URI url, UUID tenant, String mark, Set<String> responded) {
+  private void produce(ApiClient api, UUID tenant, String mark, Set<String> responded) {
     for (int i = 0; ; i++) {
       var text = mark + "-" + i;
       try {
-        if (!push(url, tenant, "stop", text).equals("refused")) {
+        if (!push(api, tenant, "stop", text).equals("refused")) {
           responded.add(text);
         }
       } catch (java.io.UncheckedIOException e) {
@@ -190,25 +156,25 @@ class BrokerStopIT {
   void whatWasSpooledSurvivesAKillAndSoDoesThePause() throws Exception {
     var pushed = new ArrayList<String>();
     try (var broker = start()) {
-      var url = awaitOwner(broker);
-      assertEquals(200, post(url, "/api/v1/system/maintenance", "{\"enabled\":true}").statusCode());
+      var api = awaitOwner(broker);
+      assertEquals(200, api.post("system/maintenance", "{\"enabled\":true}").status());
       for (int i = 0; i < 50; i++) {
         pushed.add("m" + i);
-        assertEquals("buffered", push(url, TENANT, "kill", "m" + i));
+        assertEquals("buffered", push(api, TENANT, "kill", "m" + i));
       }
-      assertEquals("buffered", push(url, NEIGHBOUR, "kill", "m0"));
+      assertEquals("buffered", push(api, NEIGHBOUR, "kill", "m0"));
       broker.kill9();
       Await.until("it is gone", () -> !broker.isAlive());
     }
     try (var broker = start()) {
-      var url = awaitOwner(broker);
-      assertEquals(51, pending(url));
-      assertEquals("buffered", push(url, TENANT, "kill", "still paused"));
+      var api = awaitOwner(broker);
+      assertEquals(51, pending(api));
+      assertEquals("buffered", push(api, TENANT, "kill", "still paused"));
       pushed.add("still paused");
-      post(url, "/api/v1/system/maintenance", "{\"enabled\":false}");
-      Await.until("all is stored", () -> pending(url) == 0);
-      assertEquals(pushed, popAll(url, TENANT, "kill"));
-      assertEquals(List.of("m0"), popAll(url, NEIGHBOUR, "kill"));
+      api.post("system/maintenance", "{\"enabled\":false}");
+      Await.until("all is stored", () -> pending(api) == 0);
+      assertEquals(pushed, popAll(api, TENANT, "kill"));
+      assertEquals(List.of("m0"), popAll(api, NEIGHBOUR, "kill"));
     }
   }
 
@@ -216,11 +182,11 @@ class BrokerStopIT {
   @Breadth
   void aDatabaseThatHangsDoesNotHoldUpTheStop() throws Exception {
     try (var broker = start()) {
-      var url = awaitOwner(broker);
-      push(url, TENANT, "hang", "before");
+      var api = awaitOwner(broker);
+      push(api, TENANT, "hang", "before");
       postgres.pause();
       try {
-        var hanging = Thread.ofVirtual().start(() -> produce(url, TENANT, "t", new HashSet<>()));
+        var hanging = Thread.ofVirtual().start(() -> produce(api, TENANT, "t", new HashSet<>()));
         broker.terminate();
         assertEquals(TERMINATED, broker.exitCode(STOP_DEADLINE));
         hanging.join();

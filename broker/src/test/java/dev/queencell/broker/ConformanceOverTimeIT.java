@@ -1,22 +1,23 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -48,8 +49,8 @@ class ConformanceOverTimeIT {
   private static OwnerEngine engine;
   private static ApiFixture api;
 
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
   private String queue;
 
   @BeforeAll
@@ -97,21 +98,11 @@ class ConformanceOverTimeIT {
   }
 
   private int total() {
-    return client
-        .get("/api/v1/resources/queues/" + queue)
-        .json()
-        .get("totals")
-        .get("total")
-        .intValue();
+    return client.get("resources/queues/" + queue).json().get("totals").get("total").intValue();
   }
 
   private JsonNode place(String group) {
-    return client
-        .get("/api/v1/consumer-groups/" + group)
-        .json()
-        .get(queue)
-        .get("partitions")
-        .get(0);
+    return client.get("consumer-groups/" + group).json().get(queue).get("partitions").get(0);
   }
 
   @Test
@@ -133,28 +124,22 @@ class ConformanceOverTimeIT {
     assertTrue(failed.json().get("success").booleanValue(), failed.body());
     assertTrue(failed.json().get("results").get(0).get("dlq").booleanValue());
     assertEquals(List.of("out2"), texts(client.pop(queue + "-out", "batch=9")));
-    assertEquals(1, client.get("/api/v1/dlq?queue=" + queue).json().get("messages").size());
+    assertEquals(1, client.get("dlq?queue=" + queue).json().get("messages").size());
     assertEquals(List.of("3"), texts(client.pop(queue, "batch=3")));
   }
 
   /** Acknowledges a message and pushes another to the next queue, or does neither. */
-  private ApiFixture.Response transaction(Message message, String status, String pushed) {
+  private ApiResponse transaction(Message message, String status, String pushed) {
     var body = Json.object();
     var operations = body.putArray("operations");
-    operations
-        .addObject()
-        .put("type", "ack")
-        .put("transactionId", message.transactionId())
-        .put("partitionId", message.partitionId())
-        .put("leaseId", message.leaseId())
-        .put("status", status);
+    operations.add(message.ack(status).put("type", "ack"));
     operations
         .addObject()
         .put("type", "push")
         .put("queue", queue + "-out")
         .put("transactionId", pushed)
         .put("payload", pushed);
-    return client.post("/api/v1/transaction", body);
+    return client.post("transaction", body);
   }
 
   @Test
@@ -172,8 +157,7 @@ class ConformanceOverTimeIT {
     }
     maintenance(false);
     Await.until(
-        "all is replayed",
-        () -> api.get("/api/v1/status/buffers").json().get("pending").intValue() == 0);
+        "all is replayed", () -> api.get("status/buffers").json().get("pending").intValue() == 0);
     assertEquals(expected, texts(client.pop(queue, "batch=1000")));
   }
 
@@ -210,12 +194,12 @@ class ConformanceOverTimeIT {
     var body = Json.object();
     var item = body.putArray("items").addObject().put("queue", queue).put("payload", text);
     item.put("partition", "p").put("delaySeconds", delaySeconds);
-    return client.post("/api/v1/push", body).json().get(0);
+    return client.post("push", body).json().get(0);
   }
 
   private static void maintenance(boolean enabled) {
     ObjectNode body = Json.object().put("enabled", enabled);
-    assertEquals(200, api.post("/api/v1/system/maintenance", body.toString()).status());
+    assertEquals(200, api.post("system/maintenance", body.toString()).status());
   }
 
   @Test
@@ -235,7 +219,7 @@ class ConformanceOverTimeIT {
 
   private String alarm() {
     return client
-        .get("/api/v1/consumer-groups")
+        .get("consumer-groups")
         .json()
         .valueStream()
         .filter(group -> group.get("queueName").asString().equals(queue))

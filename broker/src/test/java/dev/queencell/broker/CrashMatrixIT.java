@@ -1,22 +1,25 @@
 package dev.queencell.broker;
 
+import static dev.queencell.broker.CrashOperation.distinctStatuses;
+import static dev.queencell.broker.CrashOperation.pushNew;
 import static java.util.stream.Collectors.joining;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.CrashClient.Request;
 import dev.queencell.broker.CrashOperation.Commit;
 import dev.queencell.broker.journal.CommitHold;
-import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -101,8 +104,8 @@ class CrashMatrixIT {
 
   /** An operation that the broker is killed at. */
   private record Crashed(
-      Cell cell, CrashOperation operation, String queue, String other, Request request) {
-    CompletableFuture<HttpResponse<String>> ask() {
+      Cell cell, CrashOperation operation, String queue, String other, ApiRequest request) {
+    CompletableFuture<ApiResponse> ask() {
       return cell.client(TENANT).sendAsync(request);
     }
   }
@@ -121,7 +124,7 @@ class CrashMatrixIT {
 
     long waitingForTheWriter() {
       return client(TENANT)
-          .send(Request.get("/metrics/prometheus"))
+          .get("/metrics/prometheus")
           .body()
           .lines()
           .filter(line -> line.startsWith("queen_admission_waiting{"))
@@ -129,8 +132,8 @@ class CrashMatrixIT {
           .sum();
     }
 
-    CrashClient client(UUID tenant) {
-      return new CrashClient(HTTP, () -> url, tenant);
+    ApiClient client(UUID tenant) {
+      return new ApiClient(HTTP, () -> url).as(tenant);
     }
 
     Connection connect() throws SQLException {
@@ -200,9 +203,9 @@ class CrashMatrixIT {
       var client = CELLS.get(i).client(TENANT);
       Await.until(
           "the broker owns its database",
-          () -> client.send(Request.get("/health")).body().contains("\"role\":\"owner\""));
+          () -> client.get("/health").body().contains("\"role\":\"owner\""));
       // The writer answers once it has applied the cursor log, which the views don't read.
-      client.send(CrashClient.pop("applied", ""));
+      client.send(ApiRequest.pop("applied", ""));
     }
   }
 
@@ -239,7 +242,7 @@ class CrashMatrixIT {
     for (var operation : cell.commit.operations()) {
       var queue = (operation + "-" + point).toLowerCase(Locale.ROOT).replace('_', '-');
       var other = operation.after.contains("other=") ? queue + "-other" : "";
-      cell.client(NEIGHBOUR).pushNew(queue, "n");
+      pushNew(cell.client(NEIGHBOUR), queue, "n");
       var request = operation.prepare(cell.client(TENANT), queue, other);
       var one = new Crashed(cell, operation, queue, other, request);
       assertEquals(operation.before, view(one).toString(), operation.toString());
@@ -271,7 +274,7 @@ class CrashMatrixIT {
       }
       case RESPONDED -> {
         for (var response : crashed.stream().map(Crashed::ask).toList()) {
-          int status = response.get(30, TimeUnit.SECONDS).statusCode();
+          int status = response.get(30, TimeUnit.SECONDS).status();
           assertTrue(status == 200 || status == 201, () -> response.join().body());
         }
         broker.kill9();
@@ -326,8 +329,7 @@ class CrashMatrixIT {
     }
   }
 
-  private void killWaiting(List<CompletableFuture<HttpResponse<String>>> responses)
-      throws IOException {
+  private void killWaiting(List<CompletableFuture<ApiResponse>> responses) throws IOException {
     openGate();
     Await.value("all commits are sent", this::waitingCommits, waiting -> waiting == CELLS.size());
     killUnanswered(responses);
@@ -337,15 +339,14 @@ class CrashMatrixIT {
    * Stops every writer at the gate, and returns when all operations wait for their writers. The
    * gate holds a deletion, which the writer's own thread commits: so no operation is decided ahead.
    */
-  private List<CompletableFuture<HttpResponse<String>>> gather(List<Crashed> crashed)
-      throws IOException {
-    CELLS.forEach(cell -> cell.client(NEIGHBOUR).pushNew("gate", "at " + broker.pid()));
+  private List<CompletableFuture<ApiResponse>> gather(List<Crashed> crashed) throws IOException {
+    CELLS.forEach(cell -> pushNew(cell.client(NEIGHBOUR), "gate", "at " + broker.pid()));
     Files.createFile(holds.resolve(CommitHold.GATE));
     for (var cell : CELLS) {
-      var _ = cell.client(NEIGHBOUR).sendAsync(Request.delete("/api/v1/resources/queues/gate"));
+      var _ = cell.client(NEIGHBOUR).sendAsync(ApiRequest.delete("resources/queues/gate"));
     }
     awaitAllWritersAt(CommitHold.GATE);
-    var responses = new ArrayList<CompletableFuture<HttpResponse<String>>>();
+    var responses = new ArrayList<CompletableFuture<ApiResponse>>();
     // One by one, since the broker's own periodic tasks wait for the writer too.
     for (var one : crashed) {
       long before = one.cell().waitingForTheWriter();
@@ -374,7 +375,7 @@ class CrashMatrixIT {
                 + " AND application_name = 'queencell-journal' AND wait_event_type = 'Lock'"));
   }
 
-  private static void killUnanswered(List<CompletableFuture<HttpResponse<String>>> responses) {
+  private static void killUnanswered(List<CompletableFuture<ApiResponse>> responses) {
     broker.kill9();
     for (var response : responses) {
       var failure =
@@ -396,34 +397,32 @@ class CrashMatrixIT {
     }
     var again = client.send(one.request());
     if (operation.isPush()) {
-      assertEquals(201, again.statusCode(), again.body());
+      assertEquals(201, again.status(), again.body());
       var expected = happened ? "duplicate" : "queued";
-      assertEquals(List.of(expected), distinctStatuses(again), operation + " again");
+      assertEquals(List.of(expected), distinctStatuses(again.json()), operation + " again");
     }
     if (operation.isPop()) {
-      assertEquals(happened ? 204 : 200, again.statusCode(), operation + " again");
+      assertEquals(happened ? 204 : 200, again.status(), operation + " again");
     }
     assertEquals(operation.after, view(one).toString(), operation + " again");
 
     assertEquals(
-        List.of("queued"), distinctStatuses(client.send(CrashClient.push(one.queue(), "z"))));
+        List.of("queued"),
+        distinctStatuses(client.send(ApiRequest.push(one.queue(), null, "z")).json()));
     var group = operation.group();
     var drain =
-        CrashClient.pop(
+        ApiRequest.pop(
             one.queue(), "batch=100&autoAck=true&subscriptionMode=all&consumerGroup=" + group);
     assertEquals(
         operation.left == null ? view(one).deliverable(group).toString() : operation.left,
-        CrashClient.texts(client.popped(drain)).toString(),
+        Message.texts(client.send(drain).messages()).toString(),
         operation + ": what is left to deliver");
-    assertEquals(List.of("n"), neighbour.stored(one.queue()), operation + ": the neighbour's");
+    assertEquals(
+        List.of("n"), CrashView.stored(neighbour, one.queue()), operation + ": the neighbour's");
     assertEquals(
         List.of("n"),
-        CrashClient.texts(neighbour.popped(drain)),
+        Message.texts(neighbour.send(drain).messages()),
         operation + ": what the neighbour is given");
-  }
-
-  private static List<String> distinctStatuses(HttpResponse<String> pushed) {
-    return CrashClient.statuses(Json.mapper().readTree(pushed.body())).stream().distinct().toList();
   }
 
   private CrashView view(Crashed one) {

@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
-import dev.queencell.broker.CrashClient.Request;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.Message;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -40,19 +41,25 @@ record CrashView(
     }
   }
 
-  static CrashView of(Connection connection, CrashClient client, String queue, String other)
+  static CrashView of(Connection connection, ApiClient client, String queue, String other)
       throws SQLException {
     return new CrashView(
-        client.send(Request.get("/api/v1/resources/queues/" + queue)).statusCode() == 200,
-        client.stored(queue),
+        client.get("resources/queues/" + queue).status() == 200,
+        stored(client, queue),
         places(connection, client, queue),
-        client.json(Request.get("/api/v1/dlq?queue=" + queue)).get("messages").size(),
+        client.getOk("dlq?queue=" + queue).get("messages").size(),
         leaseTime(connection, client, queue),
-        other.isEmpty() ? List.of() : client.stored(other),
+        other.isEmpty() ? List.of() : stored(client, other),
         entries(connection, client, queue));
   }
 
-  private static List<String> entries(Connection connection, CrashClient client, String queue)
+  /** The payloads of a queue's messages, oldest first, read without leasing them. */
+  static List<String> stored(ApiClient client, String queue) {
+    var messages = client.getOk("messages?queue=" + queue).get("messages");
+    return messages.valueStream().map(Message::new).map(Message::text).toList().reversed();
+  }
+
+  private static List<String> entries(Connection connection, ApiClient client, String queue)
       throws SQLException {
     try (var query =
         connection.prepareStatement(
@@ -69,7 +76,7 @@ record CrashView(
     }
   }
 
-  private static List<Place> places(Connection connection, CrashClient client, String queue)
+  private static List<Place> places(Connection connection, ApiClient client, String queue)
       throws SQLException {
     try (var query =
         connection.prepareStatement(
@@ -108,7 +115,7 @@ record CrashView(
     }
   }
 
-  private static String leaseTime(Connection connection, CrashClient client, String queue)
+  private static String leaseTime(Connection connection, ApiClient client, String queue)
       throws SQLException {
     try (var query =
         connection.prepareStatement(

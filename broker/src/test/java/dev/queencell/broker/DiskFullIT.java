@@ -12,10 +12,11 @@ import dev.queencell.broker.owner.DiskWatch;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Reserve;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
-import java.net.URI;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -55,16 +56,16 @@ class DiskFullIT {
   private final SkippingHost host = new SkippingHost();
   private OwnerEngine engine;
   private ApiFixture api;
-  private DocumentedClient large;
-  private DocumentedClient neighbour;
+  private ApiClient large;
+  private ApiClient neighbour;
 
   @BeforeEach
   void open(@TempDir Path spool) throws Exception {
     DATABASE.reset();
     engine = ApiFixture.engineOn(DATABASE, host);
     api = new ApiFixture(engine, new GatesFixture(engine, spool));
-    large = new DocumentedClient(api);
-    neighbour = new DocumentedClient(api);
+    large = OpenApi.checking(api).asNewTenant();
+    neighbour = OpenApi.checking(api).asNewTenant();
   }
 
   @AfterEach
@@ -78,9 +79,8 @@ class DiskFullIT {
     close();
     engine = ApiFixture.engineOn(DATABASE);
     api = new ApiFixture(engine, true);
-    var url = URI.create("http://127.0.0.1:" + api.port());
-    large = new DocumentedClient(api, large.openApi(), url, large.tenant());
-    neighbour = new DocumentedClient(api, neighbour.openApi(), url, neighbour.tenant());
+    large = OpenApi.checking(api).as(large.tenant());
+    neighbour = OpenApi.checking(api).as(neighbour.tenant());
   }
 
   private static void sql(String statement) {
@@ -108,14 +108,14 @@ class DiskFullIT {
   }
 
   /** Pushes a message to each of some partitions, which makes a segment of each. */
-  private List<String> push(DocumentedClient tenant, int partitions, int chars) {
+  private List<String> push(ApiClient tenant, int partitions, int chars) {
     var payloads = IntStream.range(0, partitions).mapToObj(_ -> noise(chars)).toList();
     var items =
         IntStream.range(0, partitions)
             .mapToObj(
                 n -> "{'queue':'q','partition':'p%d','payload':'%s'}".formatted(n, payloads.get(n)))
             .collect(Collectors.joining(","));
-    tenant.post("push", "{'items':[" + items + "]}");
+    tenant.postOk("push", "{'items':[" + items + "]}");
     return payloads;
   }
 
@@ -123,16 +123,16 @@ class DiskFullIT {
    * Stores less than the 1 MiB from which a table is compacted. Compaction would change the
    * database's size between the two readings of {@link #leaveFree}.
    */
-  private void fillBelowCompaction(DocumentedClient tenant) {
+  private void fillBelowCompaction(ApiClient tenant) {
     push(tenant, 3, 200_000);
   }
 
-  private List<String> drain(DocumentedClient tenant) {
-    var wire = new WireClient(api, tenant.tenant());
+  private List<String> drain(ApiClient tenant) {
+    var wire = api.as(tenant.tenant());
     var payloads = new ArrayList<String>();
     for (int before = -1; before < payloads.size(); ) {
       before = payloads.size();
-      payloads.addAll(WireClient.texts(wire.pop("q", "batch=1000&partitions=64&autoAck=true")));
+      payloads.addAll(Message.texts(wire.pop("q", "batch=1000&partitions=64&autoAck=true")));
     }
     return payloads.stream().sorted().toList();
   }
@@ -140,15 +140,15 @@ class DiskFullIT {
   @Test
   void theFirstMarkStopsTheLargestHolderAndTheSecondStopsEverybody() {
     fillBelowCompaction(large);
-    neighbour.post("push", PUSH);
+    neighbour.postOk("push", PUSH);
     long epoch = DATABASE.number(EPOCH);
     leaveFree(100 * MIB);
     assertEquals(Reserve.BYTES, engine.disk().reserve.heldBytes());
-    large.post("push", PUSH);
+    large.postOk("push", PUSH);
 
     leaveFree(8 * MIB);
-    assertEquals(REFUSED, large.refusal("push", PUSH));
-    neighbour.post("push", PUSH);
+    assertEquals(REFUSED, large.post("push", PUSH).refusal());
+    neighbour.postOk("push", PUSH);
     assertEquals("nearly full", api.get("/health").json().get("disk").asString());
     large.awaitMetric("queencell_database_disk_marks", 1);
     large.awaitMetric("queencell_database_disk_refusals_total", 1);
@@ -159,21 +159,22 @@ class DiskFullIT {
     watch.look();
     assertTrue(engine.disk().level().freeBytes() < 2 * MIB);
     assertEquals(
-        REFUSED, neighbour.refusal("push", PUSH), "the released reserve is not for growth");
+        REFUSED, neighbour.post("push", PUSH).refusal(), "the released reserve is not for growth");
 
     leaveFree(100 * MIB);
-    large.post("push", PUSH);
+    large.postOk("push", PUSH);
     assertEquals(Reserve.BYTES, engine.disk().reserve.heldBytes());
     assertEquals(epoch, DATABASE.number(EPOCH));
   }
 
   @Test
   void aFullDiskRefusesAllThatGrowsAndNothingElse() {
-    var wire = new WireClient(api, neighbour.tenant());
+    var wire = api.as(neighbour.tenant());
     wire.push("q", "p", "a", "b", "c");
-    neighbour.post("kv", "[{'op':'put','ns':'n','key':'k','value':1,'forever':true}]");
+    neighbour.postOk("kv", "[{'op':'put','ns':'n','key':'k','value':1,'forever':true}]");
     var query =
-        neighbour.post("/streams/v1/queries", "{'name':'s','source_queue':'q','config_hash':'1'}");
+        neighbour.postOk(
+            "/streams/v1/queries", "{'name':'s','source_queue':'q','config_hash':'1'}");
     leaveFree(0);
 
     var first = wire.pop("q", "batch=2").getFirst();
@@ -185,44 +186,41 @@ class DiskFullIT {
         "{'query_id':%s,'partition_id':'%s','state_ops':[{'type':'upsert','key':'k','value':{}}]}"
             .formatted(query.get("query_id"), first.partitionId());
     assertEquals(
-        REFUSED, neighbour.refusal("transaction", "{'operations':[%s,%s]}".formatted(ack, output)));
+        REFUSED,
+        neighbour.post("transaction", "{'operations':[%s,%s]}".formatted(ack, output)).refusal());
     assertEquals(
         REFUSED,
-        neighbour.refusal("kv", "[{'op':'incr','ns':'n','key':'i','delta':1,'forever':true}]"));
+        neighbour
+            .post("kv", "[{'op':'incr','ns':'n','key':'i','delta':1,'forever':true}]")
+            .refusal());
     assertEquals(507, neighbour.send("PUT", "kv/n/other", "{'value':1,'forever':true}").status());
-    assertEquals(REFUSED, neighbour.refusal("timers", timer));
-    assertEquals(REFUSED, neighbour.refusal("traces", "{" + place + ",'data':{}}"));
-    assertEquals(REFUSED, neighbour.refusal("/streams/v1/cycle", cycle));
-    api.post("/api/v1/system/maintenance", "{\"enabled\":true}");
-    assertEquals(REFUSED, neighbour.refusal("push", PUSH), "nor does the spool grow");
+    assertEquals(REFUSED, neighbour.post("timers", timer).refusal());
+    assertEquals(REFUSED, neighbour.post("traces", "{" + place + ",'data':{}}").refusal());
+    assertEquals(REFUSED, neighbour.post("/streams/v1/cycle", cycle).refusal());
+    api.post("system/maintenance", "{\"enabled\":true}");
+    assertEquals(REFUSED, neighbour.post("push", PUSH).refusal(), "nor does the spool grow");
 
     assertTrue(
-        neighbour.post("transaction", "{'operations':[" + ack + "]}").get("success").asBoolean());
-    neighbour.post("locks", "[{'op':'acquire','name':'l','ttlSeconds':60}]");
-    neighbour.post("configure", "{'queue':'q','options':{'completedRetentionSeconds':1}}");
-    neighbour.delete("kv/n/k");
-    neighbour.delete("resources/queues/q");
+        neighbour.postOk("transaction", "{'operations':[" + ack + "]}").get("success").asBoolean());
+    neighbour.postOk("locks", "[{'op':'acquire','name':'l','ttlSeconds':60}]");
+    neighbour.postOk("configure", "{'queue':'q','options':{'completedRetentionSeconds':1}}");
+    neighbour.delete("kv/n/k").ok();
+    neighbour.delete("resources/queues/q").ok();
   }
 
   @Test
   void aGroupIsDeletedOnAFullDiskAndItsScheduledJobStays() {
-    neighbour.post("configure", "{'queue':'q','options':{'delivery':'shared'}}");
-    var wire = new WireClient(api, neighbour.tenant());
-    neighbour.post("push", "{'items':[{'queue':'q','payload':'later','delaySeconds':3600}]}");
+    neighbour.postOk("configure", "{'queue':'q','options':{'delivery':'shared'}}");
+    var wire = api.as(neighbour.tenant());
+    neighbour.postOk("push", "{'items':[{'queue':'q','payload':'later','delaySeconds':3600}]}");
     wire.pop("q", "consumerGroup=old&subscriptionMode=all");
     wire.pop("q", "consumerGroup=new&subscriptionMode=new");
     leaveFree(0);
 
-    assertEquals(
-        200,
-        api.send(
-                api.request("/api/v1/consumer-groups/old")
-                    .header("x-queen-tenant", neighbour.tenant().toString())
-                    .DELETE())
-            .status());
+    assertEquals(200, api.as(neighbour.tenant()).delete("consumer-groups/old").status());
 
     host.skip(engine, Duration.ofHours(2));
-    assertEquals(List.of("later"), WireClient.texts(wire.pop("q", "consumerGroup=new&wait=true")));
+    assertEquals(List.of("later"), Message.texts(wire.pop("q", "consumerGroup=new&wait=true")));
   }
 
   @Test
@@ -234,7 +232,7 @@ class DiskFullIT {
     leaveFree(0);
     assertThrows(EngineUnavailableException.class, () -> engine.push(large.tenant(), spooled));
     leaveFree(8 * MIB);
-    assertEquals(REFUSED, large.refusal("push", PUSH));
+    assertEquals(REFUSED, large.post("push", PUSH).refusal());
     assertEquals(Status.QUEUED, engine.push(large.tenant(), spooled).getFirst().status());
   }
 
@@ -253,8 +251,8 @@ class DiskFullIT {
   void deletingAQueueReturnsItsSpaceAndEndsTheRefusals(
       String kind, int partitions, int chars, int rounds, String options, boolean reordered) {
     var kept = new ArrayList<String>();
-    large.post("configure", "{'queue':'q','options':" + options + "}");
-    neighbour.post("configure", "{'queue':'q','options':" + options + "}");
+    large.postOk("configure", "{'queue':'q','options':" + options + "}");
+    neighbour.postOk("configure", "{'queue':'q','options':" + options + "}");
     for (int i = 0; i < rounds; i++) {
       push(large, 3 * partitions, chars);
       kept.addAll(push(neighbour, partitions, chars));
@@ -264,9 +262,9 @@ class DiskFullIT {
     }
     long before = DATABASE.number(SEGMENT_BYTES);
     var watch = leaveFree(9 * MIB);
-    assertEquals(REFUSED, large.refusal("push", PUSH));
+    assertEquals(REFUSED, large.post("push", PUSH).refusal());
 
-    large.delete("resources/queues/q");
+    large.delete("resources/queues/q").ok();
     Await.value(
         "the files shrink", () -> DATABASE.number(SEGMENT_BYTES), bytes -> bytes < before * 0.45);
     watch.look();
@@ -282,7 +280,7 @@ class DiskFullIT {
     sql("ALTER TABLE queen.dead_letter_sums RENAME TO out_of_reach");
     host.skip(engine, Duration.ofMinutes(2));
 
-    large.delete("resources/queues/q");
+    large.delete("resources/queues/q").ok();
     Await.until(
         "the rows are gone", () -> DATABASE.number("SELECT count(*) FROM queen.segments") == 0);
   }
@@ -299,7 +297,7 @@ class DiskFullIT {
       snapshot.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
       for (int i = 0; i < 30; i++) {
         if (how.equals("overwritten")) {
-          large.post(
+          large.postOk(
               "kv",
               "[{'op':'put','ns':'n','key':'k','value':'%s','forever':true}]"
                   .formatted(noise(50_000)));
@@ -308,9 +306,9 @@ class DiskFullIT {
         }
       }
       if (how.startsWith("deleted")) {
-        large.delete("resources/queues/q");
+        large.delete("resources/queues/q").ok();
       } else if (how.equals("purged")) {
-        large.post("purge", "{'queue':'q'}");
+        large.postOk("purge", "{'queue':'q'}");
       }
       if (how.endsWith("restart")) {
         leaveFree(70 * MIB);
@@ -319,16 +317,16 @@ class DiskFullIT {
 
       leaveFree(9 * MIB);
 
-      assertEquals(REFUSED, large.refusal("push", PUSH));
-      neighbour.post("push", PUSH);
+      assertEquals(REFUSED, large.post("push", PUSH).refusal());
+      neighbour.postOk("push", PUSH);
     }
   }
 
   @Test
   void compactionBeginsBeforeTheFirstMarkAndCountsTheKeysThatOutliveTheirMessages() {
-    large.post("configure", IN_RINGS);
+    large.postOk("configure", IN_RINGS);
     push(large, 10, 400_000);
-    large.post("purge", "{'queue':'q'}");
+    large.postOk("purge", "{'queue':'q'}");
     sql(
         """
         INSERT INTO queen.transaction_keys
@@ -351,14 +349,14 @@ class DiskFullIT {
   @Test
   @Breadth
   void aCompactionBeforeTheFirstMarkIsRepeatedIfASnapshotKeptTheDeletedRows() throws SQLException {
-    large.post("configure", IN_RINGS);
+    large.postOk("configure", IN_RINGS);
     push(large, 10, 400_000);
     var vacuums =
         "SELECT sum(pg_stat_get_vacuum_count(reltoastrelid)) FROM pg_class WHERE relname ~ '^segments_[1-9]'";
     try (var session = DATABASE.connect();
         var snapshot = session.createStatement()) {
       snapshot.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-      large.post("purge", "{'queue':'q'}");
+      large.postOk("purge", "{'queue':'q'}");
       long before = DATABASE.number(vacuums);
       leaveFree(50 * MIB);
       Await.value(
@@ -372,8 +370,8 @@ class DiskFullIT {
   @Test
   void aDeletedTenantLeavesTheTableSlotsOrTheOperatorLearnsWhyNot() throws SQLException {
     for (var tenant : List.of(large, neighbour)) {
-      tenant.post("configure", IN_RINGS);
-      tenant.post("push", "{'items':[{'queue':'q','transactionId':'t','payload':'kept'}]}");
+      tenant.postOk("configure", IN_RINGS);
+      tenant.postOk("push", "{'items':[{'queue':'q','transactionId':'t','payload':'kept'}]}");
     }
     var rows =
         "SELECT (SELECT count(*) FROM queen.segments) + (SELECT count(*) FROM"
@@ -382,7 +380,7 @@ class DiskFullIT {
     try (var session = DATABASE.connect();
         var lock = session.createStatement()) {
       lock.execute("BEGIN; LOCK queen.segments_7 IN SHARE MODE");
-      assertTrue(large.delete("system/state?all=true").get("complete").asBoolean());
+      assertTrue(large.delete("system/state?all=true").ok().get("complete").asBoolean());
       sql("UPDATE queen.tenant_reclaims SET deleted_at = now() - interval '1 day'");
       Await.until(
           "the reason is stored",
@@ -428,7 +426,7 @@ class DiskFullIT {
         """);
 
     var sent = push(large, 1, 40);
-    assertEquals(REFUSED, neighbour.refusal("push", PUSH));
+    assertEquals(REFUSED, neighbour.post("push", PUSH).refusal());
     assertEquals(sent, drain(large));
 
     sql("DROP FUNCTION no_space CASCADE");
@@ -438,7 +436,7 @@ class DiskFullIT {
           watch.look();
           return engine.disk().marksPassed() == 0;
         });
-    neighbour.post("push", PUSH);
+    neighbour.postOk("push", PUSH);
     assertEquals(epoch, DATABASE.number(EPOCH));
   }
 }

@@ -5,12 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +42,7 @@ class EncryptionIT {
 
   private OwnerEngine engine;
   private ApiFixture api;
-  private WireClient ann;
+  private ApiClient ann;
 
   /** Its queue of the same name is a plain one. */
   private WireNeighbour neighbour;
@@ -56,23 +55,9 @@ class EncryptionIT {
 
   private void start(String... keys) {
     var cipher = PayloadCipher.of(List.of(keys), List.of());
-    engine =
-        OwnerEngine.open(
-            new EngineSetup(
-                    new Database(
-                        new DatabaseAddress(
-                            DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
-                    ApiFixture.OWN_URL,
-                    1 << 20,
-                    1 << 20)
-                .with(cipher)
-                .config());
-    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
-    api =
-        new ApiFixture(
-            engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, cipher));
-    ann = new WireClient(api, ANN);
+    engine = new EngineSetup(DATABASE, 1 << 20, 1 << 20).with(cipher).open();
+    api = ApiFixture.encrypting(engine, cipher);
+    ann = api.as(ANN);
   }
 
   private void restart(String... keys) {
@@ -92,15 +77,13 @@ class EncryptionIT {
     DATABASE.reset();
   }
 
-  private ApiFixture.Response push(String queue, String payload) {
-    return api.postAs(
-        ANN,
-        "/api/v1/push",
-        "{\"items\":[{\"queue\":\"%s\",\"payload\":%s}]}".formatted(queue, payload));
+  private ApiResponse push(String queue, String payload) {
+    return ann.post(
+        "push", "{\"items\":[{\"queue\":\"%s\",\"payload\":%s}]}".formatted(queue, payload));
   }
 
   private String popped(String queue) {
-    return ann.get("/api/v1/pop/queue/" + queue + "?autoAck=true").body();
+    return ann.get("pop/queue/" + queue + "?autoAck=true").body();
   }
 
   private String column(String sql) throws SQLException {
@@ -122,10 +105,10 @@ class EncryptionIT {
     assertEquals(201, push("q", PLAIN).status());
     assertSealed(column(FRAMES));
     assertTrue(popped("q").contains("\"data\":" + PLAIN + ","), "byte for byte");
-    var listed = ann.get("/api/v1/messages?queue=q").json().get("messages").get(0);
+    var listed = ann.get("messages?queue=q").json().get("messages").get(0);
     assertEquals(Json.mapper().readTree(PLAIN), listed.get("payload"));
     assertTrue(listed.get("isEncrypted").booleanValue());
-    assertEquals(1, ann.get("/api/v1/messages?contains=of+ann").json().get("messages").size());
+    assertEquals(1, ann.get("messages?contains=of+ann").json().get("messages").size());
   }
 
   @Test
@@ -134,7 +117,7 @@ class EncryptionIT {
     var body =
         "{\"operations\":[{\"type\":\"push\",\"items\":[{\"queue\":\"q\",\"payload\":%s}]}]}"
             .formatted(PLAIN);
-    assertTrue(api.postAs(ANN, "/api/v1/transaction", body).json().get("success").booleanValue());
+    assertTrue(ann.post("transaction", body).json().get("success").booleanValue());
     assertSealed(column(FRAMES));
     assertTrue(popped("q").contains(PLAIN));
   }
@@ -146,7 +129,7 @@ class EncryptionIT {
     var message = ann.pop("q", "batch=1").getFirst();
     assertTrue(ann.ack(message, "dlq").get("success").booleanValue());
     assertSealed(column("SELECT payload FROM queen.dead_letters"));
-    ann.post("/api/v1/dlq/replay", Json.object().put("queue", "q"));
+    ann.post("dlq/replay", Json.object().put("queue", "q"));
     Await.until("the replayed message is sealed once", () -> popped("q").contains(PLAIN));
   }
 
@@ -172,10 +155,7 @@ class EncryptionIT {
     assertEquals("failed", row.get("status").stringValue());
     assertTrue(row.get("error").stringValue().contains("QUEEN_ENCRYPTION_KEY"), row.toString());
     var configured =
-        api.postAs(
-            ANN,
-            "/api/v1/configure",
-            "{\"queue\":\"new\",\"options\":{\"encryptionEnabled\":true}}");
+        ann.post("configure", "{\"queue\":\"new\",\"options\":{\"encryptionEnabled\":true}}");
     assertEquals(400, configured.status());
     assertTrue(configured.body().contains("QUEEN_ENCRYPTION_KEY"), configured.body());
     assertSealed(popped("q"));
@@ -213,11 +193,11 @@ class EncryptionIT {
     ann.configure("plain", "{}");
     for (var to : List.of("plain", "by-job")) {
       bury();
-      ann.post("/api/v1/dlq/replay", Json.object().put("queue", "q").put("toQueue", to));
+      ann.post("dlq/replay", Json.object().put("queue", "q").put("toQueue", to));
       Await.until("the job has moved the letter", () -> popped(to).contains(PLAIN));
     }
     for (var to : List.of("plain", "by-row")) {
-      ann.post("/api/v1/dlq/" + bury() + "/replay", Json.object().put("queue", to));
+      ann.post("dlq/" + bury() + "/replay", Json.object().put("queue", to));
       assertTrue(popped(to).contains(PLAIN));
     }
     ann.configure("by-timer", encrypted);
@@ -231,10 +211,10 @@ class EncryptionIT {
         .put("txn", "t")
         .put("delayMs", 0)
         .put("payload", PLAIN.getBytes(StandardCharsets.UTF_8));
-    ann.post("/api/v1/system/kv-timers", Json.object().put("timersFire", false));
-    ann.post("/api/v1/timers", timers);
-    ann.delete("/api/v1/resources/queues/by-timer");
-    ann.post("/api/v1/system/kv-timers", Json.object().put("timersFire", true));
+    ann.post("system/kv-timers", Json.object().put("timersFire", false));
+    ann.post("timers", timers);
+    ann.delete("resources/queues/by-timer");
+    ann.post("system/kv-timers", Json.object().put("timersFire", true));
     Await.until("the timer has fired", () -> popped("by-timer").contains(PLAIN));
 
     assertEquals("0", column(COUNT + " AND position('of ann'::bytea IN s.frames) > 0"));
@@ -247,6 +227,6 @@ class EncryptionIT {
   private String bury() {
     push("q", PLAIN);
     ann.ack(ann.pop("q", "batch=1").getFirst(), "dlq");
-    return ann.get("/api/v1/dlq").json().at("/messages/0/id").stringValue();
+    return ann.get("dlq").json().at("/messages/0/id").stringValue();
   }
 }

@@ -1,15 +1,19 @@
 package dev.queencell.broker;
 
 import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.CommitWatch;
+import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
 import dev.queencell.broker.writer.RetentionConfig;
+import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.TestDatabase;
 
-/** Builds a test's engine settings; what a test does not name is as in a broker without a key. */
+/** Builds a test's engine settings; the defaults are those of a broker without encryption. */
 public final class EngineSetup {
   private final Database database;
   private final String ownUrl;
@@ -26,6 +30,10 @@ public final class EngineSetup {
           PaceConfig.PUSH_HOLD_MS_DEFAULT);
   private Shares shares = new Shares(Shares.RESPONSE_BYTES);
   private Host host = Host.system();
+
+  public EngineSetup(TestDatabase database, long tailCacheBytes, long dedupBytes) {
+    this(BrokerDatabase.sessions(database), ApiFixture.OWN_URL, tailCacheBytes, dedupBytes);
+  }
 
   public EngineSetup(Database database, String ownUrl, long tailCacheBytes, long dedupBytes) {
     this.database = database;
@@ -62,6 +70,18 @@ public final class EngineSetup {
   public EngineSetup with(Host other) {
     host = other;
     return this;
+  }
+
+  /** Runs retention every 100 ms. */
+  public EngineSetup withFastRetention() {
+    return with(new RetentionConfig(100, 1_000, 30, 30));
+  }
+
+  /** Opens the engine, and waits until it owns the database. */
+  public OwnerEngine open() {
+    var engine = OwnerEngine.open(config());
+    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
+    return engine;
   }
 
   public EngineConfig config() {

@@ -1,11 +1,12 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.DocumentedClient.each;
-import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static dev.queencell.broker.ApiFixture.meanwhile;
+import static dev.queencell.broker.StateFixture.each;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -34,8 +35,8 @@ class EphemeralIT {
   private static ApiFixture document;
   private static JavaProcess owner;
 
-  private DocumentedClient client = new DocumentedClient(document).at(owner.awaitReady());
-  private DocumentedClient neighbour = new DocumentedClient(document).at(owner.awaitReady());
+  private ApiClient client = OpenApi.checking(document).asNewTenant().at(owner.awaitReady());
+  private ApiClient neighbour = OpenApi.checking(document).asNewTenant().at(owner.awaitReady());
 
   @BeforeAll
   static void open() throws IOException {
@@ -51,13 +52,14 @@ class EphemeralIT {
 
   @BeforeEach
   void theNeighbourPushes() {
-    neighbour.post("ephemeral/push", body("p", "theirs"));
+    neighbour.postOk("ephemeral/push", body("p", "theirs"));
   }
 
   @AfterEach
   void theNeighbourFindsItsOwn() {
     assertEquals(
-        "theirs", each(neighbour.get("ephemeral/pop?queue=q&batch=9").get("messages"), "payload"));
+        "theirs",
+        each(neighbour.getOk("ephemeral/pop?queue=q&batch=9").get("messages"), "payload"));
   }
 
   private static String body(String partition, String... texts) {
@@ -67,25 +69,26 @@ class EphemeralIT {
 
   private void push(String partition, String... texts) {
     assertEquals(
-        texts.length, client.post("ephemeral/push", body(partition, texts)).get("pushed").asInt());
+        texts.length,
+        client.postOk("ephemeral/push", body(partition, texts)).get("pushed").asInt());
   }
 
   private JsonNode pop(String query) {
-    return client.get("ephemeral/pop?queue=q" + query).get("messages");
+    return client.getOk("ephemeral/pop?queue=q" + query).get("messages");
   }
 
-  private static String ack(DocumentedClient who, JsonNode message, String status) {
+  private static String ack(ApiClient who, JsonNode message, String status) {
     var body =
         "{'queue':'q','acks':[{'id':%s,'status':'%s'}]}".formatted(message.get("id"), status);
-    return each(who.post("ephemeral/ack", body).get("results"), "outcome");
+    return each(who.postOk("ephemeral/ack", body).get("results"), "outcome");
   }
 
   private void configure(String options) {
-    client.post("ephemeral/configure", "{'queue':'q','options':" + options + "}");
+    client.postOk("ephemeral/configure", "{'queue':'q','options':" + options + "}");
   }
 
   private JsonNode listed() {
-    return client.get("ephemeral/queues").at("/queues/0");
+    return client.getOk("ephemeral/queues").at("/queues/0");
   }
 
   @Test
@@ -99,12 +102,12 @@ class EphemeralIT {
     assertEquals("unknown", ack(neighbour, first, "completed"));
     assertEquals("acked", ack(client, first, "completed"));
     assertEquals("unknown", ack(client, first, "completed"));
-    var depth = client.get("ephemeral/queues/q/depth?group=audit");
+    var depth = client.getOk("ephemeral/queues/q/depth?group=audit");
     assertEquals("1 3", each(depth.get("groups"), "pending"));
     assertEquals("3 6", each(depth.get("partitions"), "bytes"));
     assertEquals("a b c", each(pop("&group=audit&batch=9&autoAck=true"), "payload"));
-    assertEquals(1, client.post("ephemeral/reset", "{'queue':'q'}").get("dropped").asInt());
-    assertEquals(0, client.get("resources/queues").get("queues").size());
+    assertEquals(1, client.postOk("ephemeral/reset", "{'queue':'q'}").get("dropped").asInt());
+    assertEquals(0, client.getOk("resources/queues").get("queues").size());
   }
 
   @Test
@@ -124,12 +127,12 @@ class EphemeralIT {
     configure("{'maxLength':2}");
     pop("");
     push("p", "a");
-    assertEquals("429 queue_full", client.refusal("ephemeral/push", body("p", "x", "y")));
+    assertEquals("429 queue_full", client.post("ephemeral/push", body("p", "x", "y")).refusal());
     configure("{'maxBytes':6,'policy':'dropOldest'}");
     push("p", "b", "c", "d");
-    assertEquals("429 queue_full", client.refusal("ephemeral/push", body("p", "too large")));
+    assertEquals("429 queue_full", client.post("ephemeral/push", body("p", "too large")).refusal());
     assertEquals("c d", each(pop("&batch=9"), "payload"));
-    assertEquals("2", each(client.get("ephemeral/queues/q/depth").get("groups"), "skipped"));
+    assertEquals("2", each(client.getOk("ephemeral/queues/q/depth").get("groups"), "skipped"));
   }
 
   @Test
@@ -142,10 +145,10 @@ class EphemeralIT {
     assertEquals(
         List.of("1", "2"),
         pops.stream().map(pop -> each(pop.join(), "attempts")).sorted().toList());
-    assertTrue(client.delete("ephemeral/queue/q").get("declared").asBoolean());
+    assertTrue(client.delete("ephemeral/queue/q").ok().get("declared").asBoolean());
     assertEquals(0, elsewhere.join().size());
     assertEquals(404, client.send("GET", "ephemeral/queues/q/depth", "").status());
-    assertFalse(client.delete("ephemeral/queue/q").get("deleted").asBoolean());
+    assertFalse(client.delete("ephemeral/queue/q").ok().get("deleted").asBoolean());
   }
 
   @Test
@@ -164,13 +167,14 @@ class EphemeralIT {
   @Test
   void aPauseRefusesMessagesAndKeepsThoseThatAreThere() {
     push("p", "a");
-    client.post("system/ephemeral", "{'enabled':false}");
+    client.postOk("system/ephemeral", "{'enabled':false}");
     try {
-      assertEquals("503 ephemeral_disabled", client.refusal("ephemeral/push", body("p", "b")));
+      assertEquals(
+          "503 ephemeral_disabled", client.post("ephemeral/push", body("p", "b")).refusal());
       assertEquals("1", client.send("GET", "ephemeral/pop?queue=q", "").header("Retry-After"));
       assertEquals(1, listed().get("depth").asInt());
     } finally {
-      client.post("system/ephemeral", "{'enabled':true}");
+      client.postOk("system/ephemeral", "{'enabled':true}");
     }
     assertEquals("a", each(pop("&batch=9"), "payload"));
   }
@@ -187,16 +191,18 @@ class EphemeralIT {
             body("a\\n"),
             body("p".repeat(513)),
             body("p", new String[10_001]))) {
-      assertEquals(bad, client.refusal("ephemeral/push", body));
+      assertEquals(bad, client.post("ephemeral/push", body).refusal());
     }
     for (var options :
         List.of("1", "{'ttl':1}", "{'maxBytes':-1}", "{'policy':[]}", "{'windowBuffer':5}")) {
       assertEquals(
-          bad, client.refusal("ephemeral/configure", "{'queue':'q','options':" + options + "}"));
+          bad,
+          client.post("ephemeral/configure", "{'queue':'q','options':" + options + "}").refusal());
     }
     assertEquals(
-        bad, client.refusal("ephemeral/ack", "{'queue':'q','acks':[{'id':'x','status':'dlq'}]}"));
-    assertEquals(0, client.get("ephemeral/queues").get("cellBytes").asInt());
+        bad,
+        client.post("ephemeral/ack", "{'queue':'q','acks':[{'id':'x','status':'dlq'}]}").refusal());
+    assertEquals(0, client.getOk("ephemeral/queues").get("cellBytes").asInt());
   }
 
   @Test
@@ -221,8 +227,8 @@ class EphemeralIT {
       owner = BrokerProcessIT.startOn(DATABASE);
       client = client.at(owner.awaitReady());
       configure("{'maxLength':7}");
-      client.post("ephemeral/configure", "{'queue':'deleted'}");
-      client.delete("ephemeral/queue/deleted");
+      client.postOk("ephemeral/configure", "{'queue':'deleted'}");
+      client.delete("ephemeral/queue/deleted").ok();
       var waiting = meanwhile(() -> pop(WAIT));
       neighbour.awaitMetric(WAITING, 1);
       push("p", "a", "b");
@@ -232,8 +238,8 @@ class EphemeralIT {
     assertEquals(7, listed().at("/options/maxLength").asInt());
     assertEquals(0, pop("").size());
     assertEquals("stale", ack(client, leased, "completed"));
-    neighbour = neighbour.at(client.broker());
-    assertEquals(0, neighbour.get("ephemeral/queues").get("count").asInt());
+    neighbour = neighbour.at(client.url());
+    assertEquals(0, neighbour.getOk("ephemeral/queues").get("count").asInt());
     theNeighbourPushes();
   }
 

@@ -15,8 +15,10 @@ import dev.queencell.platform.Settings;
 import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.DatabaseAges;
 import dev.queencell.platform.sql.Primary;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.PostgresServer;
 import dev.queencell.testsupport.ServerPair;
 import dev.queencell.testsupport.Signal;
@@ -107,7 +109,7 @@ class FailoverIT {
       awaitReady(200);
       Await.until(
           "nothing is spooled",
-          () -> api.get("/api/v1/status/buffers").json().get("pending").intValue() == 0);
+          () -> api.get("status/buffers").json().get("pending").intValue() == 0);
       servers.second().stop();
       var response = pushBeside(partition, "cancelled in " + partition);
       var cancel = "SELECT pg_cancel_backend(pid)" + JOURNAL + " AND wait_event = 'SyncRep'";
@@ -133,8 +135,8 @@ class FailoverIT {
     assertEquals(address(servers.second()), primary.get("address").stringValue());
     assertEquals(2, primary.get("timeline").intValue());
     assertTrue(primary.get("lastSwitchAt").isString());
-    assertTrue(api.get("/metrics/prometheus").body().contains("queencell_db_switches_total 1"));
-    assertFalse(api.getAs(TENANT, "/health").body().contains("127.0.0.1"));
+    assertTrue(api.metrics().contains("queencell_db_switches_total 1"));
+    assertFalse(api.as(TENANT).get("/health").body().contains("127.0.0.1"));
 
     servers.first().resume();
     servers.second().stop();
@@ -162,7 +164,7 @@ class FailoverIT {
       assertTrue(ages.snapshotHolder().endsWith("(report)"), ages::toString);
       assertTrue(ages.snapshotTransactions() > 0 && ages.transactionIds() > 0, ages::toString);
       assertTrue(ages.slot().equals("forgotten") && ages.slotWalBytes() > 0, ages::toString);
-      var page = api.get("/metrics/prometheus").body();
+      var page = api.metrics();
       for (var gauge : DatabaseAges.GAUGES) {
         var series = gauge.name().replace('.', '_') + "{database=\"messages\"} ";
         assertTrue(page.contains(series), series);
@@ -253,22 +255,21 @@ class FailoverIT {
   }
 
   private String push(String partition, String text) {
-    var body =
-        """
-        {"items": [{"queue": "q", "partition": "%s", "transactionId": "%2$s", "payload": "%2$s"}]}
-        """
-            .formatted(partition, text);
-    return api.postAs(TENANT, "/api/v1/push", body).json().at("/0/status").asString();
+    return api.as(TENANT)
+        .send(ApiRequest.push("q", partition, text))
+        .json()
+        .at("/0/status")
+        .asString();
   }
 
   private void assertDelivered(String... sorted) {
     awaitReady(200);
     var got = new ArrayList<String>();
-    var client = new WireClient(api, TENANT);
+    var client = api.as(TENANT);
     Await.value(
         "all is delivered once",
         () -> {
-          got.addAll(WireClient.texts(client.pop("q", "batch=10&autoAck=true")));
+          got.addAll(Message.texts(client.pop("q", "batch=10&autoAck=true")));
           return got.stream().sorted().toList();
         },
         List.of(sorted)::equals);

@@ -1,18 +1,15 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.DocumentedClient.each;
-import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static dev.queencell.broker.ApiFixture.meanwhile;
+import static dev.queencell.broker.StateFixture.each;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.RetentionConfig;
-import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.List;
@@ -35,26 +32,16 @@ class FetchIT {
   private static OwnerEngine engine;
   private static ApiFixture api;
 
-  private final DocumentedClient client = new DocumentedClient(api);
-  private final DocumentedClient neighbour = new DocumentedClient(api);
-  private final WireClient wire = new WireClient(api, client.tenant());
+  private final ApiClient client = OpenApi.checking(api).asNewTenant();
+  private final ApiClient neighbour = OpenApi.checking(api).asNewTenant();
+  private final ApiClient wire = api.as(client.tenant());
 
   @BeforeAll
   static void open() {
     var cipher = PayloadCipher.of(List.of("5a".repeat(32)), List.of());
-    var database =
-        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
-    engine =
-        OwnerEngine.open(
-            new EngineSetup(database, ApiFixture.OWN_URL, 400, 1 << 20)
-                .with(cipher)
-                .with(new RetentionConfig(100, 1_000, 30, 30))
-                .config());
-    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
-    api =
-        new ApiFixture(
-            engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, cipher));
+
+    engine = new EngineSetup(DATABASE, 400, 1 << 20).with(cipher).withFastRetention().open();
+    api = ApiFixture.encrypting(engine, cipher);
   }
 
   @AfterAll
@@ -63,15 +50,15 @@ class FetchIT {
     api.close();
   }
 
-  private static JsonNode fetch(DocumentedClient who, long offset, String more) {
-    return who.post(
+  private static JsonNode fetch(ApiClient who, long offset, String more) {
+    return who.postOk(
             "fetch", "{'entries':[{'queue':'q','partition':'p','offset':" + offset + more + "}]}")
         .at("/entries/0");
   }
 
   private JsonNode changed(String more) {
     return client
-        .post("partitions/changed", "{'entries':[{'queue':'q'" + more + "}]}")
+        .postOk("partitions/changed", "{'entries':[{'queue':'q'" + more + "}]}")
         .at("/entries/0");
   }
 
@@ -80,7 +67,7 @@ class FetchIT {
     wire.configure("q", "{\"encryptionEnabled\":true}");
     wire.push("q", "p", "a", "b", "c");
     assertEquals("UNKNOWN_TOPIC_OR_PARTITION", fetch(neighbour, 0, "").get("error").asString());
-    new WireClient(api, neighbour.tenant()).push("q", "p", "theirs");
+    api.as(neighbour.tenant()).push("q", "p", "theirs");
     wire.push("q", "p", "d", "e");
     assertEquals("e", each(fetch(client, 4, "").get("records"), "payload"));
     var records = fetch(client, 1, "").get("records");
@@ -101,7 +88,7 @@ class FetchIT {
     assertEquals("a b", each(fetch(client, 0, ",'maxBytes':1").get("records"), "payload"));
     var entries =
         client
-            .post(
+            .postOk(
                 "fetch",
                 """
         {'maxBytes':1,'entries':[{'queue':'q','partition':'p','offset':0},
@@ -119,15 +106,16 @@ class FetchIT {
   void aWaitEndsWithAMessageAndWithTheDeletionOfItsQueue() {
     wire.push("q", "p", "a");
     assertEquals(
-        0, client.post("fetch", WAIT_AT_1.replace("30000", "20")).at("/entries/0/records").size());
-    var first = meanwhile(() -> client.post("fetch", WAIT_AT_1));
+        0,
+        client.postOk("fetch", WAIT_AT_1.replace("30000", "20")).at("/entries/0/records").size());
+    var first = meanwhile(() -> client.postOk("fetch", WAIT_AT_1));
     client.awaitMetric(WAITING, 1);
-    new WireClient(api, neighbour.tenant()).push("q", "p", "their a", "their b");
+    api.as(neighbour.tenant()).push("q", "p", "their a", "their b");
     wire.push("q", "p", "b");
     assertEquals(List.of("b"), first.join().findValuesAsString("payload"));
-    var second = meanwhile(() -> client.post("fetch", WAIT_AT_1.replace(":1", ":2")));
+    var second = meanwhile(() -> client.postOk("fetch", WAIT_AT_1.replace(":1", ":2")));
     client.awaitMetric(WAITING, 1);
-    client.delete("resources/queues/q");
+    client.delete("resources/queues/q").ok();
     assertEquals("UNKNOWN_TOPIC_OR_PARTITION", each(second.join().get("entries"), "error"));
   }
 
@@ -153,7 +141,7 @@ class FetchIT {
   @Test
   void partitionsComeInPagesByNameOrByLastWrite() {
     List.of("c", "a", "d").forEach(partition -> wire.push("q", partition, "1"));
-    var since = ",'since':" + client.post("partitions/changed", "{'entries':[]}").get("safeTime");
+    var since = ",'since':" + client.postOk("partitions/changed", "{'entries':[]}").get("safeTime");
     assertEquals(0, changed(since).get("partitions").size());
     List.of("d", "b").forEach(partition -> wire.push("q", partition, "2"));
     var byName = changed(",'limit':2");
@@ -172,20 +160,21 @@ class FetchIT {
     assertEquals(
         "UNKNOWN_TOPIC_OR_PARTITION",
         each(
-            neighbour.post("partitions/changed", "{'entries':[{'queue':'q'}]}").get("entries"),
+            neighbour.postOk("partitions/changed", "{'entries':[{'queue':'q'}]}").get("entries"),
             "error"));
   }
 
   @Test
   void anOperatorPausesBothRoutes() {
-    assertFalse(client.post("system/fetch", "{'enabled':false}").get("fetchEnabled").asBoolean());
+    assertFalse(client.postOk("system/fetch", "{'enabled':false}").get("fetchEnabled").asBoolean());
     try {
-      assertEquals("503 fetch_disabled", client.refusal("fetch", "{'entries':[]}"));
-      assertEquals("503 fetch_disabled", client.refusal("partitions/changed", "{'entries':[]}"));
+      assertEquals("503 fetch_disabled", client.post("fetch", "{'entries':[]}").refusal());
+      assertEquals(
+          "503 fetch_disabled", client.post("partitions/changed", "{'entries':[]}").refusal());
     } finally {
-      client.post("system/fetch", "{'enabled':true}");
+      client.postOk("system/fetch", "{'enabled':true}");
     }
-    assertTrue(client.get("system/fetch").get("fetchEnabled").asBoolean());
+    assertTrue(client.getOk("system/fetch").get("fetchEnabled").asBoolean());
   }
 
   @Test
@@ -200,23 +189,24 @@ class FetchIT {
             "{'queue':'q','offset':0.5}",
             "{'queue':'q','offset':0,'partition':[]}",
             (entry + ",").repeat(1_024) + entry)) {
-      assertEquals("400", client.refusal("fetch", "{'entries':[" + entries + "]}"));
+      assertEquals("400", client.post("fetch", "{'entries':[" + entries + "]}").refusal());
     }
     for (var entries : List.of("{'queue':'q','since':'soon'}", (entry + ",").repeat(64) + entry)) {
-      assertEquals("400", client.refusal("partitions/changed", "{'entries':[" + entries + "]}"));
+      assertEquals(
+          "400", client.post("partitions/changed", "{'entries':[" + entries + "]}").refusal());
     }
   }
 
   @Test
   void aWaitBeginsBeforeTheFirstMessageOfItsPartitionOrQueue() {
     var atStart = WAIT_AT_1.replace(":1", ":0");
-    var late = client.post("fetch", atStart.replace("30000", "20"));
+    var late = client.postOk("fetch", atStart.replace("30000", "20"));
     assertEquals("UNKNOWN_TOPIC_OR_PARTITION", each(late.get("entries"), "error"));
     for (var partition : List.of("p", "next")) {
       var waiting =
-          meanwhile(() -> client.post("fetch", atStart.replace("'p'", "'" + partition + "'")));
+          meanwhile(() -> client.postOk("fetch", atStart.replace("'p'", "'" + partition + "'")));
       client.awaitMetric(WAITING, 1);
-      new WireClient(api, neighbour.tenant()).push("q", partition, "theirs");
+      api.as(neighbour.tenant()).push("q", partition, "theirs");
       wire.push("q", partition, "first");
       assertEquals(List.of("first"), waiting.join().findValuesAsString("payload"));
     }
@@ -227,7 +217,7 @@ class FetchIT {
     wire.push("q", "p", "old 0", "old 1");
     var id = fetch(client, 0, "").get("partitionId");
     assertEquals("old 1", each(fetch(client, 1, ",'partitionId':" + id).get("records"), "payload"));
-    client.delete("resources/queues/q");
+    client.delete("resources/queues/q").ok();
     wire.push("q", "p", "new 0", "new 1", "new 2");
 
     var told = fetch(client, 2, ",'partitionId':" + id);

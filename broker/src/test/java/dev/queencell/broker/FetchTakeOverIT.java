@@ -1,10 +1,11 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.DocumentedClient.each;
-import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static dev.queencell.broker.ApiFixture.meanwhile;
+import static dev.queencell.broker.StateFixture.each;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
@@ -28,7 +29,7 @@ class FetchTakeOverIT {
   private static final String PUSH = "{'items':[{'queue':'q','payload':1}]}";
 
   private final ApiFixture document = new ApiFixture(new FixtureEngine(), true);
-  private final DocumentedClient neighbour = new DocumentedClient(document);
+  private final ApiClient neighbour = OpenApi.checking(document).asNewTenant();
 
   /** The safe time that was told last, and the offset behind all that was read after it. */
   private String safeTime = "";
@@ -50,12 +51,12 @@ class FetchTakeOverIT {
           "UPDATE queen.safe_time SET told_micros = (extract(epoch FROM now()) + 86400) * 1e6");
     }
     try (var owner = BrokerProcessIT.startOn(DATABASE)) {
-      var direct = new DocumentedClient(document).at(owner.awaitReady());
+      var direct = OpenApi.checking(document).asNewTenant().at(owner.awaitReady());
       try (var standby = BrokerProcessIT.startOn(DATABASE)) {
         var client = direct.at(standby.awaitReady());
-        neighbour.at(direct.broker()).post("push", PUSH.replace("1", "'theirs'"));
+        neighbour.at(direct.url()).postOk("push", PUSH.replace("1", "'theirs'"));
         readBesidePushes(client);
-        var waiting = meanwhile(() -> client.post("fetch", fetch(next, 30_000)));
+        var waiting = meanwhile(() -> client.postOk("fetch", fetch(next, 30_000)));
         direct.awaitMetric("queencell_fetch_waiting", 1);
         readOn(client);
         assertTrue(Instant.parse(safeTime).isBefore(storedSafeTime()));
@@ -70,7 +71,7 @@ class FetchTakeOverIT {
         assertEquals(
             "theirs",
             each(
-                neighbour.at(client.broker()).post("fetch", fetch(0, 0)).at("/entries/0/records"),
+                neighbour.at(client.url()).postOk("fetch", fetch(0, 0)).at("/entries/0/records"),
                 "payload"));
       }
     }
@@ -85,13 +86,14 @@ class FetchTakeOverIT {
     }
   }
 
-  private void readBesidePushes(DocumentedClient client) {
+  private void readBesidePushes(ApiClient client) {
     long end = next + 40;
     var producers =
         Stream.generate(
                 () ->
                     meanwhile(
-                        () -> Stream.generate(() -> client.post("push", PUSH)).limit(10).toList()))
+                        () ->
+                            Stream.generate(() -> client.postOk("push", PUSH)).limit(10).toList()))
             .limit(4)
             .toList();
     Await.until(
@@ -104,10 +106,10 @@ class FetchTakeOverIT {
     producers.forEach(CompletableFuture::join);
   }
 
-  private void readOn(DocumentedClient client) {
-    var told = client.post("partitions/changed", "{'entries':[]}").get("safeTime").asString();
+  private void readOn(ApiClient client) {
+    var told = client.postOk("partitions/changed", "{'entries':[]}").get("safeTime").asString();
     assertTrue(told.compareTo(safeTime) >= 0, told + " after " + safeTime);
-    for (var record : client.post("fetch", fetch(next, 0)).at("/entries/0/records")) {
+    for (var record : client.postOk("fetch", fetch(next, 0)).at("/entries/0/records")) {
       assertEquals(next++, record.get("offset").asLong());
       assertTrue(
           record.get("ts").asString().compareTo(safeTime) > 0, record + " after " + safeTime);

@@ -6,49 +6,34 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.Message;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** A message's headers on every way into a queue and out of it. */
 @Timeout(180)
-class HeadersIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class HeadersIT extends StateCase {
 
   private static final String SENT = ",'headers':{'type':'paid-ü'}";
   private static final String SHOWN = "{\"type\":\"paid-ü\"}";
   private static final String TRACE = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
-  private static StateFixture cell;
 
-  private final DocumentedClient client = cell.tenant();
-  private final WireClient wire = new WireClient(cell.api, client.tenant());
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
+  private final ApiClient client = cell.tenant();
+  private final ApiClient wire = cell.api.as(client.tenant());
 
   private JsonNode push(String more) {
-    return client.post("push", "{'items':[{'queue':'q','payload':1" + more + "}]}").get(0);
+    return client.postOk("push", "{'items':[{'queue':'q','payload':1" + more + "}]}").get(0);
   }
 
-  private WireClient.Message take() {
+  private Message take() {
     return wire.pop("q", "batch=1&wait=true&timeout=150000").getFirst();
   }
 
@@ -72,20 +57,20 @@ class HeadersIT {
     assertEquals(
         legible,
         legible("queen.segments JOIN queen.partitions p ON p.id = partition_id", "frames"));
-    assertShown(wire.get("/api/v1/messages?queue=q").json().at("/messages/0"));
+    assertShown(wire.get("messages?queue=q").json().at("/messages/0"));
     var place = "{'entries':[{'queue':'q','partition':'Default','offset':0}]}";
-    assertShown(client.post("fetch", place).at("/entries/0/records/0"));
+    assertShown(client.postOk("fetch", place).at("/entries/0/records/0"));
     var message = take();
     assertShown(message.json());
     wire.ack(message, "dlq");
     assertEquals(legible, legible("queen.dead_letters", "headers"));
-    var letter = client.get("dlq?queue=q").at("/messages/0");
+    var letter = client.getOk("dlq?queue=q").at("/messages/0");
     assertShown(letter);
-    wire.post("/api/v1/dlq/" + letter.get("id").asString() + "/replay", Json.object());
+    wire.post("dlq/" + letter.get("id").asString() + "/replay", Json.object());
     message = take();
     assertShown(message.json());
     wire.ack(message, "dlq");
-    var job = wire.post("/api/v1/dlq/replay", Json.object().put("queue", "q"));
+    var job = wire.post("dlq/replay", Json.object().put("queue", "q"));
     assertEquals(2, job.status() / 100, job.body());
     assertShown(take().json());
   }
@@ -94,33 +79,27 @@ class HeadersIT {
   @ValueSource(booleans = {false, true})
   void aTimerKeepsItsHeadersUntilItFires(boolean encrypted) {
     wire.configure("q", "{\"encryptionEnabled\":" + encrypted + "}");
-    client.post("timers", "[" + schedule("t", 600_000, "a", Json.bytes("a"), SENT) + "]");
+    client.postOk("timers", "[" + schedule("t", 600_000, "a", Json.bytes("a"), SENT) + "]");
     assertEquals(encrypted ? 0 : 1, cell.rows(client, "attributes::text LIKE '%paid-%'"));
-    assertTrue(client.get("timers/q/t").get("headers").has(encrypted ? "authTag" : "type"));
-    client.post("timers", "[" + schedule("t", 0, "b", Json.bytes("b"), SENT) + "]");
+    assertTrue(client.getOk("timers/q/t").get("headers").has(encrypted ? "authTag" : "type"));
+    client.postOk("timers", "[" + schedule("t", 0, "b", Json.bytes("b"), SENT) + "]");
     assertShown(take().json());
   }
 
   @Test
   void transactionsAndEphemeralQueuesCarryHeaders() {
-    client.post(
+    client.postOk(
         "transaction", "{'operations':[{'type':'push','queue':'q','payload':1" + SENT + "}]}");
     assertShown(take().json());
-    client.post("ephemeral/push", "{'queue':'q','messages':[{'payload':1" + SENT + "}]}");
-    assertShown(client.get("ephemeral/pop?queue=q").at("/messages/0"));
+    client.postOk("ephemeral/push", "{'queue':'q','messages':[{'payload':1" + SENT + "}]}");
+    assertShown(client.getOk("ephemeral/pop?queue=q").at("/messages/0"));
   }
 
   private void sendTraced(String path, String body, String traceparent) {
-    var response =
-        cell.api.send(
-            cell.api
-                .request("/api/v1/" + path)
-                .header("x-queen-tenant", client.tenant().toString())
-                .header("traceparent", traceparent)
-                .header("tracestate", "a=1")
-                .header("tracestate", "b=\"2")
-                .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
-    assertEquals(2, response.status() / 100, response.body());
+    wire.with("traceparent", traceparent)
+        .with("tracestate", "a=1")
+        .with("tracestate", "b=\"2")
+        .postOk(path, body);
   }
 
   private static String traceOf(JsonNode message) {
@@ -168,11 +147,11 @@ class HeadersIT {
   @Test
   void anItemsTraceContextIsValidatedOutsideOfPushesToo() {
     var message = "{'payload':1,'traceparent':'%s','tracestate':'c=3'}";
-    client.post(
+    client.postOk(
         "ephemeral/push",
         "{'queue':'q','messages':[%s,%s]}"
             .formatted(message.formatted(TRACE), message.formatted("x")));
-    var messages = client.get("ephemeral/pop?queue=q&batch=2").get("messages");
+    var messages = client.getOk("ephemeral/pop?queue=q&batch=2").get("messages");
     assertEquals(TRACE + " c=3", traceOf(messages.get(0)));
     assertEquals("{\"queen-headers-dropped\":\"1\"}", messages.get(1).get("headers").toString());
   }
@@ -193,7 +172,7 @@ class HeadersIT {
       many.append("'h").append(i).append("':'',");
     }
     assertTrue(push(many + "'traceparent':'t'}").has("warning"));
-    var newest = wire.get("/api/v1/messages?queue=q").json().at("/messages/0/headers");
+    var newest = wire.get("messages?queue=q").json().at("/messages/0/headers");
     assertEquals("t", newest.path("traceparent").asString());
     assertEquals(33, newest.size());
   }

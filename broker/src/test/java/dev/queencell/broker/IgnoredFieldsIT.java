@@ -2,33 +2,18 @@ package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.ApiClient;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** A response names the fields and parameters that had no effect, and no others. */
-class IgnoredFieldsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class IgnoredFieldsIT extends StateCase {
 
-  private static StateFixture cell;
-  private final DocumentedClient client = cell.tenant();
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
+  private final ApiClient client = cell.tenant();
 
   private static String named(JsonNode body) {
     return (body.isArray() ? body.path(0) : body)
@@ -70,7 +55,7 @@ class IgnoredFieldsIT {
           ?name | GET resources/queues?name=q |
           """)
   void headerAndBodyNameWhatWasIgnored(String expected, String call, String body) {
-    assertEquals("", named(client.post("push", "{'items':[{'queue':'q','payload':1}]}")));
+    assertEquals("", named(client.postOk("push", "{'items':[{'queue':'q','payload':1}]}")));
     var parts = call.split(" ", -1);
     var response = client.send(parts[0], parts[1], body == null ? "" : body);
 
@@ -85,7 +70,7 @@ class IgnoredFieldsIT {
     var schedule = "{'op':'schedule','queue':'q','cron':'@daily','payload':'','timerKey':";
     var results =
         client
-            .post(
+            .postOk(
                 "timers", "[" + schedule + "'a','timeZone':'UTC'}," + schedule + "'b','tz':'UTC'}]")
             .get("results");
     assertEquals("", named(results.get(0)));
@@ -108,8 +93,8 @@ class IgnoredFieldsIT {
 
   @Test
   void configureSaysHowManyWaitingJobsItDiscards() {
-    client.post("push", "{'items':[{'queue':'q','payload':1,'delaySeconds':7200}]}");
-    var response = client.post("configure", "{'queue':'q','maxWaitTimeSeconds':3600}");
+    client.postOk("push", "{'items':[{'queue':'q','payload':1,'delaySeconds':7200}]}");
+    var response = client.postOk("configure", "{'queue':'q','maxWaitTimeSeconds':3600}");
     assertEquals(1, response.get("expiringMessages").intValue());
   }
 }

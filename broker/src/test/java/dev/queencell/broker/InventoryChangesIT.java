@@ -6,37 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /** A proxy learns of each tenant whose inventory differs from the one that it has read. */
 @Timeout(120)
-class InventoryChangesIT {
+class InventoryChangesIT extends StateCase {
   private static final String PATH = "/internal/api/inventory";
 
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
-  private static StateFixture cell;
-
-  private final WireClient client = new WireClient(cell.api, UUID.randomUUID());
+  private final ApiClient client = cell.api.asNewTenant();
   private String cursor = cell.api.get(PATH + "/changes").json().get("next").asString();
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
 
   /** Polls for changes, and advances the cursor. */
   private boolean isListed() {
@@ -51,7 +33,7 @@ class InventoryChangesIT {
   }
 
   private void purge() {
-    assertEquals(200, client.post("/api/v1/purge", Json.object().put("queue", "q")).status());
+    assertEquals(200, client.post("purge", Json.object().put("queue", "q")).status());
   }
 
   @Test
@@ -73,7 +55,7 @@ class InventoryChangesIT {
   void aFirstQueueThatCameAndWentBetweenTwoPollsIsAChangeIfItWasRead() {
     client.configure("q", "{}");
     assertEquals(1, readQueues().size());
-    assertEquals(200, client.delete("/api/v1/resources/queues/q").status());
+    assertEquals(200, client.delete("resources/queues/q").status());
 
     assertTrue(isListed());
   }

@@ -1,6 +1,6 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.DocumentedClient.each;
+import static dev.queencell.broker.StateFixture.each;
 import static dev.queencell.broker.StateFixture.error;
 import static dev.queencell.broker.StateFixture.fields;
 import static dev.queencell.broker.StateFixture.put;
@@ -13,8 +13,9 @@ import dev.queencell.api.route.Repeat;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.Message;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.List;
@@ -22,37 +23,21 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** The key-value state over HTTP, alone and as a rider of transactions. */
 @Timeout(180)
-class KvIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class KvIT extends StateCase {
 
-  private static StateFixture cell;
-
-  private final DocumentedClient client = cell.tenant();
-  private final WireClient wire = new WireClient(cell.api, client.tenant());
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
+  private final ApiClient client = cell.tenant();
+  private final ApiClient wire = cell.api.as(client.tenant());
 
   private JsonNode kv(String... operations) {
-    return client.post("kv", "{'operations':[" + String.join(",", operations) + "]}");
+    return client.postOk("kv", "{'operations':[" + String.join(",", operations) + "]}");
   }
 
   private JsonNode one(String operation) {
@@ -81,9 +66,9 @@ class KvIT {
     assertEquals("true a/b/c+%2B null", fields(read.json(), "found", "key", "expiresAt"));
     assertEquals("\"" + version + "\"", read.header("ETag"));
     assertEquals(1, cell.rows(client, "position('secret' IN value) = 0"));
-    assertEquals("false", fields(client.get("kv/n/k"), "found", "value"));
+    assertEquals("false", fields(client.getOk("kv/n/k"), "found", "value"));
     one(put("k", "null", ""));
-    assertEquals("true null", fields(client.get("kv/n/k"), "found", "value"));
+    assertEquals("true null", fields(client.getOk("kv/n/k"), "found", "value"));
   }
 
   @Test
@@ -158,8 +143,8 @@ class KvIT {
     assertEquals("true 2", write(put("k", "2", ",'expect':" + first)));
     assertEquals(
         "false 2 version", write("{'op':'delete','ns':'n','key':'k','expect':" + first + "}"));
-    long second = client.delete("kv/n/k").get("version").longValue();
-    assertEquals("false absent", fields(client.delete("kv/n/k"), "applied", "reason"));
+    long second = client.delete("kv/n/k").ok().get("version").longValue();
+    assertEquals("false absent", fields(client.delete("kv/n/k").ok(), "applied", "reason"));
     cell.reload();
     assertTrue(first < second && second < one(put("k", "3", "")).get("version").longValue());
   }
@@ -168,25 +153,25 @@ class KvIT {
   void anExpiredKeyLosesToExpectZeroAndIsPruned() {
     var briefly = ",'forever':false,'ttlSeconds':1";
     kv(put("k", "1", briefly), put("pruned", "1", briefly));
-    Await.until("the key has expired", () -> !client.get("kv/n/k").get("found").booleanValue());
+    Await.until("the key has expired", () -> !client.getOk("kv/n/k").get("found").booleanValue());
     assertEquals("true 2", write(put("k", "2", ",'expect':0")));
     assertEquals(
-        "k", each(client.post("resources/kv/list", "{'namespace':'n'}").get("rows"), "key"));
+        "k", each(client.postOk("resources/kv/list", "{'namespace':'n'}").get("rows"), "key"));
     cell.reload();
     Await.until("the expired row is gone", () -> cell.rows(client, "true") == 1);
-    assertEquals("2", fields(client.get("kv/n/k"), "value"));
-    assertEquals("1", each(client.get("resources/kv/namespaces").get("namespaces"), "keys"));
+    assertEquals("2", fields(client.getOk("kv/n/k"), "value"));
+    assertEquals("1", each(client.getOk("resources/kv/namespaces").get("namespaces"), "keys"));
   }
 
   @Test
   void aCounterKeepsItsBoundsAndItsFirstExpiry() {
     assertEquals("false 0 limit", write(incr("'delta':5,'max':4")));
     assertEquals("true 0.1", write(incr("'delta':0.1")));
-    var expiry = fields(client.get("kv/n/k"), "expiresAt");
+    var expiry = fields(client.getOk("kv/n/k"), "expiresAt");
     assertEquals("true 0.3", write(incr("'delta':0.2")));
     assertEquals("true 100", write(incr("'delta':99.7,'max':100")));
     assertEquals("false 100 limit", write(incr("'delta':-101,'min':0")));
-    assertEquals(expiry, fields(client.get("kv/n/k"), "expiresAt"));
+    assertEquals(expiry, fields(client.getOk("kv/n/k"), "expiresAt"));
     one(put("k", "'7'", ""));
     assertEquals("false 7 type", write(incr("'delta':1")));
   }
@@ -197,7 +182,7 @@ class KvIT {
     assertEquals("true 1", write(incr("'delta':1")));
     cell.lostSession.beforeSend.set(true);
     assertEquals("true 2", write(incr("'delta':1")));
-    assertEquals("2", fields(client.get("kv/n/k"), "value"));
+    assertEquals("2", fields(client.getOk("kv/n/k"), "value"));
     assertFalse(cell.lostSession.afterCommit.get() || cell.lostSession.beforeSend.get());
   }
 
@@ -234,7 +219,7 @@ class KvIT {
     assertEquals("413 payload_too_large", error(client.send("POST", "kv", deletes.toString())));
     var riding =
         client
-            .post(
+            .postOk(
                 "transaction",
                 "{'operations':[],'kv':[{'op':'getMany','ns':'n','keys':['k','"
                     + String.join("','", keys)
@@ -279,8 +264,8 @@ class KvIT {
     assertEquals("400 kv_bad_request", error(client.send("PUT", "kv/n/k", put("other", "1", ""))));
   }
 
-  private JsonNode handle(WireClient.Message message) {
-    return client.post(
+  private JsonNode handle(Message message) {
+    return client.postOk(
         "transaction",
         """
       {'operations':[{'type':'ack','transactionId':'%s','partitionId':'%s','leaseId':'%s'},
@@ -323,12 +308,12 @@ class KvIT {
             "results"));
     cell.reload();
     wire.ack(second, "retry");
-    client.delete("kv/n/marker");
+    client.delete("kv/n/marker").ok();
     assertEquals("ack_rejected", fields(handle(second), "reason"));
-    assertEquals(List.of("b"), WireClient.texts(wire.pop("in", "wait=true")));
+    assertEquals(List.of("b"), Message.texts(wire.pop("in", "wait=true")));
     assertEquals(1, wire.pop("out", "batch=9").size());
-    assertEquals("1", fields(client.get("kv/n/k"), "value"));
-    assertEquals("a", each(client.get("timers/q").get("rows"), "timerKey"));
+    assertEquals("1", fields(client.getOk("kv/n/k"), "value"));
+    assertEquals("a", each(client.getOk("timers/q").get("rows"), "timerKey"));
   }
 
   @Test
@@ -336,22 +321,25 @@ class KvIT {
     var riding = "{'operations':[],'kv':[" + put("k", "1", "") + "]";
     assertEquals(
         "false true",
-        fields(client.post("system/kv-timers", "{'kv':false}"), "kvEnabled", "timersFireEnabled"));
+        fields(
+            client.postOk("system/kv-timers", "{'kv':false}"), "kvEnabled", "timersFireEnabled"));
     var paused = client.send("GET", "kv/n/k", "");
-    var transaction = client.refusal("transaction", riding + "}");
-    client.post("system/kv-timers", "{'kv':true}");
+    var transaction = client.post("transaction", riding + "}").refusal();
+    client.postOk("system/kv-timers", "{'kv':true}");
     assertEquals("503 kv_disabled 1", error(paused) + " " + paused.header("Retry-After"));
     assertEquals("403 kv_disabled", transaction);
-    assertEquals("400", client.refusal("system/kv-timers", "{}"));
+    assertEquals("400", client.post("system/kv-timers", "{}").refusal());
     assertEquals(
         "403 timer_horizon_exceeded",
-        client.refusal(
-            "transaction", riding + ",'timers':[" + schedule("t", 7_776_000_001L, "x") + "]}"));
+        client
+            .post("transaction", riding + ",'timers':[" + schedule("t", 7_776_000_001L, "x") + "]}")
+            .refusal());
     assertEquals(
         "400 kv_get_prefix_not_allowed_in_transaction",
-        client.refusal("transaction", riding.replace("put", "getPrefix") + "}"));
+        client.post("transaction", riding.replace("put", "getPrefix") + "}").refusal());
     assertEquals(0, cell.rows(client, "true"));
-    assertEquals("true", each(client.post("transaction", riding + "}").get("results"), "applied"));
+    assertEquals(
+        "true", each(client.postOk("transaction", riding + "}").get("results"), "applied"));
   }
 
   @Test
@@ -374,12 +362,12 @@ class KvIT {
               .mapToObj(i -> put("k" + i, "1", ",'ns':'" + space + "'"))
               .toArray(String[]::new));
     }
-    client.post("timers", "[" + schedule("t", 600_000, "x") + "]");
-    long bytes = client.get("resources/queues").get("stateBytes").longValue();
+    client.postOk("timers", "[" + schedule("t", 600_000, "x") + "]");
+    long bytes = client.getOk("resources/queues").get("stateBytes").longValue();
     cell.reload();
     assertTrue(bytes > 0);
-    assertEquals(bytes, client.get("resources/queues").get("stateBytes").longValue());
-    assertEquals("401 true", fields(client.delete("system/state"), "deleted", "complete"));
+    assertEquals(bytes, client.getOk("resources/queues").get("stateBytes").longValue());
+    assertEquals("401 true", fields(client.delete("system/state").ok(), "deleted", "complete"));
     assertEquals(0, cell.rows(client, "true"));
   }
 }

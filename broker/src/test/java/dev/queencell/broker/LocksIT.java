@@ -1,11 +1,12 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.DocumentedClient.each;
-import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static dev.queencell.broker.ApiFixture.meanwhile;
+import static dev.queencell.broker.StateFixture.each;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.SharedService;
 import java.util.List;
@@ -24,16 +25,16 @@ class LocksIT {
 
   private final ApiFixture api = BROKER.get().api();
 
-  private final DocumentedClient client = new DocumentedClient(api);
-  private final DocumentedClient neighbour = new DocumentedClient(api);
+  private final ApiClient client = OpenApi.checking(api).asNewTenant();
+  private final ApiClient neighbour = OpenApi.checking(api).asNewTenant();
 
-  private static JsonNode lock(DocumentedClient who, String op, String more) {
-    return who.post("locks", "[{'op':'" + op + "','name':'l'" + more + "}]").at("/results/0");
+  private static JsonNode lock(ApiClient who, String op, String more) {
+    return who.postOk("locks", "[{'op':'" + op + "','name':'l'" + more + "}]").at("/results/0");
   }
 
   private boolean guarded(JsonNode permit) {
     return client
-        .post("transaction", "{'operations':[],'kv':[" + permit.get("guard") + "]}")
+        .postOk("transaction", "{'operations':[],'kv':[" + permit.get("guard") + "]}")
         .get("success")
         .asBoolean();
   }
@@ -97,7 +98,7 @@ class LocksIT {
   void foreignKeysInTheNamespaceAndBadOperationsDoNoHarm() {
     for (var value : List.of("{'owner':[1]}", "7", "{'n':1e99999999999}", "{'owner':'\\ud800'}")) {
       for (var key : List.of("l#0", "l#x")) {
-        client.post(
+        client.postOk(
             "kv",
             "[{'op':'put','ns':'queen-locks','key':'%s','value':%s,'forever':true}]"
                 .formatted(key, value));
@@ -113,7 +114,7 @@ class LocksIT {
             "'op':'release','name':'l'",
             "'op':'acquire','name':'l','limit':1025" + HOUR,
             "'op':'get','name':'l'},{'op':'get','name':'l'")) {
-      assertEquals("400 kv_bad_request", client.refusal("locks", "[{" + bad + "}]"));
+      assertEquals("400 kv_bad_request", client.post("locks", "[{" + bad + "}]").refusal());
     }
   }
 

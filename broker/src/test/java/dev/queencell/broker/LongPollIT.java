@@ -14,6 +14,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
@@ -49,7 +50,7 @@ class LongPollIT {
   private static ApiFixture api;
   private static FixtureEngine standIn;
   private static ApiFixture standInApi;
-  private static DocumentedClient operator;
+  private static ApiClient operator;
 
   private final List<PollingClient> clients = new ArrayList<>();
 
@@ -76,7 +77,7 @@ class LongPollIT {
   static void open() {
     engine = ApiFixture.engineOn(DATABASE);
     api = new ApiFixture(engine, true);
-    operator = new DocumentedClient(api);
+    operator = OpenApi.checking(api).asNewTenant();
     standIn = new FixtureEngine();
     standIn.calls = engine.calls();
     standInApi = new ApiFixture(standIn, true);
@@ -127,14 +128,14 @@ class LongPollIT {
   @Test
   void anOperatorsPauseEndsTheWaitOfEveryPop() throws Exception {
     var held = holdAll(LONG_SECONDS);
-    standInApi.post("/api/v1/system/maintenance/pop", "{\"enabled\":true}");
+    standInApi.post("system/maintenance/pop", "{\"enabled\":true}");
     try {
       for (var each : held) {
         each.pop.gone().get(10, SECONDS);
         assertEmpty(each.of, each.connection.response());
       }
     } finally {
-      standInApi.post("/api/v1/system/maintenance/pop", "{\"enabled\":false}");
+      standInApi.post("system/maintenance/pop", "{\"enabled\":false}");
     }
   }
 

@@ -13,7 +13,7 @@ import dev.queencell.broker.engine.Metering.TenantCounts;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.system.QueueSeries;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.ApiResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +45,7 @@ class ManagementApiTest {
   }
 
   private String ignoredOf(String members) throws Exception {
-    var response = api.post("/api/v1/configure", "{\"queue\":\"q\"," + members + "}");
+    var response = api.post("configure", "{\"queue\":\"q\"," + members + "}");
     assertEquals(200, response.status());
     engine.asked.take();
     return response.json().path("ignoredOptions").toString();
@@ -54,14 +54,14 @@ class ManagementApiTest {
   @Test
   void configureTakesNoBodyThatTheProxyCouldNotCheck() throws Exception {
     var inUtf16 = "{\"queue\":\"q\"}".replaceAll("\\S", "$0\0");
-    assertEquals(400, api.post("/api/v1/configure", inUtf16).status());
+    assertEquals(400, api.post("configure", inUtf16).status());
   }
 
   @Test
   void configurePassesOptionsOnAndEchoesAllOfThem() throws Exception {
     var response =
         api.post(
-            "/api/v1/configure",
+            "configure",
             "{\"queue\":\"q\",\"namespace\":\"n\",\"options\":{\"leaseTime\":5,\"task\":null,\"replace\":true,\"ttl\":null}}");
     assertEquals(200, response.status());
     var json = response.json();
@@ -73,7 +73,7 @@ class ManagementApiTest {
     var asked = engine.asked.take();
     assertEquals("configure q n  false", asked.what());
     assertEquals("{\"leaseTime\":5,\"ttl\":null}", asked.details().toString());
-    api.post("/api/v1/configure", "{\"queue\":\"r\",\"mode\":\"replace\",\"leaseTime\":9}");
+    api.post("configure", "{\"queue\":\"r\",\"mode\":\"replace\",\"leaseTime\":9}");
     asked = engine.asked.take();
     assertEquals("configure r null null true", asked.what());
     assertEquals("{\"leaseTime\":9}", asked.details().toString());
@@ -111,13 +111,13 @@ class ManagementApiTest {
 
   @Test
   void queuesAreListedShownMeasuredAndDeleted() throws Exception {
-    var list = api.get("/api/v1/resources/queues?stats=cached").json().get("queues");
+    var list = api.get("resources/queues?stats=cached").json().get("queues");
     assertEquals(2, list.size());
     assertEquals(10, list.get(0).get("messages").get("total").intValue());
     assertEquals(1, list.get(0).get("partitions").intValue());
     assertEquals(900, list.get(0).get("retainedBytes").intValue());
     assertEquals(2, list.get(0).get("segments").get("segments").intValue());
-    var detail = api.get("/api/v1/resources/queues/a%2Fb").json();
+    var detail = api.get("resources/queues/a%2Fb").json();
     assertEquals("a/b", detail.get("name").stringValue());
     assertEquals(21, detail.get("options").size());
     assertEquals(6, detail.get("partitions").get(0).get("stats").get("completed").intValue());
@@ -126,7 +126,7 @@ class ManagementApiTest {
     assertEquals(900, detail.get("retainedBytes").intValue());
     assertEquals(4, detail.get("totals").get("pending").intValue());
     engine.asked.clear();
-    var depth = api.get("/api/v1/resources/queues/a/depth?group=g").json();
+    var depth = api.get("resources/queues/a/depth?group=g").json();
     assertEquals("g", engine.asked.take().details());
     assertEquals("g", depth.get("group").stringValue());
     assertEquals(4, depth.get("pending").intValue());
@@ -134,14 +134,14 @@ class ManagementApiTest {
     assertEquals(1, depth.get("ready").intValue());
     assertEquals(1, depth.get("partitionsReady").intValue());
     for (var path : List.of("missing", "missing/depth", "x".repeat(256))) {
-      var missing = api.get("/api/v1/resources/queues/" + path);
+      var missing = api.get("resources/queues/" + path);
       assertEquals(404, missing.status());
       assertEquals("{\"error\":\"Queue not found\"}", missing.body());
     }
     assertEquals(
         "{\"deleted\":true,\"queue\":\"a\",\"existed\":true}",
-        api.delete("/api/v1/resources/queues/a").body());
-    var gone = api.delete("/api/v1/resources/queues/missing");
+        api.delete("resources/queues/a").body());
+    var gone = api.delete("resources/queues/missing");
     assertEquals(200, gone.status());
     assertEquals(
         "{\"deleted\":false,\"queue\":\"missing\",\"existed\":false,"
@@ -211,7 +211,7 @@ class ManagementApiTest {
             + "\"settings\":{\"fsync\":\"on\"}}",
         json.get("database").toString());
     assertTrue(json.get("cpu").get("user").longValue() > 0);
-    var page = api.get("/metrics/prometheus").body();
+    var page = api.metrics();
     for (var family :
         List.of(
             "queen_db_pool_size 5.0",
@@ -244,7 +244,7 @@ class ManagementApiTest {
       queues.add(new QueueMinute(tenant, "q" + i, counts));
     }
     engine.metering.lastMinute = new LastMinute(5, queues);
-    var page = api.get("/metrics/prometheus").body();
+    var page = api.metrics();
     for (var line :
         List.of(
             "queencell_tenant_push_messages_total{tenant=\"%s\"} 2.0".formatted(tenant),
@@ -268,7 +268,7 @@ class ManagementApiTest {
         whole.lines().filter(l -> l.startsWith("queen_queue_push_messages_per_minute{")).count());
     // Nothing has happened for a while: rates of then are no rates of now.
     engine.metering.lastMinute = new LastMinute(500, queues);
-    assertFalse(api.get("/metrics/prometheus").body().contains("per_minute{"));
+    assertFalse(api.metrics().contains("per_minute{"));
   }
 
   @Test
@@ -279,7 +279,7 @@ class ManagementApiTest {
       depths.add(new QueueDepth(tenant, "q" + i, 1_000 - i));
     }
     engine.metering.deadLetters = depths;
-    var page = api.get("/metrics/prometheus").body();
+    var page = api.metrics();
     long all = depths.stream().mapToLong(QueueDepth::deadLetters).sum();
     for (var line :
         List.of(
@@ -298,7 +298,7 @@ class ManagementApiTest {
     }
     assertFalse(page.contains("op=\"maint\""), page);
     engine.metering.deadLetters = List.of();
-    page = api.get("/metrics/prometheus").body();
+    page = api.metrics();
     assertTrue(page.contains("queen_dlq_depth{scope=\"cluster\"} 0.0"), page);
     assertFalse(page.contains("queen_dlq_depth_by_queue{"), page);
   }
@@ -313,11 +313,11 @@ class ManagementApiTest {
 
   @Test
   void aPreflightIsAnsweredAndAnOriginLetInOnlyWhereConfigured() {
-    var preflight = api.send(api.request(PUSH).method("OPTIONS", BodyPublishers.noBody()));
+    var preflight = api.send("OPTIONS", PUSH, null);
     assertEquals(204, preflight.status());
     assertNull(preflight.header("Access-Control-Allow-Origin"));
     try (var open = new ApiFixture(engine, false, 1 << 20, 64L << 20, "https://console.example")) {
-      var allowed = open.send(open.request(PUSH).method("OPTIONS", BodyPublishers.noBody()));
+      var allowed = open.send("OPTIONS", PUSH, null);
       assertEquals(204, allowed.status());
       assertEquals("https://console.example", allowed.header("Access-Control-Allow-Origin"));
       assertTrue(allowed.header("Access-Control-Allow-Methods").contains("POST"));
@@ -327,7 +327,7 @@ class ManagementApiTest {
     }
   }
 
-  private ApiFixture.Response configure(String body) {
-    return api.post("/api/v1/configure", body);
+  private ApiResponse configure(String body) {
+    return api.post("configure", body);
   }
 }

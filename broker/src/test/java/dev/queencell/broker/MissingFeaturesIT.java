@@ -3,37 +3,22 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** An option that selects messages has its effect, or is refused by name. */
-class MissingFeaturesIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class MissingFeaturesIT extends StateCase {
 
-  private static StateFixture cell;
+  private final ApiClient client = cell.tenant();
 
-  private final DocumentedClient client = cell.tenant();
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
-
-  private ApiFixture.Response send(String path, String body, String name, String value) {
+  private ApiResponse send(String path, String body, String name, String value) {
     var parameter = name + "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
     return client.send(
         body == null ? "GET" : "POST",
@@ -86,10 +71,10 @@ class MissingFeaturesIT {
 
   @Test
   void deadLettersAreListedFromAndToATime() {
-    var wire = new WireClient(cell.api, client.tenant());
+    var wire = cell.api.as(client.tenant());
     wire.push("q", "p", "poison");
     wire.ack(wire.pop("q", "").getFirst(), "dlq");
-    var failedAt = Instant.parse(client.get("dlq").at("/messages/0/failedAt").asString());
+    var failedAt = Instant.parse(client.getOk("dlq").at("/messages/0/failedAt").asString());
     assertEquals(1, letters("from=" + failedAt + "&to=" + failedAt.plusMillis(1)));
     assertEquals(0, letters("from=" + failedAt.plusMillis(1)));
     assertEquals(0, letters("to=" + failedAt.minusMillis(1)));
@@ -98,6 +83,6 @@ class MissingFeaturesIT {
   }
 
   private int letters(String query) {
-    return client.get("dlq?" + query).get("messages").size();
+    return client.getOk("dlq?" + query).get("messages").size();
   }
 }

@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.writer.WriterMemory;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -29,8 +29,8 @@ class MonitoringIT {
   private static final SkippingHost HOST = new SkippingHost();
   private static StateFixture cell;
 
-  private final DocumentedClient client = cell.tenant();
-  private final WireClient wire = new WireClient(cell.api, client.tenant());
+  private final ApiClient client = cell.tenant();
+  private final ApiClient wire = cell.api.as(client.tenant());
 
   @BeforeAll
   static void open() {
@@ -49,7 +49,7 @@ class MonitoringIT {
     wire.pop("jobs", "batch=1&autoAck=true");
     pass(1);
     assertEquals(List.of(), incidents());
-    assertTrue(client.get("system/incidents").get("recheckInSeconds").intValue() <= 241);
+    assertTrue(client.getOk("system/incidents").get("recheckInSeconds").intValue() <= 241);
 
     pass(5);
     var loaded = signals();
@@ -58,7 +58,8 @@ class MonitoringIT {
     assertEquals("3 true", fields(loaded, "backlog", "unattended"));
     assertEquals(loaded, signals());
     assertEquals(List.of("stalled_group jobs __QUEUE_MODE__ no_consumer 2"), incidents());
-    assertTrue(client.get("system/incidents").get("recheckInSeconds").isNull(), "no further load");
+    assertTrue(
+        client.getOk("system/incidents").get("recheckInSeconds").isNull(), "no further load");
 
     wire.pop("jobs", "batch=2&autoAck=true");
     assertEquals(List.of(), incidents());
@@ -85,14 +86,14 @@ class MonitoringIT {
     wire.push("jobs", "p", "a");
     wire.ack(wire.pop("jobs", "batch=1").getFirst(), "dlq");
     assertEquals(List.of("dead_letters jobs null null 1"), incidents());
-    assertEquals(0, cell.tenant().get("system/incidents").get("incidents").size());
+    assertEquals(0, cell.tenant().getOk("system/incidents").get("incidents").size());
     pass(24 * 60 + 1);
     assertEquals(List.of(), incidents());
   }
 
   @Test
   void aScheduleIsAnIncidentFromItsThirdSkipInARowUntilItsNextRun() {
-    client.post(
+    client.postOk(
         "timers",
         "[{'op':'schedule','queue':'q','timerKey':'s','cron':'0 * * *"
             + " *','overlap':'skip','payload':'MQ=='}]");
@@ -110,12 +111,12 @@ class MonitoringIT {
     awaitNextRun();
     wire.pop("q", "autoAck=true");
     assertEquals(List.of(), incidents());
-    client.delete("timers/q/s");
+    client.delete("timers/q/s").ok();
   }
 
   @Test
   void aScrapeHasTheCallersQueuesAlone() {
-    new WireClient(cell.api, UUID.randomUUID()).push("theirs", "p", "x");
+    cell.api.asNewTenant().push("theirs", "p", "x");
     wire.push("jobs", "p", "a", "b", "c");
     wire.ack(wire.pop("jobs", "batch=1&subscriptionMode=all").getFirst(), "dlq");
     pass(100);
@@ -127,15 +128,16 @@ class MonitoringIT {
             "queencell_group_oldest_age_seconds.* 6\\d{3}\\.0",
             "queencell_metrics_omitted{kind=\"queue\"} 0.0",
             "queencell_metrics_omitted{kind=\"group\"} 0.0"),
-        wire.get("/api/v1/metrics").body().lines().filter(line -> !line.startsWith("#")).toList());
+        wire.get("metrics").body().lines().filter(line -> !line.startsWith("#")).toList());
   }
 
   private void awaitNextRun() {
-    var next = client.get("timers/q/s").at("/nextRuns/0");
+    var next = client.getOk("timers/q/s").at("/nextRuns/0");
     HOST.skip(
         cell.engine,
         Duration.between(HOST.instant(), Instant.parse(next.asString())).plusSeconds(1));
-    Await.until("the run is over", () -> !client.get("timers/q/s").at("/nextRuns/0").equals(next));
+    Await.until(
+        "the run is over", () -> !client.getOk("timers/q/s").at("/nextRuns/0").equals(next));
   }
 
   private static void pass(int minutes) {
@@ -144,7 +146,7 @@ class MonitoringIT {
 
   private List<String> incidents() {
     return client
-        .get("system/incidents")
+        .getOk("system/incidents")
         .get("incidents")
         .valueStream()
         .map(one -> fields(one, "kind", "queue", "name", "reason", "count"))
@@ -153,7 +155,7 @@ class MonitoringIT {
 
   private JsonNode signals() {
     return client
-        .get("system/backlogs")
+        .getOk("system/backlogs")
         .get("tenants")
         .valueStream()
         .filter(row -> row.get("tenant").asString().equals(client.tenant().toString()))

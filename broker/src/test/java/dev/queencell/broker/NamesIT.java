@@ -1,15 +1,15 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SharedService;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.UUID;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,8 +22,8 @@ class NamesIT {
 
   private final ApiFixture api = BROKER.get().api();
 
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
 
   @ParameterizedTest
   @ValueSource(
@@ -52,7 +52,7 @@ class NamesIT {
     var one = "/api/v1/resources/queues/" + queueInPath;
     assertEquals(name, client.get(one).json().get("name").stringValue());
     assertEquals(1, client.get(one + "/depth").json().get("pending").intValue());
-    assertEquals(200, client.get("/api/v1/status/queues/" + queueInPath).status());
+    assertEquals(200, client.get("status/queues/" + queueInPath).status());
     var pop = queueInPath + "/partition/" + inPath;
     assertEquals(List.of(name), texts(client.pop(pop, "batch=9&autoAck=true")));
     var group = "batch=9&subscriptionMode=all&consumerGroup=" + inPath;

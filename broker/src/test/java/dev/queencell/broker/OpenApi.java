@@ -1,10 +1,14 @@
 package dev.queencell.broker;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import com.networknt.schema.InputFormat;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,15 +18,36 @@ import java.util.concurrent.ConcurrentHashMap;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The API's own document, and what it says of an answer. */
+/** The broker's OpenAPI document, which validates responses against its schemas. */
 final class OpenApi {
-  /** Compiling a schema takes far longer than the request whose answer it checks. */
+  /** Compiling a schema takes far longer than the request whose response it checks. */
   private static final Map<JsonNode, Schema> COMPILED = new ConcurrentHashMap<>();
 
   private final JsonNode document;
 
   OpenApi(ApiFixture api) {
     document = api.get("/openapi.json").json();
+  }
+
+  /** A client of the API that asserts that every response conforms to the document. */
+  static ApiClient checking(ApiFixture api) {
+    return api.checkedBy(new OpenApi(api)::assertDocumented);
+  }
+
+  private void assertDocumented(ApiResponse response) {
+    var request = response.raw().request();
+    var route =
+        request
+            .uri()
+            .getRawPath()
+            .replaceFirst("(/queues?)/[^/]+", "$1/{queue}")
+            .replaceFirst("/lease/[^/]+", "/lease/{leaseId}")
+            .replaceFirst("v1/kv/.+", "v1/kv/{ns}/{key}")
+            .replaceFirst("/timers/[^/]+", "/timers/{queue}")
+            .replaceFirst("(/timers/[^/]+)/.+", "$1/{timerKey}")
+            .replaceFirst("/queries/.+", "/queries/{name}");
+    var method = request.method().toLowerCase(Locale.ROOT);
+    assertEquals(List.of(), problems(method, route, response), request::toString);
   }
 
   JsonNode document() {
@@ -40,8 +65,8 @@ final class OpenApi {
     return routes;
   }
 
-  /** What an answer of a route has that the document does not know, or lacks; empty: nothing. */
-  List<String> problems(String method, String path, ApiFixture.Response answer) {
+  /** The ways in which a route's response differs from the document; empty if it conforms. */
+  List<String> problems(String method, String path, ApiResponse answer) {
     var responses = document.get("paths").get(path).get(method).get("responses");
     var response = responses.get(Integer.toString(answer.status()));
     if (response == null) {

@@ -3,48 +3,34 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
+import dev.queencell.testsupport.Message;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Answers of the real broker against the schemas that its own document gives for them. */
 @Timeout(120)
-class OpenApiResponsesIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class OpenApiResponsesIT extends BrokerCase {
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
   private static OpenApi openApi;
 
   private final List<String> problems = new ArrayList<>();
-  private WireClient client;
+  private ApiClient client;
   private WireNeighbour neighbour;
 
   @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
+  static void readTheDocument() {
     openApi = new OpenApi(api);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
   }
 
   @Test
   void answersAreAsTheyAreDocumented() {
-    client = new WireClient(api, UUID.randomUUID());
+    client = api.asNewTenant();
     neighbour = WireNeighbour.beside(api, "n.t.q", "p", PopRequest.QUEUE_MODE);
     client.configure("n.t.q", "{\"leaseTime\":60}");
     var got = work();
@@ -115,7 +101,7 @@ class OpenApiResponsesIT {
   }
 
   /** Does a bit of everything; returns a message that became a dead letter. */
-  private WireClient.Message work() {
+  private Message work() {
     var push = Json.object();
     var item = push.putArray("items").addObject();
     item.put("queue", "n.t.q").put("partition", "p").put("transactionId", "t1").put("payload", 1);
@@ -125,17 +111,10 @@ class OpenApiResponsesIT {
     var path = "/api/v1/pop/queue/n.t.q?batch=2";
     var response = client.get(path);
     check("get", "/api/v1/pop/queue/{queue}", response);
-    var got = new ArrayList<WireClient.Message>();
-    response.json().get("messages").forEach(json -> got.add(new WireClient.Message(json)));
+    var got = new ArrayList<Message>();
+    response.json().get("messages").forEach(json -> got.add(new Message(json)));
     var first = got.getFirst();
-    post(
-        "/api/v1/ack",
-        Json.object()
-            .put("transactionId", first.transactionId())
-            .put("partitionId", first.partitionId())
-            .put("leaseId", first.leaseId())
-            .put("status", "dlq")
-            .toString());
+    post("/api/v1/ack", first.ack("dlq").toString());
     post(
         "/api/v1/ack/batch",
         "{\"acknowledgments\":[{\"transactionId\":\"t2\",\"partitionId\":\"%s\"}]}"
@@ -167,7 +146,7 @@ class OpenApiResponsesIT {
   }
 
   private void post(String path, String body) {
-    check("post", path, api.postAs(client.tenant(), path, body));
+    check("post", path, client.post(path, body));
   }
 
   private void refresh() {
@@ -175,16 +154,10 @@ class OpenApiResponsesIT {
   }
 
   private void delete(String route, String path) {
-    check(
-        "delete",
-        route,
-        api.send(
-            api.request(path)
-                .header("x-queen-tenant", client.tenant().toString())
-                .method("DELETE", BodyPublishers.noBody())));
+    check("delete", route, client.delete(path));
   }
 
-  private void check(String method, String route, ApiFixture.Response response) {
+  private void check(String method, String route, ApiResponse response) {
     openApi
         .problems(method, route, response)
         .forEach(problem -> problems.add(method + " " + route + " " + problem));

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.api.route.AccessLevel;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteTable;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -131,7 +130,7 @@ class OpenApiTest {
             "GET /auth/login",
             "POST /auth/logout")) {
       var parts = call.split(" ", 2);
-      var response = api.send(api.request(parts[1]).method(parts[0], BodyPublishers.noBody()));
+      var response = api.send(parts[0], parts[1], null);
       assertEquals(404, response.status(), call);
       assertEquals("{\"error\":\"Not Found\",\"code\":\"no_such_route\"}", response.body(), call);
     }

@@ -7,10 +7,8 @@ import dev.queencell.broker.PartitionHistory.Delivered;
 import dev.queencell.broker.PartitionHistory.Pop;
 import dev.queencell.broker.PartitionHistory.Push;
 import dev.queencell.broker.PartitionHistory.Renewal;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
 import dev.queencell.testsupport.TestSeed;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,11 +23,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -41,7 +36,7 @@ import tools.jackson.databind.node.ObjectNode;
  * -Dqueencell.seed=N} runs that one, though the threads take their own turns.
  */
 @Timeout(180)
-class PartitionHistoryIT {
+class PartitionHistoryIT extends BrokerCase {
   private static final List<String> PARTITIONS = List.of("p", "q", "r", "s");
   private static final List<String> GROUPS = List.of("readers", "writers");
   private static final String AT_MOST_ONCE = "once";
@@ -51,25 +46,8 @@ class PartitionHistoryIT {
   private static final int LEASE_SECONDS = 1;
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
-  private static OwnerEngine engine;
-  private static ApiFixture api;
-
   private final AtomicInteger steps = new AtomicInteger();
   private long seed;
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   private final Tenant tenant = new Tenant(UUID.randomUUID());
   private final Tenant neighbour = new Tenant(UUID.randomUUID());
@@ -169,7 +147,7 @@ class PartitionHistoryIT {
           .put("transactionId", key)
           .put("payload", key);
       long start = System.nanoTime();
-      var response = api.postAs(id, "/api/v1/push", body.toString());
+      var response = api.as(id).post("push", body);
       long end = System.nanoTime();
       JsonNode item = response.status() == 201 ? response.json().get(0) : null;
       var status = item == null ? "" : item.get("status").stringValue();
@@ -209,7 +187,7 @@ class PartitionHistoryIT {
                   width,
                   leaseSeconds == 0 ? "&autoAck=true" : "&leaseSeconds=" + leaseSeconds);
       long start = System.nanoTime();
-      var response = api.getAs(id, "/api/v1/pop/queue/" + where + "?" + query);
+      var response = api.as(id).get("pop/queue/" + where + "?" + query);
       long end = System.nanoTime();
       var pops = new ArrayList<Pop>();
       if (response.status() == 200) {
@@ -262,7 +240,7 @@ class PartitionHistoryIT {
         return;
       }
       long start = System.nanoTime();
-      var response = api.postAs(id, "/api/v1/lease/" + pop.lease() + "/extend", "{\"seconds\":1}");
+      var response = api.as(id).post("lease/" + pop.lease() + "/extend", "{\"seconds\":1}");
       long end = System.nanoTime();
       // A lease over several partitions may have ended on some of them.
       if (response.status() == 200
@@ -303,7 +281,7 @@ class PartitionHistoryIT {
             .put("status", i < completed ? "completed" : refusal);
       }
       long start = System.nanoTime();
-      var response = api.postAs(id, "/api/v1/ack/batch", body.toString());
+      var response = api.as(id).post("ack/batch", body);
       long end = System.nanoTime();
       JsonNode first = response.status() == 200 ? response.json().get(0) : null;
       boolean unknown =
@@ -353,7 +331,7 @@ class PartitionHistoryIT {
           .put("consumerGroup", pop.group())
           .put("leaseId", lease);
       long start = System.nanoTime();
-      var response = api.postAs(id, "/api/v1/transaction", body.toString());
+      var response = api.as(id).post("transaction", body);
       long end = System.nanoTime();
       var success = response.status() == 200 ? response.json().get("success").booleanValue() : null;
       boolean clear =
@@ -394,14 +372,14 @@ class PartitionHistoryIT {
 
     /** The riders have happened exactly with the messages of their transactions. */
     void checkRiders() {
-      var timers = api.getAs(id, "/api/v1/timers/q?limit=1000").json().get("rows");
+      var timers = api.as(id).get("timers/q?limit=1000").json().get("rows");
       assertEquals(
           String.join(" ", new TreeSet<>(transacted)),
-          DocumentedClient.each(timers, "timerKey"),
+          StateFixture.each(timers, "timerKey"),
           "seed " + seed);
       assertEquals(
           transacted.size(),
-          api.getAs(id, "/api/v1/kv/n/count").json().path("value").asInt(0),
+          api.as(id).get("kv/n/count").json().path("value").asInt(0),
           "seed " + seed);
     }
 

@@ -6,59 +6,31 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.QueueView;
-import dev.queencell.broker.engine.SkippingHost;
-import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What the terms of a plan, as a proxy names them, do to queues; and what goes with age. */
 @Timeout(120)
-class PlanTermsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
-  private static final SkippingHost HOST = new SkippingHost();
-
-  private static OwnerEngine engine;
-  private static ApiFixture api;
+class PlanTermsIT extends SkippingBrokerCase {
 
   private final UUID tenant = UUID.randomUUID();
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  private final ApiClient neighbour = api.asNewTenant();
 
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE, HOST);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    api.close();
-    engine.close();
-  }
-
-  private WireClient client() {
-    return new WireClient(api, tenant);
+  private ApiClient client() {
+    return api.as(tenant);
   }
 
   /** Posts under a plan with a default retention, and with two partitions for a queue. */
   private void post(int retentionSeconds, String path, String body) {
-    var response =
-        api.send(
-            api.request("/api/v1/" + path)
-                .header("x-queen-tenant", tenant.toString())
-                .header(PlanHeaders.DEFAULT_RETENTION_SECONDS, Integer.toString(retentionSeconds))
-                .header(PlanHeaders.PARTITIONS_MAX, "2")
-                .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
-    assertEquals(2, response.status() / 100, response.body());
+    client()
+        .with(PlanHeaders.DEFAULT_RETENTION_SECONDS, retentionSeconds)
+        .with(PlanHeaders.PARTITIONS_MAX, 2)
+        .postOk(path, body);
   }
 
   private void push(int retentionSeconds, String queue, String partition) {
@@ -68,7 +40,7 @@ class PlanTermsIT {
   }
 
   private String retention(String queue) {
-    var options = client().get("/api/v1/resources/queues/" + queue).json().path("options");
+    var options = client().get("resources/queues/" + queue).json().path("options");
     return fields(options, "retentionEnabled", "completedRetentionSeconds");
   }
 
@@ -81,7 +53,7 @@ class PlanTermsIT {
     Await.until(
         what,
         () -> {
-          HOST.skip(engine, Duration.ofSeconds(61));
+          host.skip(engine, Duration.ofSeconds(61));
           return condition.getAsBoolean();
         });
   }
@@ -112,12 +84,9 @@ class PlanTermsIT {
   void namesThatArePoppedWithoutAGroupAreKeptUpToThePlansQueues() {
     client().pop("early", "consumerGroup=g&subscriptionMode=new");
     for (int name = 0; name < 10; name++) {
-      var pop =
-          api.request("/api/v1/pop/queue/none" + name)
-              .header("x-queen-tenant", tenant.toString())
-              .header(PlanHeaders.DEFAULT_RETENTION_SECONDS, "0")
-              .header(PlanHeaders.QUEUES_MAX, "3");
-      assertEquals(204, api.send(pop).status());
+      var limited =
+          client().with(PlanHeaders.DEFAULT_RETENTION_SECONDS, 0).with(PlanHeaders.QUEUES_MAX, 3);
+      assertEquals(204, limited.get("pop/queue/none" + name).status());
     }
 
     var awaited = "SELECT count(*) FROM queen.queues WHERE awaited AND tenant = '" + tenant + "'";
@@ -137,9 +106,9 @@ class PlanTermsIT {
 
     Await.until(
         "the job says why it waits",
-        () -> client().get("/api/v1/dlq/replay").body().contains("no more partitions"));
+        () -> client().get("dlq/replay").body().contains("no more partitions"));
     assertEquals(8, view("to").partitionCount());
-    client().delete("/api/v1/resources/queues/q");
+    client().delete("resources/queues/q");
   }
 
   @Test
@@ -155,12 +124,11 @@ class PlanTermsIT {
   @Test
   void aTimerGivesItsQueueTheDefaultAlsoInAnotherProcess() {
     post(600, "timers", "[" + StateFixture.schedule("t", 600_000, "x") + "]");
-    close();
-    open();
+    restartBroker();
 
     skipUntil("the timer has made its queue", () -> !retention("q").isEmpty());
     assertEquals("true 600", retention("q"));
-    client().delete("/api/v1/system/state");
+    client().delete("system/state");
     assertEquals(
         0,
         DATABASE.number(
@@ -201,7 +169,7 @@ class PlanTermsIT {
   void theNameOfADeletedQueueGoesAfterThirtyDays() {
     for (var queue : new String[] {"old", "recent"}) {
       push(0, queue + "/messages", "p");
-      client().delete("/api/v1/resources/queues/" + queue + "%2Fmessages");
+      client().delete("resources/queues/" + queue + "%2Fmessages");
     }
     DATABASE.number(
         "UPDATE queen.deleted_queue_names SET deleted_at = now() - interval '1 day'"
@@ -225,8 +193,7 @@ class PlanTermsIT {
     assertEquals(2, view("beyond").partitionCount());
 
     push(0, "beyond", "d");
-    close();
-    open();
+    restartBroker();
     skipUntil("the other one has gone", () -> view("beyond").partitionCount() < 3);
     assertEquals(2, view("beyond").retained());
     assertEquals(2, view("within").partitionCount());

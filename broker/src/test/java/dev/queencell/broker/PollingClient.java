@@ -3,6 +3,7 @@ package dev.queencell.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.api.sqs.SqsHeaders;
+import dev.queencell.testsupport.ApiClient;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +47,7 @@ final class PollingClient implements AutoCloseable {
   private final ApiFixture api;
   private final Kind kind;
   private final Way way;
-  private final WireClient wire;
+  private final ApiClient wire;
   private final List<RawConnection> connections = new ArrayList<>();
 
   /**
@@ -57,7 +58,7 @@ final class PollingClient implements AutoCloseable {
     this.api = api;
     this.kind = kind;
     this.way = way;
-    this.wire = new WireClient(store, UUID.randomUUID());
+    this.wire = store.asNewTenant();
     if (kind == Kind.RECEIVE) {
       assertEquals(200, wire.get("/?Action=CreateQueue&QueueName=q").status());
     }
@@ -71,7 +72,7 @@ final class PollingClient implements AutoCloseable {
   void push(String text) {
     if (kind == Kind.EPHEMERAL_POP) {
       var body = "{\"queue\":\"q\",\"messages\":[{\"payload\":\"%s\"}]}".formatted(payload(text));
-      assertEquals(201, api.postAs(wire.tenant(), "/api/v1/ephemeral/push", body).status());
+      assertEquals(201, wire.post("ephemeral/push", body).status());
     } else {
       wire.push("q", text, payload(text));
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.cell.queue.QueueMain;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SharedService;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -27,8 +28,8 @@ class QueueScriptIT {
 
   private final ApiFixture api = BROKER.get().api();
 
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
 
   @Test
   void aQueueOfAnyNameIsSearchedPausedResumedAndPurged() throws InterruptedException {
@@ -43,7 +44,7 @@ class QueueScriptIT {
     var push = Json.object();
     var item = push.putArray("items").addObject().put("queue", name).put("partition", "p");
     item.put("payload", "refused");
-    assertHas("queue is paused", client.post("/api/v1/push", push).body());
+    assertHas("queue is paused", client.post("push", push).body());
     queue(client, "resume", name, "--pushes");
     assertHas(name + " 1 2 0 0 pops", queue(client, "list"));
     assertHas("\"deleted\":2", queue(client, "purge", name, "--yes", "--json"));
@@ -56,7 +57,7 @@ class QueueScriptIT {
   void partitionsWithABacklogComeFirstAndAnyOtherIsFoundByName() throws InterruptedException {
     client.push("q", "waiting", "m");
     client.push("q", "done", "m");
-    client.popPath("/api/v1/pop/queue/q/partition/done?autoAck=true");
+    client.popPath("pop/queue/q/partition/done?autoAck=true");
 
     var first = queue(client, "partitions", "q", "--limit", "1");
     assertHas("waiting 1 0 1 0", first);
@@ -103,16 +104,16 @@ class QueueScriptIT {
     assertHas("timeout 60", queue(neighbour, "letters", "orders"));
   }
 
-  private static void bury(WireClient tenant, String error) {
+  private static void bury(ApiClient tenant, String error) {
     tenant.push("orders", "p", UUID.randomUUID().toString());
     var message = tenant.pop("orders", "batch=1").getFirst();
     var ack = Json.object().put("status", "dlq").put("error", error);
     ack.put("transactionId", message.transactionId()).put("partitionId", message.partitionId());
-    assertEquals(200, tenant.post("/api/v1/ack", ack).status());
+    assertEquals(200, tenant.post("ack", ack).status());
   }
 
   /** What a command that succeeds prints, with one blank between the cells of a row. */
-  private String queue(WireClient tenant, String... words) throws InterruptedException {
+  private String queue(ApiClient tenant, String... words) throws InterruptedException {
     var server = List.of("--url=http://127.0.0.1:" + api.port(), "--tenant=" + tenant.tenant());
     var out = new StringWriter();
     var err = new StringWriter();

@@ -6,19 +6,15 @@ import static dev.queencell.broker.StateFixture.schedule;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.WireClient.Message;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.Message;
 import java.sql.SQLException;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,26 +23,15 @@ import org.junit.jupiter.params.provider.CsvSource;
  * groups.
  */
 @Timeout(120)
-class QuotaCountsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class QuotaCountsIT extends StateCase {
+
   private static final String TEXT = "é".repeat(5_000);
 
-  private static StateFixture cell;
-  private final WireClient client = new WireClient(cell.api, UUID.randomUUID());
-  private final WireClient other = new WireClient(cell.api, UUID.randomUUID());
+  private final ApiClient client = cell.api.asNewTenant();
+  private final ApiClient other = cell.api.asNewTenant();
 
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
-
-  private static long counted(WireClient tenant, String field) {
-    return tenant.get("/api/v1/resources/queues").json().get(field).asLong();
+  private static long counted(ApiClient tenant, String field) {
+    return tenant.get("resources/queues").json().get(field).asLong();
   }
 
   private Message bury(String queue) {
@@ -56,19 +41,16 @@ class QuotaCountsIT {
     return message;
   }
 
-  private static void trace(WireClient tenant) {
+  private static void trace(ApiClient tenant) {
     tenant.push("traced", "p", UUID.randomUUID().toString());
     var message = tenant.pop("traced", "autoAck=true").getFirst();
-    var body =
-        Json.object()
-            .put("transactionId", message.transactionId())
-            .put("partitionId", message.partitionId());
+    var body = message.ids();
     body.putObject("data").put("text", TEXT);
     body.putArray("traceNames").add("one").add("two");
-    assertEquals(201, tenant.post("/api/v1/traces", body).status());
+    assertEquals(201, tenant.post("traces", body).status());
   }
 
-  private static long rows(String table, WireClient tenant) {
+  private static long rows(String table, ApiClient tenant) {
     return cell.count("queen.%s WHERE tenant = '%s'".formatted(table, tenant.tenant()));
   }
 
@@ -87,17 +69,16 @@ class QuotaCountsIT {
     assertEquals(0, counted(other, "deadLetterBytes"));
     Await.until("the changes are folded", () -> cell.count("queen.dead_letter_changes") == 0);
 
-    client.delete(
-        "/api/v1/messages/%s/%s".formatted(deleted.partitionId(), deleted.transactionId()));
+    client.delete("messages/%s/%s".formatted(deleted.partitionId(), deleted.transactionId()));
     client.post(
-        "/api/v1/messages/%s/%s/retry".formatted(retried.partitionId(), retried.transactionId()),
+        "messages/%s/%s/retry".formatted(retried.partitionId(), retried.transactionId()),
         Json.object());
-    client.delete("/api/v1/dlq?queue=purged");
-    client.delete("/api/v1/resources/queues/gone");
+    client.delete("dlq?queue=purged");
+    client.delete("resources/queues/gone");
     assertEquals(one, counted(client, "deadLetterBytes"));
     cell.reload();
     assertEquals(one, counted(client, "deadLetterBytes"));
-    client.post("/api/v1/dlq/replay", Json.object().put("queue", "replayed"));
+    client.post("dlq/replay", Json.object().put("queue", "replayed"));
     Await.until("the job has moved the last letter", () -> counted(client, "deadLetterBytes") == 0);
     Await.until("the deleted queue's letter has gone", () -> cell.count("queen.dead_letters") == 0);
     cell.reload();
@@ -140,7 +121,7 @@ class QuotaCountsIT {
     assertEquals(1, rows("traces", client));
     assertEquals(2, rows("trace_names", client));
 
-    assertEquals("true", fields(client.delete("/api/v1/system/state").json(), "complete"));
+    assertEquals("true", fields(client.delete("system/state").json(), "complete"));
     assertEquals(0, counted(client, "traceBytes"));
     assertEquals(
         0, rows("traces", client) + rows("trace_names", client) + rows("trace_sums", client));
@@ -149,14 +130,9 @@ class QuotaCountsIT {
   }
 
   /** Status and code of a request under a limit of two groups; a GET without a body. */
-  private static String limited(WireClient tenant, String path, String body) {
-    var request =
-        cell.api
-            .request("/api/v1/" + path)
-            .header("x-queen-tenant", tenant.tenant().toString())
-            .header("x-queen-max-groups", "2");
+  private static String limited(ApiClient tenant, String path, String body) {
     var response =
-        cell.api.send(body == null ? request : request.POST(BodyPublishers.ofString(body)));
+        tenant.with("x-queen-max-groups", 2).send(body == null ? "GET" : "POST", path, body);
     return response.status() < 300
         ? "ok"
         : response.status() + " " + fields(response.json(), "code");
@@ -186,14 +162,14 @@ class QuotaCountsIT {
     assertEquals("ok", limited(other, "pop/queue/shop.orders?consumerGroup=c", null));
     assertEquals(3, counted(client, "groups"));
 
-    client.delete("/api/v1/consumer-groups/a");
+    client.delete("consumer-groups/a");
     assertEquals("ok", limited(client, "pop/queue/shop.orders?consumerGroup=c", null));
-    client.delete("/api/v1/resources/queues/shop.orders");
+    client.delete("resources/queues/shop.orders");
     assertEquals(0, counted(client, "groups"));
   }
 
   private long countedBytes() {
-    var list = client.get("/api/v1/resources/queues").json();
+    var list = client.get("resources/queues").json();
     return list.get("stateBytes").longValue() + list.at("/queues/0/retainedBytes").asLong(0);
   }
 
@@ -218,8 +194,8 @@ class QuotaCountsIT {
     if (what.equals("push")) {
       client.push("q", "p", ids.toArray(String[]::new));
     } else {
-      var body = operations.toString().replace('\'', '"');
-      assertEquals(200, cell.api.postAs(client.tenant(), "/api/v1/" + what, body).status());
+      var body = operations.toString();
+      assertEquals(200, client.post("/api/v1/" + what, body).status());
     }
   }
 

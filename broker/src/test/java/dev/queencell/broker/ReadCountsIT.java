@@ -4,41 +4,37 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A request that needs a message of many partitions reads them by the page. Nothing is cached. */
 @Timeout(120)
-class ReadCountsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class ReadCountsIT extends BrokerCase {
 
   private static final UUID TENANT = UUID.randomUUID();
   private static final List<String> NAMES =
       IntStream.range(0, 300).mapToObj(n -> "order-" + n).toList();
   private static final int READS_MAX = 25;
 
-  private static OwnerEngine engine;
-  private static WireClient client;
+  private static ApiClient client;
 
   private final WireNeighbour neighbour =
-      WireNeighbour.beside(client.api(), "q", "order-1", PopRequest.QUEUE_MODE);
+      WireNeighbour.beside(api, "q", "order-1", PopRequest.QUEUE_MODE);
 
   @BeforeAll
   static void storeRemindersAndRestart() {
-    open();
+    client = api.as(TENANT);
     client.push("q", "first", "first");
     client.pop("q", "autoAck=true");
     var push = Json.object();
@@ -51,28 +47,17 @@ class ReadCountsIT {
           .put("payload", name)
           .put("delaySeconds", 3_600);
     }
-    assertEquals(201, client.post("/api/v1/push", push).status());
-    close();
-    open();
-  }
-
-  private static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    client = new WireClient(new ApiFixture(engine, true), TENANT);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    client.api().close();
+    assertEquals(201, client.post("push", push).status());
+    restartBroker();
+    client = api.as(TENANT);
   }
 
   @AfterEach
   void theNeighbourIsUntouched() {
-    neighbour.check(client.api());
+    neighbour.check(api);
   }
 
-  private static ApiFixture.Response withFewReads(Supplier<ApiFixture.Response> request) {
+  private static ApiResponse withFewReads(Supplier<ApiResponse> request) {
     long before = engine.shares().sessions.turns();
     var response = request.get();
     long reads = engine.shares().sessions.turns() - before;
@@ -83,7 +68,7 @@ class ReadCountsIT {
 
   @Test
   void theListOfGroupsKnowsTheDelayOfEachMessage() {
-    var group = withFewReads(() -> client.get("/api/v1/consumer-groups")).json().get(0);
+    var group = withFewReads(() -> client.get("consumer-groups")).json().get(0);
     assertEquals("delayed", group.get("reason").stringValue());
     assertTrue(group.get("alarm").isNull());
   }
@@ -103,7 +88,7 @@ class ReadCountsIT {
   @ParameterizedTest
   @ValueSource(strings = {"limit=1000", "contains=first", "transactionId=first"})
   void aMessageListReadsItsSegmentsTogether(String query) {
-    var page = withFewReads(() -> client.get("/api/v1/messages?" + query)).json();
+    var page = withFewReads(() -> client.get("messages?" + query)).json();
     assertEquals("first", page.findValuesAsString("payload").getLast());
   }
 
@@ -115,8 +100,6 @@ class ReadCountsIT {
         name -> entries.addObject().put("queue", "q").put("partition", name).put("offset", 0));
     assertEquals(
         NAMES,
-        withFewReads(() -> client.post("/api/v1/fetch", fetch))
-            .json()
-            .findValuesAsString("payload"));
+        withFewReads(() -> client.post("fetch", fetch)).json().findValuesAsString("payload"));
   }
 }

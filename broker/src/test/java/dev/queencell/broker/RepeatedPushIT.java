@@ -9,42 +9,28 @@ import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.store.Slice;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
+import dev.queencell.testsupport.Message;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** The tries of a push that a proxy has named, in the orders in which they may reach a broker. */
 @Timeout(120)
-class RepeatedPushIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class RepeatedPushIT extends StateCase {
 
   private static final String FIRST = "";
   private static final String AGAIN = "?again=true";
   private static final String PLAIN = "{'queue':'q','payload':'plain'}";
   private static final String WITH_ID = "{'queue':'q','transactionId':'t','payload':'with id'}";
-  private static StateFixture cell;
 
-  private WireClient wire = new WireClient(cell.api, UUID.randomUUID());
+  private ApiClient wire = cell.api.asNewTenant();
   private UUID name = UUID.randomUUID();
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3600})
@@ -87,7 +73,7 @@ class RepeatedPushIT {
 
     cell.close();
     cell = new StateFixture(DATABASE);
-    wire = new WireClient(cell.api, wire.tenant());
+    wire = cell.api.as(wire.tenant());
 
     assertEquals(PushOutcome.Status.DUPLICATE, replay(null));
     assertEquals(List.of("plain"), stored());
@@ -105,7 +91,7 @@ class RepeatedPushIT {
     var first = transaction("", body).json();
     var repeat = transaction(Repeat.AGAIN, body).json();
 
-    assertEquals("true true true true", DocumentedClient.each(first.get("results"), "success"));
+    assertEquals("true true true true", StateFixture.each(first.get("results"), "success"));
     assertEquals(first.get("results"), repeat.get("results"));
     assertEquals(List.of("plain", "with id"), stored());
   }
@@ -143,24 +129,19 @@ class RepeatedPushIT {
     return response.json();
   }
 
-  private ApiFixture.Response transaction(String afterName, String body) {
+  private ApiResponse transaction(String afterName, String body) {
     return post("transaction", afterName, body);
   }
 
-  private ApiFixture.Response post(String path, String afterName, String body) {
-    return cell.api.send(
-        cell.api
-            .request("/api/v1/" + path)
-            .header("x-queen-tenant", wire.tenant().toString())
-            .header(OwnerForward.LEASE_HEADER, name + afterName)
-            .POST(BodyPublishers.ofString(body.replace('\'', '"'))));
+  private ApiResponse post(String path, String afterName, String body) {
+    return wire.with(OwnerForward.LEASE_HEADER, name + afterName).post(path, body);
   }
 
   private static String statuses(JsonNode response) {
-    return DocumentedClient.each(response, "status");
+    return StateFixture.each(response, "status");
   }
 
   private List<String> stored() {
-    return WireClient.texts(wire.pop("q", "batch=10"));
+    return Message.texts(wire.pop("q", "batch=10"));
   }
 }

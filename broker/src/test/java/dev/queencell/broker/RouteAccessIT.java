@@ -11,7 +11,6 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Neighbour;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,11 +55,7 @@ class RouteAccessIT {
   }
 
   private static int call(String method, String path, String token) {
-    var request = api.request(path).method(method, BodyPublishers.ofString("{}"));
-    if (token != null) {
-      request.header("Authorization", "Bearer " + token);
-    }
-    return api.send(request).status();
+    return api.withBearer(token).send(method, path, "{}").status();
   }
 
   @Test

@@ -6,10 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.WireClient.Message;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,8 +45,8 @@ class SharesIT {
   private static final String LARGE = "0".repeat(250_000);
 
   private static StateFixture cell;
-  private final WireClient heavy = new WireClient(cell.api, UUID.randomUUID());
-  private final WireClient quiet = new WireClient(cell.api, UUID.randomUUID());
+  private final ApiClient heavy = cell.api.asNewTenant();
+  private final ApiClient quiet = cell.api.asNewTenant();
 
   @BeforeAll
   static void open() {
@@ -74,7 +75,7 @@ class SharesIT {
             .put("transactionId", "" + (push * messagesEach + i))
             .put("payload", payload);
       }
-      assertEquals(201, heavy.post("/api/v1/push", body).status());
+      assertEquals(201, heavy.post("push", body).status());
     }
   }
 
@@ -122,7 +123,8 @@ class SharesIT {
         sockets
             .getLast()
             .connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), cell.api.port()));
-        heavy.sendPop(
+        ApiFixture.sendPop(
+            heavy,
             sockets.getLast(),
             "q",
             "wait=true&timeout=100000&subscriptionMode=all&consumerGroup=g" + i,
@@ -131,8 +133,8 @@ class SharesIT {
       var term = cell.engine.calls().termNow();
       Await.until("all but one pop wait for room", () -> term.popsWithoutCapacity() == 49);
       quiet.push("q", "p", "hello");
-      assertEquals(List.of("hello"), WireClient.texts(quiet.pop("q", "")));
-      assertEquals(200, quiet.get("/api/v1/messages").status());
+      assertEquals(List.of("hello"), Message.texts(quiet.pop("q", "")));
+      assertEquals(200, quiet.get("messages").status());
     } finally {
       for (var socket : sockets) {
         socket.close();
@@ -143,7 +145,7 @@ class SharesIT {
   }
 
   private long leased() {
-    return heavy.get("/api/v1/resources/queues/q").json().get("totals").get("processing").asLong();
+    return heavy.get("resources/queues/q").json().get("totals").get("processing").asLong();
   }
 
   @Test
@@ -155,8 +157,7 @@ class SharesIT {
     var outcome = heavy.ack(first.transactionId(), first.partitionId(), null, "completed");
     assertTrue(outcome.findValue("success").asBoolean(), outcome.toString());
     assertTrue(cell.engine.stats().coldReads() - before >= 6);
-    assertEquals(
-        200, heavy.get("/api/v1/messages/%s/first".formatted(first.partitionId())).status());
+    assertEquals(200, heavy.get("messages/%s/first".formatted(first.partitionId())).status());
   }
 
   @Test
@@ -166,7 +167,7 @@ class SharesIT {
       var body = Json.object();
       var item = body.putArray("items").addObject();
       item.put("queue", "q").put("partition", "p" + i).put("payload", LARGE);
-      assertEquals(201, heavy.post("/api/v1/push", body).status());
+      assertEquals(201, heavy.post("push", body).status());
       leased.add(heavy.pop("q", "").getFirst());
     }
     var refused = deadLetter(leased);
@@ -174,22 +175,16 @@ class SharesIT {
     assertEquals(8, leased());
     assertTrue(deadLetter(leased.subList(0, 4)).get("success").asBoolean());
     assertTrue(deadLetter(leased.subList(4, 8)).get("success").asBoolean());
-    assertEquals(8, heavy.get("/api/v1/dlq").json().get("messages").size());
+    assertEquals(8, heavy.get("dlq").json().get("messages").size());
   }
 
   private JsonNode deadLetter(List<Message> messages) {
     var body = Json.object();
     var operations = body.putArray("operations");
     for (var message : messages) {
-      operations
-          .addObject()
-          .put("type", "ack")
-          .put("transactionId", message.transactionId())
-          .put("partitionId", message.partitionId())
-          .put("leaseId", message.leaseId())
-          .put("status", "dlq");
+      operations.add(message.ack("dlq").put("type", "ack"));
     }
-    return heavy.post("/api/v1/transaction", body).json();
+    return heavy.post("transaction", body).json();
   }
 
   /** Makes dead letters, each with a trace of message 0; returns the id of their partition. */
@@ -203,7 +198,7 @@ class SharesIT {
       var trace = Json.object().put("transactionId", "0").put("partitionId", partition);
       trace.put("eventType", "" + i).putObject("data").put("text", LARGE);
       trace.putArray("traceNames").add("job");
-      assertEquals(201, heavy.post("/api/v1/traces", trace).status());
+      assertEquals(201, heavy.post("traces", trace).status());
     }
     return partition;
   }
@@ -219,10 +214,10 @@ class SharesIT {
       assertEquals(40, page.get("total").intValue());
       assertTrue(page.path("complete").asBoolean(true));
     }
-    var named = heavy.get("/api/v1/traces/by-name/job?limit=40&offset=1").json();
+    var named = heavy.get("traces/by-name/job?limit=40&offset=1").json();
     assertEquals(oldestFirst.reversed(), named.findValuesAsString("event_type"));
     assertEquals(42, named.get("total").intValue());
-    var ofMessage = heavy.get("/api/v1/traces/%s/0?offset=1".formatted(partition)).json();
+    var ofMessage = heavy.get("traces/%s/0?offset=1".formatted(partition)).json();
     assertEquals(41, ofMessage.get("traces").size());
     assertEquals(oldestFirst, ofMessage.findValuesAsString("event_type").subList(0, 40));
   }
@@ -241,9 +236,9 @@ class SharesIT {
               .toList();
       turns.forEach(turn -> turn.end(0));
       quiet.push("q", "p", "hello");
-      assertEquals(1, quiet.get("/api/v1/messages").json().get("total").intValue());
+      assertEquals(1, quiet.get("messages").json().get("total").intValue());
 
-      assertEquals(60, heavy.delete("/api/v1/dlq?queue=q").json().get("deleted").intValue());
+      assertEquals(60, heavy.delete("dlq?queue=q").json().get("deleted").intValue());
       var text = new String(letters.getInputStream().readAllBytes(), UTF_8);
       var page = Json.mapper().readTree(text.substring(text.indexOf('{')));
       assertEquals(page.get("messages").size(), page.get("total").intValue());
@@ -268,16 +263,16 @@ class SharesIT {
   void aTimerDoesNotWaitForTheOlderTimersOfAnotherTenantNorForReadSessions() {
     var many = cell.tenant();
     var one = cell.tenant();
-    many.post("system/kv-timers", "{'timersFire':false}");
+    many.postOk("system/kv-timers", "{'timersFire':false}");
     for (int first = 0; first < 2_000; first += 250) {
-      many.post(
+      many.postOk(
           "timers",
           IntStream.range(first, first + 250)
               .mapToObj(n -> schedule("t" + n, -60_000, "t" + n))
               .collect(Collectors.joining(",", "[", "]")));
     }
-    one.post("timers", "[" + schedule("t", 0, "mine") + "]");
-    many.post("system/kv-timers", "{'timersFire':true}");
+    one.postOk("timers", "[" + schedule("t", 0, "mine") + "]");
+    many.postOk("system/kv-timers", "{'timersFire':true}");
     var turns =
         IntStream.range(0, 4)
             .mapToObj(_ -> SHARES.sessions.take(UUID.randomUUID(), 60_000))
@@ -287,8 +282,8 @@ class SharesIT {
     } finally {
       turns.forEach(turn -> turn.end(0));
     }
-    var firedAt = timeOf(new WireClient(cell.api, one.tenant()).pop("q", "").getFirst());
-    var last = many.get("messages?limit=1").get("messages").get(0).get("createdAt").asString();
+    var firedAt = timeOf(cell.api.as(one.tenant()).pop("q", "").getFirst());
+    var last = many.getOk("messages?limit=1").get("messages").get(0).get("createdAt").asString();
     assertTrue(firedAt.compareTo(last) < 0, firedAt + " is not before " + last);
   }
 

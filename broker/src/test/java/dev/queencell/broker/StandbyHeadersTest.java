@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.header.InternalHeader.Use;
 import dev.queencell.broker.engine.Engine.Role;
+import dev.queencell.testsupport.ApiClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -63,9 +64,11 @@ class StandbyHeadersTest {
     engine.role = Role.STANDBY;
     engine.ownerUrl = "http://127.0.0.1:" + owner.getAddress().getPort();
     try (var standby = new ApiFixture(engine, false)) {
-      var request = standby.request("/api/v1/pop/queue/q");
-      ofRequest.forEach(name -> request.header(name, "7"));
-      var response = standby.send(request);
+      ApiClient client = standby;
+      for (var name : ofRequest) {
+        client = client.with(name, "7");
+      }
+      var response = client.get("pop/queue/q");
       assertEquals(List.of(), dropped.getNow(ofRequest));
       assertEquals(
           List.of(),

@@ -6,7 +6,6 @@ import dev.queencell.broker.engine.Engine.Role;
 import dev.queencell.http.server.HttpServer;
 import io.javalin.http.Context;
 import java.io.IOException;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,8 +34,8 @@ class StandbyRepeatTest {
     try (var owner = HttpServer.start("127.0.0.1", 0, 100, routes -> routes.before(this::serve));
         var standby = new ApiFixture(engine, false)) {
       engine.ownerUrl = "http://127.0.0.1:" + owner.port();
-      var request = standby.request("/api/v1/" + path);
-      var response = standby.send(request.method(method, BodyPublishers.ofString(body)));
+
+      var response = standby.send(method, path, body);
       assertEquals(expected, tries.get());
       assertEquals(expected == 1 ? 503 : 200, response.status());
       assertEquals(expected == 1 ? "unknown" : null, response.header("x-queen-done"));
@@ -50,8 +49,8 @@ class StandbyRepeatTest {
     var body =
         "{\"acknowledgments\":[{\"transactionId\":\"t\",\"partitionId\":\"p\",\"leaseId\":\"l\"}]}";
     try (var standby = new ApiFixture(engine, false)) {
-      assertEquals(204, standby.get("/api/v1/pop/queue/q?wait=true&timeout=1").status());
-      assertEquals(503, standby.post("/api/v1/pop/queue/q?wait=true&timeout=1", body).status());
+      assertEquals(204, standby.get("pop/queue/q?wait=true&timeout=1").status());
+      assertEquals(503, standby.post("pop/queue/q?wait=true&timeout=1", body).status());
     }
   }
 

@@ -8,16 +8,14 @@ import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.LostSession;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.share.Shares;
-import dev.queencell.broker.store.Database;
-import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
@@ -34,7 +32,10 @@ final class StateFixture implements AutoCloseable {
   final OwnerEngine engine;
   final ApiFixture api;
   private final TestDatabase database;
-  private final DocumentedClient neighbour;
+  private final ApiClient neighbour;
+
+  /** Checks every response against the OpenAPI document, and names no tenant. */
+  final ApiClient documented;
 
   StateFixture(TestDatabase database) {
     this(database, new Shares(Shares.RESPONSE_BYTES));
@@ -47,33 +48,23 @@ final class StateFixture implements AutoCloseable {
   StateFixture(TestDatabase database, Shares shares, Host host) {
     this.database = database;
     engine =
-        OwnerEngine.open(
-            new EngineSetup(
-                    new Database(
-                        new DatabaseAddress(
-                            database.jdbcUrl(), database.user(), database.password())),
-                    ApiFixture.OWN_URL,
-                    8_000,
-                    1 << 20)
-                .with(CIPHER)
-                .with(lostSession)
-                .with(host)
-                .with(shares)
-                .with(new RetentionConfig(100, 1_000, 30, 30))
-                .config());
-    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
-    api =
-        new ApiFixture(
-            engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, CIPHER));
-    neighbour = new DocumentedClient(api);
-    neighbour.post("kv", "[" + put("k", "'theirs'", "") + "]");
-    neighbour.post("timers", "[" + schedule("t", Duration.ofDays(7).toMillis(), "theirs") + "]");
+        new EngineSetup(database, 8_000, 1 << 20)
+            .with(CIPHER)
+            .with(lostSession)
+            .with(host)
+            .with(shares)
+            .withFastRetention()
+            .open();
+    api = ApiFixture.encrypting(engine, CIPHER);
+    documented = OpenApi.checking(api);
+    neighbour = tenant();
+    neighbour.postOk("kv", "[" + put("k", "'theirs'", "") + "]");
+    neighbour.postOk("timers", "[" + schedule("t", Duration.ofDays(7).toMillis(), "theirs") + "]");
   }
 
-  /** The client of a new tenant. */
-  DocumentedClient tenant() {
-    return new DocumentedClient(api, neighbour.openApi(), neighbour.broker(), UUID.randomUUID());
+  /** A client of a new tenant, whose responses are checked against the OpenAPI document. */
+  ApiClient tenant() {
+    return documented.asNewTenant();
   }
 
   /** A put for ever into the namespace {@code n}; later fields replace earlier ones. */
@@ -104,8 +95,15 @@ final class StateFixture implements AutoCloseable {
         .strip();
   }
 
-  /** Status and {@code error} of an answer. */
-  static String error(ApiFixture.Response response) {
+  /** One field of every element, joined by blanks. */
+  static String each(JsonNode list, String field) {
+    return list.valueStream()
+        .map(element -> element.path(field).asString("-"))
+        .collect(Collectors.joining(" "));
+  }
+
+  /** Status and {@code error} of a response. */
+  static String error(ApiResponse response) {
     return response.status() + " " + fields(response.json(), "error");
   }
 
@@ -121,7 +119,7 @@ final class StateFixture implements AutoCloseable {
   }
 
   /** The rows of a tenant's entries for which a condition holds. */
-  long rows(DocumentedClient client, String condition) {
+  long rows(ApiClient client, String condition) {
     return count("queen.entries WHERE tenant = '%s' AND %s".formatted(client.tenant(), condition));
   }
 
@@ -133,8 +131,8 @@ final class StateFixture implements AutoCloseable {
   public void close() {
     try (api;
         engine) {
-      assertEquals("theirs", fields(neighbour.get("kv/n/k"), "value"));
-      assertEquals("theirs", DocumentedClient.each(neighbour.get("timers/q").get("rows"), "txn"));
+      assertEquals("theirs", fields(neighbour.getOk("kv/n/k"), "value"));
+      assertEquals("theirs", each(neighbour.getOk("timers/q").get("rows"), "txn"));
       assertEquals(
           0,
           count(

@@ -7,11 +7,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.CrashClient.Request;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -49,8 +51,8 @@ class StateKillIT {
   private static final HttpClient HTTP = HttpClient.newHttpClient();
 
   private volatile CompletableFuture<URI> url = new CompletableFuture<>();
-  private final CrashClient client = new CrashClient(HTTP, () -> url.join(), UUID.randomUUID());
-  private final CrashClient neighbour = new CrashClient(HTTP, () -> url.join(), UUID.randomUUID());
+  private final ApiClient client = new ApiClient(HTTP, () -> url.join()).as(UUID.randomUUID());
+  private final ApiClient neighbour = new ApiClient(HTTP, () -> url.join()).as(UUID.randomUUID());
   private final AtomicInteger rounds = new AtomicInteger();
   private final Map<String, Integer> winners = new ConcurrentHashMap<>();
   private final Set<Integer> admitted = ConcurrentHashMap.newKeySet();
@@ -61,11 +63,11 @@ class StateKillIT {
   void start() throws IOException {
     broker = BrokerProcessIT.startOn(DATABASE);
     var ready = broker.awaitReady();
-    var direct = new CrashClient(HTTP, () -> ready, client.tenant());
+    var direct = new ApiClient(HTTP, () -> ready).as(client.tenant());
     Await.until(
         "the broker owns its database",
         PATIENCE,
-        () -> direct.send(Request.get("/health")).body().contains("\"role\":\"owner\""));
+        () -> direct.get("/health").body().contains("\"role\":\"owner\""));
     url.complete(ready);
   }
 
@@ -99,7 +101,7 @@ class StateKillIT {
     winners.forEach((key, caller) -> assertEquals(caller, value(client, key), key));
     assertEquals(-1, value(neighbour, "lock0"));
     assertEquals(COUNTER_MAX, value(client, "counter"));
-    var delivered = CrashClient.texts(client.popped(CrashClient.pop("q", "batch=1000")));
+    var delivered = Message.texts(client.pop("q", "batch=1000"));
     assertEquals(Set.copyOf(delivered).size(), delivered.size(), "each timer fired once");
     assertTrue(delivered.contains("last"));
     assertEquals(Set.of("absent", "cancelled"), Set.copyOf(cancels.values()));
@@ -141,25 +143,22 @@ class StateKillIT {
       Await.until(
           "the timer has fired",
           PATIENCE,
-          () ->
-              !response(client, Request.get("/api/v1/timers/q/" + key))
-                  .path("found")
-                  .asBoolean(true));
+          () -> !response(client, ApiRequest.get("timers/q/" + key)).path("found").asBoolean(true));
     }
-    var cancel = response(client, Request.delete("/api/v1/timers/q/" + key));
+    var cancel = response(client, ApiRequest.delete("timers/q/" + key));
     if (!cancel.isMissingNode()) {
       cancels.put(key, cancel.get("status").stringValue());
     }
   }
 
   private void killDuringAFiring() throws Exception {
-    client.json(Request.post("/api/v1/system/kv-timers", "{\"timersFire\":false}"));
+    client.postOk("system/kv-timers", "{\"timersFire\":false}");
     call(client, "timers", schedule("last", 0, "last"));
     try (var session = DATABASE.connect();
         var statement = session.createStatement()) {
       session.setAutoCommit(false);
       statement.execute("LOCK TABLE queen.entry_marks IN EXCLUSIVE MODE");
-      client.json(Request.post("/api/v1/system/kv-timers", "{\"timersFire\":true}"));
+      client.postOk("system/kv-timers", "{\"timersFire\":true}");
       Await.until("the firing's commit is half done", PATIENCE, () -> somebodyWaits(statement));
       kill();
     }
@@ -167,7 +166,7 @@ class StateKillIT {
     Await.until(
         "the timer has fired",
         PATIENCE,
-        () -> !client.json(Request.get("/api/v1/timers/q/last")).get("found").booleanValue());
+        () -> !client.getOk("timers/q/last").get("found").booleanValue());
   }
 
   private static boolean somebodyWaits(Statement statement) {
@@ -180,20 +179,19 @@ class StateKillIT {
     }
   }
 
-  private static int value(CrashClient who, String key) {
-    return who.json(Request.get("/api/v1/kv/n/" + key)).get("value").intValue();
+  private static int value(ApiClient who, String key) {
+    return who.getOk("kv/n/" + key).get("value").intValue();
   }
 
-  private static JsonNode call(CrashClient who, String family, String operation) {
-    return response(
-            who, Request.post("/api/v1/" + family, "[" + operation.replace('\'', '"') + "]"))
+  private static JsonNode call(ApiClient who, String family, String operation) {
+    return response(who, ApiRequest.post("/api/v1/" + family, "[" + operation + "]"))
         .at("/results/0");
   }
 
   /** The answer; a missing node when the broker died before it. */
-  private static JsonNode response(CrashClient who, Request request) {
+  private static JsonNode response(ApiClient who, ApiRequest request) {
     try {
-      return who.json(request);
+      return who.send(request).ok();
     } catch (UncheckedIOException e) {
       return Json.mapper().missingNode();
     }

@@ -1,46 +1,32 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.DocumentedClient.each;
+import static dev.queencell.broker.StateFixture.each;
 import static dev.queencell.broker.StateFixture.error;
 import static dev.queencell.broker.StateFixture.fields;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.Message;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /** Queries, state and cycles of streams over HTTP. */
 @Timeout(180)
-class StreamsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class StreamsIT extends StateCase {
 
-  private static StateFixture cell;
-
-  private final DocumentedClient client = cell.tenant();
-  private final WireClient wire = new WireClient(cell.api, client.tenant());
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
+  private final ApiClient client = cell.tenant();
+  private final ApiClient wire = cell.api.as(client.tenant());
 
   private String queryId;
-  private WireClient.Message first;
+  private Message first;
 
   @BeforeEach
   void leaseThree() {
@@ -66,7 +52,7 @@ class StreamsIT {
     assertEquals(0, state("").size());
   }
 
-  private ApiFixture.Response register(String more) {
+  private ApiResponse register(String more) {
     return client.send(
         "POST", "/streams/v1/queries", "{'name':'sum','source_queue':'in'," + more + "}");
   }
@@ -76,11 +62,11 @@ class StreamsIT {
   }
 
   private JsonNode cycle(String more) {
-    return client.post("/streams/v1/cycle", body(more));
+    return client.postOk("/streams/v1/cycle", body(more));
   }
 
   private JsonNode state(String more) {
-    return client.post("/streams/v1/state/get", body("'keys':[]" + more)).get("rows");
+    return client.postOk("/streams/v1/state/get", body("'keys':[]" + more)).get("rows");
   }
 
   private static String upsert(String key, String value) {
@@ -112,7 +98,7 @@ class StreamsIT {
         fields(step("again", "'count':9", true), "success", "error"));
     assertEquals("secret", each(state(""), "value"));
     assertEquals(0, cell.rows(client, "position('secret' IN value) > 0"));
-    assertEquals(List.of("ab", "secret"), WireClient.texts(wire.pop("out", "batch=9")));
+    assertEquals(List.of("ab", "secret"), Message.texts(wire.pop("out", "batch=9")));
     assertEquals(List.of(), wire.pop("in", ""));
   }
 
@@ -124,7 +110,7 @@ class StreamsIT {
             step("x", "'status':'failed','count':3", true).get("ack_result"),
             "count",
             "lease_released"));
-    assertEquals(List.of("a", "b", "c"), WireClient.texts(wire.pop("in", "batch=9")));
+    assertEquals(List.of("a", "b", "c"), Message.texts(wire.pop("in", "batch=9")));
   }
 
   @Test
@@ -176,13 +162,13 @@ class StreamsIT {
         queryId + " true",
         fields(register("'config_hash':'2','reset':true").json(), "query_id", "reset"));
     assertEquals(0, state("").size());
-    assertEquals("2", each(client.get("resources/streams").get("queries"), "config_hash"));
+    assertEquals("2", each(client.getOk("resources/streams").get("queries"), "config_hash"));
   }
 
   @Test
   void stateGoesWithItsQuery() {
     step("x", "'count':1", false);
-    assertEquals("true", fields(client.delete("/streams/v1/queries/sum"), "deleted"));
+    assertEquals("true", fields(client.delete("/streams/v1/queries/sum").ok(), "deleted"));
     assertEquals("false", fields(step("x", "'count':1", false), "success"));
     assertEquals(0, cell.rows(client, "true"));
   }
@@ -190,7 +176,7 @@ class StreamsIT {
   @Test
   void stateGoesWithItsQueue() {
     assertEquals("true", fields(step("x", "'count':1", true), "success"));
-    client.delete("resources/queues/in");
+    client.delete("resources/queues/in").ok();
     Await.until("the state is gone", () -> cell.rows(client, "kind = 'stream'") == 0);
   }
 
@@ -198,15 +184,15 @@ class StreamsIT {
   void anotherTenantReachesNeitherStateNorLease() {
     var other = cell.tenant();
     var theirs =
-        other.post("/streams/v1/queries", "{'name':'sum','source_queue':'in','config_hash':'9'}");
+        other.postOk("/streams/v1/queries", "{'name':'sum','source_queue':'in','config_hash':'9'}");
     var stolen =
         body(
             "'query_id':%s,'ack':{'leaseId':'%s'}"
                 .formatted(theirs.get("query_id"), first.leaseId()));
     assertEquals("true", fields(theirs, "fresh"));
-    assertEquals("404", other.refusal("/streams/v1/state/get", body("'keys':[]")));
+    assertEquals("404", other.post("/streams/v1/state/get", body("'keys':[]")).refusal());
     assertEquals(
-        "false null", fields(other.post("/streams/v1/cycle", stolen), "success", "queueName"));
+        "false null", fields(other.postOk("/streams/v1/cycle", stolen), "success", "queueName"));
     assertEquals("3", fields(step("x", "'count':3", true).get("ack_result"), "count"));
   }
 

@@ -9,10 +9,10 @@ import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Tenancy;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiResponse;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -40,7 +40,7 @@ class ThreadlessGatesTest {
       assertEquals(1, api.requestsOnThreads());
 
       engine.asked.clear();
-      api.send(api.request("/api/v1/pop/queue/q").header("Authorization", token));
+      api.with("Authorization", token).get("pop/queue/q");
       var pop = (PopRequest) engine.asked.remove().details();
       assertEquals("127.0.0.1 ann", pop.caller().origin());
       push(api, "Authorization", token);
@@ -162,7 +162,7 @@ class ThreadlessGatesTest {
       assertEquals(0, api.requestsOnThreads());
 
       assertEquals(403, push(api, "Origin", "https://other.example").status());
-      var onThread = api.get("/health").response().headers();
+      var onThread = api.get("/health").raw().headers();
       assertEquals(List.of(ORIGIN), onThread.allValues(ALLOW_ORIGIN));
     }
   }
@@ -173,21 +173,19 @@ class ThreadlessGatesTest {
   }
 
   /** A push, a pop and an acknowledgement with one header. */
-  private static List<ApiFixture.Response> roundTrip(ApiFixture api, String name, String value) {
+  private static List<ApiResponse> roundTrip(ApiFixture api, String name, String value) {
     return List.of(
         push(api, name, value),
-        api.send(api.request("/api/v1/pop/queue/q").header(name, value)),
-        api.send(
-            api.request("/api/v1/ack").header(name, value).POST(BodyPublishers.ofString(ACK))));
+        api.with(name, value).get("pop/queue/q"),
+        api.with(name, value).post("ack", ACK));
   }
 
-  private static ApiFixture.Response push(ApiFixture api, String name, String value) {
-    return api.send(
-        api.request("/api/v1/push").header(name, value).POST(BodyPublishers.ofString(PUSH)));
+  private static ApiResponse push(ApiFixture api, String name, String value) {
+    return api.with(name, value).post("push", PUSH);
   }
 
-  private static List<Integer> statuses(List<ApiFixture.Response> responses) {
-    return responses.stream().map(ApiFixture.Response::status).toList();
+  private static List<Integer> statuses(List<ApiResponse> responses) {
+    return responses.stream().map(ApiResponse::status).toList();
   }
 
   /** The count of a push over a link, or else the status and the header fields of its answer. */

@@ -1,7 +1,7 @@
 package dev.queencell.broker;
 
-import static dev.queencell.broker.DocumentedClient.each;
-import static dev.queencell.broker.DocumentedClient.meanwhile;
+import static dev.queencell.broker.ApiFixture.meanwhile;
+import static dev.queencell.broker.StateFixture.each;
 import static dev.queencell.broker.StateFixture.error;
 import static dev.queencell.broker.StateFixture.fields;
 import static dev.queencell.broker.StateFixture.schedule;
@@ -13,7 +13,9 @@ import com.github.luben.zstd.Zstd;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,8 +41,8 @@ class TimersIT {
   private static final SkippingHost HOST = new SkippingHost();
   private static StateFixture cell;
 
-  private final DocumentedClient client = cell.tenant();
-  private final WireClient wire = new WireClient(cell.api, client.tenant());
+  private final ApiClient client = cell.tenant();
+  private final ApiClient wire = cell.api.as(client.tenant());
 
   @BeforeAll
   static void open() {
@@ -54,12 +56,12 @@ class TimersIT {
 
   private JsonNode timers(String... operations) {
     return client
-        .post("timers", "{'operations':[" + String.join(",", operations) + "]}")
+        .postOk("timers", "{'operations':[" + String.join(",", operations) + "]}")
         .get("results");
   }
 
-  private List<WireClient.Message> take(int count) {
-    var taken = new ArrayList<WireClient.Message>();
+  private List<Message> take(int count) {
+    var taken = new ArrayList<Message>();
     Await.until(
         count + " timers have fired",
         () -> {
@@ -83,14 +85,15 @@ class TimersIT {
         Instant.parse(fields(message, "createdAt"))
             .isBefore(Instant.parse(fields(promise, "deliverAt"))));
     assertEquals(
-        "false absent new", fields(client.delete("timers/q/t?txn=new"), "ok", "status", "txn"));
+        "false absent new",
+        fields(client.delete("timers/q/t?txn=new").ok(), "ok", "status", "txn"));
     assertEquals("duplicate", each(wire.push("q", "Default", "new"), "status"));
   }
 
   @Test
   void aPauseDelaysTimersWhichThenFireByTheirTimes() {
     wire.push("q", "Default", "first");
-    client.post("system/kv-timers", "{'timersFire':false}");
+    client.postOk("system/kv-timers", "{'timersFire':false}");
     var texts = IntStream.range(0, 256).mapToObj(Integer::toString).toList();
 
     timers(schedule("t", 0, "cancelled"), schedule("overdue", -600_000, "first"));
@@ -99,32 +102,32 @@ class TimersIT {
             .map(text -> schedule(text, text.equals("255") ? 0 : 1, text))
             .toArray(String[]::new));
     cell.reload();
-    client.post("system/kv-timers", "{'timersSchedule':false}");
+    client.postOk("system/kv-timers", "{'timersSchedule':false}");
     var refused = client.send("POST", "timers", "[" + schedule("u", 0, "x") + "]");
-    var cancelled = client.delete("timers/q/t");
-    client.post("system/kv-timers", "{'timersFire':true,'timersSchedule':true}");
+    var cancelled = client.delete("timers/q/t").ok();
+    client.postOk("system/kv-timers", "{'timersFire':true,'timersSchedule':true}");
     assertEquals("503 timers_disabled", error(refused));
     assertEquals("cancelled", fields(cancelled, "status"));
     assertEquals(
         Stream.concat(Stream.of("first", "first", "255"), texts.stream().limit(255)).toList(),
-        WireClient.texts(take(258)));
+        Message.texts(take(258)));
   }
 
   @Test
   void aTimerThatCantBeReadHoldsUpNoOtherTenant() {
     // A hash code of 0 puts this tenant first among those that are due together.
-    var broken = new DocumentedClient(cell.api, client.openApi(), client.broker(), new UUID(1, 1));
+    var broken = cell.documented.as(new UUID(1, 1));
     var update =
         "WITH u AS (UPDATE queen.entries SET attributes = %s WHERE tenant = '%s' RETURNING 1)"
             + " SELECT count(*) FROM u";
-    client.post("system/kv-timers", "{'timersFire':false}");
-    broken.post("timers", "[" + schedule("t", -1_000, "theirs") + "]");
+    client.postOk("system/kv-timers", "{'timersFire':false}");
+    broken.postOk("timers", "[" + schedule("t", -1_000, "theirs") + "]");
     assertEquals(1, DATABASE.number(update.formatted("'x' || attributes", broken.tenant())));
     timers(schedule("t", 0, "mine"));
     cell.reload();
-    client.post("system/kv-timers", "{'timersFire':true}");
+    client.postOk("system/kv-timers", "{'timersFire':true}");
     try {
-      assertEquals(List.of("mine"), WireClient.texts(take(1)));
+      assertEquals(List.of("mine"), Message.texts(take(1)));
     } finally {
       DATABASE.number(update.formatted("substr(attributes, 2)", broken.tenant()));
     }
@@ -137,12 +140,12 @@ class TimersIT {
         schedule("a/1", 600_000, "x"), schedule("a/2", 600_000, "y"), schedule("b", 600_000, "z"));
     assertEquals(
         "true Ingi Default 0",
-        fields(client.get("timers/q/a/1"), "found", "payload", "partition", "attempts"));
-    assertEquals("{\"found\":false}", client.get("timers/q/t").toString());
-    assertEquals("true a/2", fields(client.get("timers/q?limit=2"), "truncated", "nextAfter"));
+        fields(client.getOk("timers/q/a/1"), "found", "payload", "partition", "attempts"));
+    assertEquals("{\"found\":false}", client.getOk("timers/q/t").toString());
+    assertEquals("true a/2", fields(client.getOk("timers/q?limit=2"), "truncated", "nextAfter"));
     assertEquals(
-        "b", fields(client.get("timers/q?after=a/2").get("rows").get(0), "timerKey", "payload"));
-    assertEquals("2", fields(client.get("timers/q?mode=count&prefix=a/"), "count"));
+        "b", fields(client.getOk("timers/q?after=a/2").get("rows").get(0), "timerKey", "payload"));
+    assertEquals("2", fields(client.getOk("timers/q?mode=count&prefix=a/"), "count"));
     assertEquals(
         "400 timers_count_prefix_required", error(client.send("GET", "timers/q?mode=count", "")));
     assertEquals(
@@ -156,9 +159,9 @@ class TimersIT {
         schedule("t", 600_000, "a", Json.bytes("secret"), ""),
         schedule("packed", 0, "b", Zstd.compress(Json.bytes("unpacked")), ",'payloadZstd':true"),
         schedule("raw", 0, "c", new byte[] {-1, 0, 1}, ""));
-    assertEquals(List.of("unpacked", "/wAB"), WireClient.texts(take(2)));
+    assertEquals(List.of("unpacked", "/wAB"), Message.texts(take(2)));
     assertEquals(1, cell.rows(client, "position('secret' IN value) = 0"));
-    assertEquals("true", fields(client.get("timers/q/t"), "encrypted"));
+    assertEquals("true", fields(client.getOk("timers/q/t"), "encrypted"));
     assertEquals(
         "400 timers_bad_request",
         error(
@@ -176,18 +179,16 @@ class TimersIT {
         schedule("u", 0, "b", new byte[3], ",'payloadZstd':true,'headers':{'pin':'secret'}"),
         schedule("sound", 0, "sound"));
     wire.configure("q", "{\"encryptionEnabled\":false}");
-    assertEquals(List.of("sound"), WireClient.texts(take(1)));
-    Await.until("no timer is pending", () -> client.get("timers/q").get("rows").isEmpty());
-    var letters = client.get("dlq?queue=q").get("messages");
+    assertEquals(List.of("sound"), Message.texts(take(1)));
+    Await.until("no timer is pending", () -> client.getOk("timers/q").get("rows").isEmpty());
+    var letters = client.getOk("dlq?queue=q").get("messages");
     assertEquals(
         "__timer__ __timer__ 5 5",
         each(letters, "consumerGroup") + " " + each(letters, "retryCount"));
     assertEquals("secret", letters.findValue("pin").asString());
     assertEquals(0, cell.count("queen.dead_letters WHERE position('secret' IN headers) > 0"));
     assertEquals(
-        400,
-        wire.post("/api/v1/dlq/" + fields(letters.get(0), "id") + "/replay", Json.object())
-            .status());
+        400, wire.post("dlq/" + fields(letters.get(0), "id") + "/replay", Json.object()).status());
   }
 
   /** A schedule of the queue {@code q} that runs at each new year. */
@@ -205,14 +206,14 @@ class TimersIT {
         "s:" + first + " Asia/Tokyo once allow 0 0 null",
         fields(made, "txn", "timeZone", "missed", "overlap", "jitterSeconds", "runs", "lastRunAt"));
     assertEquals(3, made.get("nextRuns").size());
-    assertEquals(made.get("nextRuns"), client.get("timers/q/s").get("nextRuns"));
-    assertEquals("0 0 1 1 *", fields(client.get("timers/q").get("rows").get(0), "cron"));
-    assertFalse(client.get("timers/q/t").has("cron"));
+    assertEquals(made.get("nextRuns"), client.getOk("timers/q/s").get("nextRuns"));
+    assertEquals("0 0 1 1 *", fields(client.getOk("timers/q").get("rows").get(0), "cron"));
+    assertFalse(client.getOk("timers/q/t").has("cron"));
 
-    assertEquals("true", fields(client.delete("resources/queues/q"), "deleted"));
-    assertEquals("t", each(client.get("timers/q").get("rows"), "timerKey"));
+    assertEquals("true", fields(client.delete("resources/queues/q").ok(), "deleted"));
+    assertEquals("t", each(client.getOk("timers/q").get("rows"), "timerKey"));
     assertEquals(1, cell.rows(client, "attributes LIKE '{\"schedules\":0,%'"));
-    assertEquals("true", fields(client.delete("system/state"), "complete"));
+    assertEquals("true", fields(client.delete("system/state").ok(), "complete"));
     assertEquals(0, cell.rows(client, "true"));
   }
 
@@ -220,7 +221,7 @@ class TimersIT {
   void aScheduleOfAnEncryptedQueueRunsAgainAndAgainAlsoInTheNextTerm() {
     wire.configure("q", "{\"encryptionEnabled\":true}");
     var minutely = yearly("s", ",'cron':'* * * * *','headers':{'pin':'secret'}");
-    var promise = client.post("transaction", "{'operations':[],'timers':[" + minutely + "]}");
+    var promise = client.postOk("transaction", "{'operations':[],'timers':[" + minutely + "]}");
     HOST.skip(cell.engine, Duration.ofMinutes(1));
     var first = take(1).getFirst().json();
     cell.reload();
@@ -233,19 +234,19 @@ class TimersIT {
     assertEquals("x secret", fields(second, "data") + " " + second.at("/headers/pin").asString());
     assertNotEquals(first.get("transactionId"), second.get("transactionId"));
     assertEquals(0, cell.rows(client, "position('secret' IN attributes) > 0"));
-    client.delete("timers/q/s");
+    client.delete("timers/q/s").ok();
   }
 
   @Test
   void queuesAndTheirTimersAreListedNextDueFirst() {
     timers(schedule("a", 900_000, "x"), schedule("b:1", 700_000, "x"), schedule("c", 800_000, "x"));
     timers(schedule("d", 600_000, "x").replace("'q'", "'sooner'"));
-    var queues = client.get("timers").get("queues");
+    var queues = client.getOk("timers").get("queues");
     assertEquals("sooner q", each(queues, "queue"));
     assertEquals("1 3", each(queues, "timers"));
-    assertEquals(0, cell.tenant().get("timers").get("queues").size());
-    var first = client.get("timers/q?order=due&limit=1");
-    var rest = client.get("timers/q?order=due&after=" + fields(first, "nextAfter"));
+    assertEquals(0, cell.tenant().getOk("timers").get("queues").size());
+    var first = client.getOk("timers/q?order=due&limit=1");
+    var rest = client.getOk("timers/q?order=due&after=" + fields(first, "nextAfter"));
     assertEquals("b:1", each(first.get("rows"), "timerKey"));
     assertEquals("c a", each(rest.get("rows"), "timerKey"));
   }

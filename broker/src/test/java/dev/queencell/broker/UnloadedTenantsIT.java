@@ -11,39 +11,24 @@ import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.Message;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** What the API says of tenants that are not in memory, can't be loaded, or find memory full. */
 @Timeout(120)
-class UnloadedTenantsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class UnloadedTenantsIT extends StateCase {
 
-  private static StateFixture cell;
-
-  private final WireClient client = new WireClient(cell.api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    cell = new StateFixture(DATABASE);
-  }
-
-  @AfterAll
-  static void close() {
-    cell.close();
-  }
+  private final ApiClient client = cell.api.asNewTenant();
 
   private void unload() {
     Await.until(
@@ -60,10 +45,10 @@ class UnloadedTenantsIT {
   }
 
   private List<JsonNode> figuresOfTheCell() {
-    var overview = cell.api.get("/api/v1/resources/overview").json();
+    var overview = cell.api.get("resources/overview").json();
     var backlog =
         cell.api
-            .get("/api/v1/system/backlogs")
+            .get("system/backlogs")
             .json()
             .get("tenants")
             .valueStream()
@@ -104,7 +89,7 @@ class UnloadedTenantsIT {
     Await.until(
         "unloading leaves the status as it is",
         () -> {
-          client.get("/api/v1/resources/queues");
+          client.get("resources/queues");
           var before = statusOfTheCell();
           unload();
           return before.equals(statusOfTheCell());
@@ -112,7 +97,7 @@ class UnloadedTenantsIT {
   }
 
   private List<JsonNode> statusOfTheCell() {
-    var status = cell.api.get("/api/v1/status").json();
+    var status = cell.api.get("status").json();
     return List.of(status.get("queues"), status.get("messages"), status.get("leases"));
   }
 
@@ -129,17 +114,14 @@ class UnloadedTenantsIT {
     assertTrue(again.toString().contains("\"success\":true"), again.toString());
 
     unload();
-    var trace =
-        Json.object()
-            .put("transactionId", done.transactionId())
-            .put("partitionId", done.partitionId());
+    var trace = done.ids();
     trace.putObject("data");
-    assertEquals(201, client.post("/api/v1/traces", trace).status());
+    assertEquals(201, client.post("traces", trace).status());
 
     unload();
     var address = "/api/v1/messages/%s/%s".formatted(dead.partitionId(), dead.transactionId());
     assertEquals(200, client.delete(address).status());
-    assertEquals(0, client.get("/api/v1/resources/queues").json().get("deadLetterBytes").asLong());
+    assertEquals(0, client.get("resources/queues").json().get("deadLetterBytes").asLong());
   }
 
   @Test
@@ -174,7 +156,7 @@ class UnloadedTenantsIT {
     }
   }
 
-  private static void setTimer(WireClient tenant) {
+  private static void setTimer(ApiClient tenant) {
     var body = Json.object();
     body.putArray("operations")
         .addObject()
@@ -184,16 +166,16 @@ class UnloadedTenantsIT {
         .put("txn", "t")
         .put("delayMs", 0)
         .put("payload", "MQ==");
-    assertEquals(200, tenant.post("/api/v1/timers", body).status());
+    assertEquals(200, tenant.post("timers", body).status());
   }
 
   @Test
   void aTimerFiresWhileTheLoadOfAnotherTenantWithADueTimerHangs() throws SQLException {
-    var other = new WireClient(cell.api, UUID.randomUUID());
+    var other = cell.api.asNewTenant();
     other.push("jobs", "p", "theirs");
     client.push("jobs", "p", "a");
     client.pop("jobs", "autoAck=true");
-    client.post("/api/v1/system/kv-timers", Json.object().put("timersFire", false));
+    client.post("system/kv-timers", Json.object().put("timersFire", false));
     setTimer(client);
     unload();
     try (var session = DATABASE.connect();
@@ -201,7 +183,7 @@ class UnloadedTenantsIT {
       // Only a load reads this table.
       session.setAutoCommit(false);
       statement.execute("LOCK TABLE queen.dead_letter_sums");
-      other.post("/api/v1/system/kv-timers", Json.object().put("timersFire", true));
+      other.post("system/kv-timers", Json.object().put("timersFire", true));
       Await.until("the load waits", () -> cell.count("pg_locks WHERE NOT granted") > 0);
       setTimer(other);
       assertEquals(1, other.pop("later", "autoAck=true&wait=true&timeout=10000").size());
@@ -212,7 +194,7 @@ class UnloadedTenantsIT {
 
   @Test
   void anInventoryOfSeveralTenantsDoesNotWaitForTheLoadOfALargeOne() throws SQLException {
-    var small = new WireClient(cell.api, UUID.randomUUID());
+    var small = cell.api.asNewTenant();
     small.push("jobs", "p", "theirs");
     client.push("jobs", "p", "a");
     charge(16 << 20);
@@ -237,11 +219,7 @@ class UnloadedTenantsIT {
     WriterMemory.charge(cell.engine.calls(), client.tenant(), moreBytes);
   }
 
-  private ApiFixture.Response post(String path, String body) {
-    return cell.api.postAs(client.tenant(), "/api/v1/" + path, body.replace('\'', '"'));
-  }
-
-  private static void assertRefused(int status, String code, ApiFixture.Response response) {
+  private static void assertRefused(int status, String code, ApiResponse response) {
     assertEquals(status + " " + code, response.status() + " " + fields(response.json(), "code"));
     assertNotNull(response.header("Retry-After"));
     // With this header, a proxy would take the broker to be away for all tenants.
@@ -249,14 +227,7 @@ class UnloadedTenantsIT {
   }
 
   private void assertSqsIsUnavailable() {
-    var response =
-        cell.api.send(
-            cell.api
-                .request("/")
-                .header("x-queen-tenant", client.tenant().toString())
-                .header("Content-Type", "application/x-amz-json-1.0")
-                .header("X-Amz-Target", "AmazonSQS.CreateQueue")
-                .POST(BodyPublishers.ofString("{\"QueueName\":\"new\"}")));
+    var response = client.sqs("CreateQueue", "{'QueueName':'new'}");
     assertEquals(503, response.status(), response.body());
     assertEquals("ServiceUnavailable;Receiver", response.header("x-amzn-query-error"));
   }
@@ -275,14 +246,14 @@ class UnloadedTenantsIT {
         "[{'op':'schedule','queue':'q','timerKey':'k','cron':'0 0 1 1 *','payload':'MQ=='}]";
     charge(ballast);
     try {
-      assertRefused(507, "memory_full", post("push", "{'items':[" + fresh + "]}"));
-      assertRefused(507, "memory_full", client.get("/api/v1/pop/queue/jobs?consumerGroup=g"));
-      assertRefused(507, "memory_full", post("configure", "{'queue':'new'}"));
-      assertRefused(507, "memory_full", post("transaction", transaction));
-      assertRefused(507, "memory_full", post("timers", yearly));
+      assertRefused(507, "memory_full", client.post("push", "{'items':[" + fresh + "]}"));
+      assertRefused(507, "memory_full", client.get("pop/queue/jobs?consumerGroup=g"));
+      assertRefused(507, "memory_full", client.post("configure", "{'queue':'new'}"));
+      assertRefused(507, "memory_full", client.post("transaction", transaction));
+      assertRefused(507, "memory_full", client.post("timers", yearly));
       assertSqsIsUnavailable();
 
-      var mixed = post("push", "{'items':[%s,%s]}".formatted(fresh, item.formatted("p")));
+      var mixed = client.post("push", "{'items':[%s,%s]}".formatted(fresh, item.formatted("p")));
       assertEquals(201, mixed.status());
       assertEquals(List.of("failed", "queued"), mixed.json().findValuesAsString("status"));
       assertTrue(mixed.body().contains("memory_full"), mixed.body());
@@ -299,7 +270,7 @@ class UnloadedTenantsIT {
     unload();
     assertEquals(1, rows("absent_tenants"));
 
-    assertEquals(200, client.delete("/api/v1/resources/queues/jobs").status());
+    assertEquals(200, client.delete("resources/queues/jobs").status());
     unload();
 
     assertEquals(0, rows("absent_tenants"));
@@ -309,7 +280,7 @@ class UnloadedTenantsIT {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aTenantThatCannotBeLoadedIsRefusedAloneAndCanBeDeleted(boolean hasSummary) {
-    var other = new WireClient(cell.api, UUID.randomUUID());
+    var other = cell.api.asNewTenant();
     other.push("jobs", "p", "theirs");
     client.push("jobs", "p", "a");
     DATABASE.rows(
@@ -323,21 +294,21 @@ class UnloadedTenantsIT {
 
     for (var refused :
         List.of(
-            client.get("/api/v1/resources/queues"),
-            client.get("/api/v1/pop/queue/jobs"),
-            post("push", "{'items':[{'queue':'jobs','payload':1}]}"),
-            post("kv", "[" + StateFixture.put("k", "1", "") + "]"),
-            post("timers", "[" + StateFixture.schedule("t", 0, "text") + "]"),
-            client.delete("/api/v1/system/state"))) {
+            client.get("resources/queues"),
+            client.get("pop/queue/jobs"),
+            client.post("push", "{'items':[{'queue':'jobs','payload':1}]}"),
+            client.post("kv", "[" + StateFixture.put("k", "1", "") + "]"),
+            client.post("timers", "[" + StateFixture.schedule("t", 0, "text") + "]"),
+            client.delete("system/state"))) {
       assertRefused(503, "not_loaded", refused);
     }
     assertSqsIsUnavailable();
     assertEquals(1, rows("queues"));
 
-    assertEquals(200, other.delete("/api/v1/system/state?force=true").status());
-    assertEquals(List.of("theirs"), WireClient.texts(other.pop("jobs", "autoAck=true")));
-    assertEquals(200, client.delete("/api/v1/system/state?force=true").status());
-    assertEquals(0, client.get("/api/v1/resources/queues").json().get("queues").size());
+    assertEquals(200, other.delete("system/state?force=true").status());
+    assertEquals(List.of("theirs"), Message.texts(other.pop("jobs", "autoAck=true")));
+    assertEquals(200, client.delete("system/state?force=true").status());
+    assertEquals(0, client.get("resources/queues").json().get("queues").size());
     assertEquals(0, rows("queues") + rows("absent_tenants"));
   }
 }

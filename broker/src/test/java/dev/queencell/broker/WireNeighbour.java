@@ -2,6 +2,8 @@ package dev.queencell.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.Message;
 import java.util.List;
 import java.util.UUID;
 
@@ -19,7 +21,7 @@ public record WireNeighbour(UUID tenant, String queue, String partition, String 
     var neighbour = new WireNeighbour(UUID.randomUUID(), queue, partition, group);
     neighbour.client(api).push(queue, partition, TEXTS.toArray(String[]::new));
     var first = neighbour.pop(api);
-    assertEquals(TEXTS, WireClient.texts(first));
+    assertEquals(TEXTS, Message.texts(first));
     neighbour.client(api).ack(first.getFirst(), "completed");
     neighbour.client(api).ack(first.get(1), "retry");
     return neighbour;
@@ -28,19 +30,19 @@ public record WireNeighbour(UUID tenant, String queue, String partition, String 
   /** It gets what it has not completed, and sees what it has pushed, and nothing else. */
   public void check(ApiFixture api) {
     var rest = pop(api);
-    assertEquals(TEXTS.subList(1, 3), WireClient.texts(rest), "of the neighbour's " + queue);
-    var listed = client(api).get("/api/v1/resources/queues").json().get("queues");
+    assertEquals(TEXTS.subList(1, 3), Message.texts(rest), "of the neighbour's " + queue);
+    var listed = client(api).get("resources/queues").json().get("queues");
     assertEquals(1, listed.size(), listed.toString());
     assertEquals(queue, listed.get(0).get("name").stringValue());
     client(api).ack(rest.getFirst(), "retry");
   }
 
-  private List<WireClient.Message> pop(ApiFixture api) {
+  private List<Message> pop(ApiFixture api) {
     return client(api)
         .pop(queue, "batch=100&partitions=0&subscriptionMode=all&consumerGroup=" + group);
   }
 
-  private WireClient client(ApiFixture api) {
-    return new WireClient(api, tenant);
+  private ApiClient client(ApiFixture api) {
+    return api.as(tenant);
   }
 }

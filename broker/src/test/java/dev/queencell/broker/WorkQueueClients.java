@@ -8,6 +8,7 @@ import dev.queencell.broker.WorkQueueHistory.Renewal;
 import dev.queencell.broker.WorkQueueHistory.Rules;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -56,14 +57,14 @@ final class WorkQueueClients {
         .put("retryLimit", 1000)
         .put("partitionConcurrency", CONCURRENCY)
         .put("partitionRate", RATE);
-    assertEquals(200, api.postAs(tenant, "/api/v1/configure", configure.toString()).status());
+    assertEquals(200, api.as(tenant).post("configure", configure).status());
     var push = Json.object();
     var items = push.putArray("items");
     for (int job = 0; job < JOBS_PER_PARTITION; job++) {
       PARTITIONS.forEach(
           p -> items.addObject().put("queue", queue).put("partition", p).put("payload", p));
     }
-    assertEquals(201, api.postAs(tenant, "/api/v1/push", push.toString()).status());
+    assertEquals(201, api.as(tenant).post("push", push).status());
   }
 
   void step(Random random) {
@@ -85,7 +86,7 @@ final class WorkQueueClients {
   private List<Job> pop(int batch, int partitions) {
     var path = "/api/v1/pop/queue/%s?batch=%d&partitions=%d".formatted(queue, batch, partitions);
     long start = System.nanoTime();
-    var response = api.getAs(tenant, path);
+    var response = api.as(tenant).get(path);
     long end = System.nanoTime();
     var jobs = new ArrayList<Job>();
     if (response.status() == 200) {
@@ -107,7 +108,7 @@ final class WorkQueueClients {
 
   private void renew(String lease) {
     long start = System.nanoTime();
-    var response = api.postAs(tenant, "/api/v1/lease/" + lease + "/extend", "{\"seconds\":1}");
+    var response = api.as(tenant).post("lease/" + lease + "/extend", "{\"seconds\":1}");
     if (response.status() == 200 && response.json().get("success").booleanValue()) {
       history.add(new Renewal(lease, start, System.nanoTime()));
     }
@@ -115,13 +116,11 @@ final class WorkQueueClients {
 
   private void acknowledge(Job job, String status, boolean inTransaction) {
     var body = Json.object();
-    var ack = body.putArray(inTransaction ? "operations" : "acknowledgments").addObject();
-    List.of("transactionId", "partitionId", "leaseId")
-        .forEach(k -> ack.set(k, job.message().get(k)));
-    ack.put("type", "ack").put("status", status);
+    var ack = new Message(job.message()).ack(status).put("type", "ack");
+    body.putArray(inTransaction ? "operations" : "acknowledgments").add(ack);
     var path = inTransaction ? "/api/v1/transaction" : "/api/v1/ack/batch";
     long start = System.nanoTime();
-    var response = api.postAs(tenant, path, body.toString());
+    var response = api.as(tenant).post(path, body);
     long end = System.nanoTime();
     Boolean success = null;
     if (response.status() == 200) {
@@ -143,7 +142,7 @@ final class WorkQueueClients {
           for (var jobs = pop(100, 0); !jobs.isEmpty(); jobs = pop(100, 0)) {
             jobs.forEach(job -> acknowledge(job, "completed", false));
           }
-          return api.getAs(tenant, depth).json().path("pending").asInt(-1) == 0;
+          return api.as(tenant).get(depth).json().path("pending").asInt(-1) == 0;
         });
     return PARTITIONS.stream()
         .flatMap(p -> history.open(p, JOBS_PER_PARTITION, Long.MAX_VALUE).stream().map(o -> p + o))

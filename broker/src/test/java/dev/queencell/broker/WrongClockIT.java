@@ -10,9 +10,7 @@ import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.math.BigInteger;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -48,21 +46,15 @@ class WrongClockIT {
     }
 
     JsonNode post(String path, String body) {
-      return success(api.postAs(tenant, "/api/v1/" + path, body.replace('\'', '"')));
+      return api.as(tenant).postOk(path, body);
     }
 
     JsonNode get(String path) {
-      return success(api.getAs(tenant, "/api/v1/" + path));
+      return api.as(tenant).getOk(path);
     }
 
     JsonNode sqs(String action, String body) {
-      return success(
-          api.send(
-              api.request("/")
-                  .header("x-queen-tenant", tenant.toString())
-                  .header("Content-Type", "application/x-amz-json-1.0")
-                  .header("X-Amz-Target", "AmazonSQS." + action)
-                  .POST(BodyPublishers.ofString(body.replace('\'', '"')))));
+      return api.as(tenant).sqs(action, body).ok();
     }
 
     /** Sends a FIFO message, and returns its sequence number. */
@@ -109,7 +101,7 @@ class WrongClockIT {
 
     void failForThreeHours() {
       post("configure", "{'queue':'retried','options':{'retryDelay':10800000}}");
-      var client = new WireClient(api, tenant);
+      var client = api.as(tenant);
       client.push("retried", "p", "a");
       client.ack(client.pop("retried", "batch=1").getFirst(), "failed");
     }
@@ -141,15 +133,9 @@ class WrongClockIT {
       }
     }
 
-    byte[] moveStep(String step, String query, byte[] body) throws Exception {
-      var request =
-          api.request("/internal/api/moves/%s?move=1&tenant=%s%s".formatted(step, tenant, query))
-              .POST(BodyPublishers.ofByteArray(body));
-      try (var client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-        var response = client.send(request.build(), BodyHandlers.ofByteArray());
-        assertEquals(200, response.statusCode(), step);
-        return response.body();
-      }
+    byte[] moveStep(String step, String query, byte[] body) {
+      var path = "/internal/api/moves/%s?move=1&tenant=%s%s".formatted(step, tenant, query);
+      return api.sendRaw("POST", path, BodyPublishers.ofByteArray(body)).expect(200).raw().body();
     }
 
     @Override
@@ -157,11 +143,6 @@ class WrongClockIT {
       api.close();
       engine.close();
     }
-  }
-
-  private static JsonNode success(ApiFixture.Response response) {
-    assertEquals(2, response.status() / 100, response.body());
-    return response.json();
   }
 
   @Test
@@ -221,9 +202,7 @@ class WrongClockIT {
         var target = new Cell(SECOND)) {
       (sourceIsAhead ? source : target).runAhead(sourceIsAhead ? 30 : 10);
 
-      success(
-          target.api.postAs(
-              neighbour, "/api/v1/push", "{\"items\":[{\"queue\":\"q\",\"payload\":2}]}"));
+      target.api.as(neighbour).post("push", "{\"items\":[{\"queue\":\"q\",\"payload\":2}]}").ok();
       long version = source.putKey("a");
       source.failForThreeHours();
       source.fill();
@@ -246,7 +225,7 @@ class WrongClockIT {
       target.moveStep("admit", "", none);
 
       target.assertShowsTheWallClock();
-      target.assertTimesNear(success(target.api.getAs(neighbour, "/api/v1/pop/queue/q")));
+      target.assertTimesNear(target.api.as(neighbour).get("pop/queue/q").ok());
       assertTrue(target.putKey("b") > version);
       assertEquals(sequenceNumber, target.send(fifo, "first"));
       assertTrue(target.send(fifo, "second").compareTo(sequenceNumber) > 0);
@@ -267,7 +246,7 @@ class WrongClockIT {
               .stringValue());
       assertTrue(target.get("kv/n/a").get("found").booleanValue());
       assertTrue(target.get("timers/later/k").get("found").booleanValue());
-      assertEquals(204, target.api.getAs(tenant, "/api/v1/pop/queue/retried").status());
+      assertEquals(204, target.api.as(tenant).get("pop/queue/retried").status());
       target.host.skip(target.engine, Duration.ofMinutes(15));
       assertEquals(1, target.get("pop/queue/retried?wait=true").get("messages").size());
       assertFalse(target.get("kv/n/a").get("found").booleanValue());

@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.SharedEngine;
-import dev.queencell.broker.WireClient;
-import dev.queencell.broker.WireClient.Message;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.SharedService;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -31,8 +32,8 @@ class BrowseIT {
 
   private final ApiFixture api = BROKER.get().api();
 
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
 
   @BeforeEach
   void giveTheNeighbourTheSameNames() {
@@ -163,7 +164,7 @@ class BrowseIT {
     for (int i = 0; i < 22; i++) {
       var body = Json.object();
       body.putArray("items").addObject().put("queue", "large").put("payload", i + large);
-      assertEquals(201, client.post("/api/v1/push", body).status());
+      assertEquals(201, client.post("push", body).status());
     }
     var page = client.get(MESSAGES).json();
     // The nineteenth payload passes 16 MiB.
@@ -212,7 +213,7 @@ class BrowseIT {
     assertEquals(404, client.get(MESSAGES + "/one-segment").status());
   }
 
-  private static ApiFixture.Response one(WireClient who, Message message, String transactionId) {
+  private static ApiResponse one(ApiClient who, Message message, String transactionId) {
     return who.get(MESSAGES + "/" + message.partitionId() + "/" + transactionId);
   }
 

@@ -3,46 +3,38 @@ package dev.queencell.broker.browse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
+import dev.queencell.broker.BrokerCase;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Lists and searches over more partitions than are merged at once, most of them paged out. */
 @Timeout(240)
-class ManyPartitionsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class ManyPartitionsIT extends BrokerCase {
 
   private static final List<String> ORDERS =
       IntStream.range(0, 2_300).mapToObj(n -> "order-" + n).toList();
 
-  private static OwnerEngine engine;
-  private static WireClient client;
+  private static ApiClient client;
 
   private final WireNeighbour neighbour =
-      WireNeighbour.beside(client.api(), "q", "order-1", PopRequest.QUEUE_MODE);
+      WireNeighbour.beside(api, "q", "order-1", PopRequest.QUEUE_MODE);
 
   @BeforeAll
   static void handleOrders() {
-    engine = ApiFixture.engineOn(DATABASE);
-    client = new WireClient(new ApiFixture(engine, true), UUID.randomUUID());
-    new WireClient(client.api(), UUID.randomUUID()).push("q", "order-999", "old");
+
+    client = api.asNewTenant();
+    api.asNewTenant().push("q", "order-999", "old");
     client.push("q", "order-999", "old");
     client.push("q", "packed", "packed", "x".repeat(250), "y".repeat(250));
     client.push("returns", "p", "returned");
@@ -50,7 +42,7 @@ class ManyPartitionsIT {
     var items = push.putArray("items");
     ORDERS.forEach(
         name -> items.addObject().put("queue", "q").put("partition", name).put("payload", name));
-    assertEquals(201, client.post("/api/v1/push", push).status());
+    assertEquals(201, client.post("push", push).status());
     Await.until(
         "the orders are completed and paged out",
         () ->
@@ -59,21 +51,15 @@ class ManyPartitionsIT {
                     <= 1_000);
   }
 
-  @AfterAll
-  static void close() {
-    engine.close();
-    client.api().close();
-  }
-
   @AfterEach
   void theNeighbourIsUntouched() {
-    neighbour.check(client.api());
+    neighbour.check(api);
   }
 
   private static List<String> all(String query, Runnable betweenPages) {
     var texts = new ArrayList<String>();
     for (var after = ""; after != null; betweenPages.run()) {
-      var response = client.get("/api/v1/messages?" + query + "&after=" + after);
+      var response = client.get("messages?" + query + "&after=" + after);
       assertEquals(200, response.status(), response::body);
       texts.addAll(response.json().findValuesAsString("payload"));
       after = response.json().get("next").stringValue(null);
@@ -90,7 +76,7 @@ class ManyPartitionsIT {
 
   @Test
   void anOldMessageIsFoundWithFewReads() {
-    var minted = client.get("/api/v1/messages?partition=order-5").json().at("/messages/0");
+    var minted = client.get("messages?partition=order-5").json().at("/messages/0");
     var at = minted.get("createdAt").stringValue();
     assertFinds(
         "order-5",

@@ -6,12 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.SharedEngine;
-import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SharedService;
 import java.util.List;
-import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,7 +25,7 @@ class PayloadSearchIT {
 
   private final WireNeighbour neighbour =
       WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
+  private final ApiClient client = api.asNewTenant();
 
   @AfterEach
   void theNeighbourIsUntouched() {
@@ -58,22 +57,22 @@ class PayloadSearchIT {
     for (int i = 0; i < 70; i++) {
       push("hay " + i, "\"" + "x".repeat(1_000_000) + "\"");
     }
-    var page = client.get("/api/v1/messages?contains=needle").json();
+    var page = client.get("messages?contains=needle").json();
     assertEquals(0, page.get("messages").size());
     assertFalse(page.get("complete").booleanValue());
     assertEquals(List.of("needle"), found("needle&after=" + page.get("next").stringValue()));
-    assertEquals(400, client.get("/api/v1/messages?contains=" + "x".repeat(257)).status());
+    assertEquals(400, client.get("messages?contains=" + "x".repeat(257)).status());
   }
 
   private void push(String id, String payload) {
     var body =
         "{\"items\":[{\"queue\":\"q\",\"transactionId\":\"%s\",\"payload\":%s}]}"
             .formatted(id, payload);
-    assertEquals(201, api.postAs(client.tenant(), "/api/v1/push", body).status());
+    assertEquals(201, client.post("push", body).status());
   }
 
   private List<String> found(String query) {
-    var page = client.get("/api/v1/messages?contains=" + query).json();
+    var page = client.get("messages?contains=" + query).json();
     assertTrue(page.get("complete").booleanValue());
     return page.findValuesAsString("transactionId");
   }

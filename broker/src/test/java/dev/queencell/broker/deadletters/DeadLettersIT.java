@@ -1,18 +1,17 @@
 package dev.queencell.broker.deadletters;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.ApiFixture.Response;
 import dev.queencell.broker.SharedEngine;
-import dev.queencell.broker.WireClient;
-import dev.queencell.broker.WireClient.Message;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.SharedService;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -38,8 +37,8 @@ class DeadLettersIT {
 
   private final ApiFixture api = BROKER.get().api();
 
-  private final WireClient client = new WireClient(api, TENANT);
-  private final WireClient neighbour = new WireClient(api, NEIGHBOUR);
+  private final ApiClient client = api.as(TENANT);
+  private final ApiClient neighbour = api.as(NEIGHBOUR);
   private String queue;
 
   @BeforeEach
@@ -59,7 +58,7 @@ class DeadLettersIT {
     client.push(queue, "p", "bad", "good");
     var bad = client.pop(queue, "batch=1").getFirst();
     client.post(
-        "/api/v1/ack",
+        "ack",
         Json.object()
             .put("transactionId", "bad")
             .put("partitionId", bad.partitionId())
@@ -163,7 +162,7 @@ class DeadLettersIT {
     for (var group : List.of("g1", "g2")) {
       var got = popFor(group);
       client.post(
-          "/api/v1/ack",
+          "ack",
           Json.object()
               .put("transactionId", "bad")
               .put("partitionId", got.partitionId())
@@ -183,30 +182,29 @@ class DeadLettersIT {
         list(client, "queue=" + queue).stream()
             .map(row -> row.get("consumerGroup").stringValue())
             .toList());
-    assertEquals(404, deleteAs(NEIGHBOUR, address).status());
-    assertEquals(200, deleteAs(TENANT, address).status());
-    var missing = deleteAs(TENANT, address);
+    assertEquals(404, neighbour.delete(address).status());
+    assertEquals(200, client.delete(address).status());
+    var missing = client.delete(address);
     assertEquals(404, missing.status());
     assertEquals("Message not found", missing.json().get("error").stringValue());
     assertTrue(missing.json().get("message").stringValue().startsWith("No dead-letter row for"));
     assertEquals(404, client.post(address + "/retry", Json.object()).status());
-    assertEquals(404, deleteAs(TENANT, "/api/v1/messages/x/bad").status());
+    assertEquals(404, client.delete("messages/x/bad").status());
   }
 
   @Test
   void aPurgeTakesWhatAGroupOrTheQueueHas() {
     letter("p", "1");
     letter("p", "2");
-    assertEquals(400, deleteAs(TENANT, "/api/v1/dlq").status());
+    assertEquals(400, client.delete("dlq").status());
     assertEquals(
-        "queue is required",
-        deleteAs(TENANT, "/api/v1/dlq?queue=").json().get("error").stringValue());
-    var none = deleteAs(TENANT, "/api/v1/dlq?queue=" + queue + "&consumerGroup=other");
+        "queue is required", client.delete("dlq?queue=").json().get("error").stringValue());
+    var none = client.delete("dlq?queue=" + queue + "&consumerGroup=other");
     assertEquals(0, none.json().get("deleted").intValue());
-    var all = deleteAs(TENANT, "/api/v1/dlq?queue=" + queue);
+    var all = client.delete("dlq?queue=" + queue);
     assertEquals(2, all.json().get("deleted").intValue());
     assertEquals(List.of(), list(client, "queue=" + queue));
-    assertEquals(0, deleteAs(TENANT, "/api/v1/dlq?queue=missing").json().get("deleted").intValue());
+    assertEquals(0, client.delete("dlq?queue=missing").json().get("deleted").intValue());
   }
 
   @Test
@@ -219,7 +217,7 @@ class DeadLettersIT {
   /** Pushes a message and has it dead-lettered; returns the row's id. */
   private String letter(String partition, String text) {
     client.push(queue, partition, text);
-    var got = client.popPath("/api/v1/pop/queue/" + queue + "/partition/" + partition);
+    var got = client.popPath("pop/queue/" + queue + "/partition/" + partition);
     assertEquals(List.of(text), texts(got));
     assertTrue(client.ack(got.getFirst(), "dlq").get("dlq").booleanValue());
     return list(client, "queue=" + queue).getFirst().get("id").stringValue();
@@ -229,8 +227,8 @@ class DeadLettersIT {
     return client.pop(queue, "batch=1&consumerGroup=" + group + "&subscriptionMode=all").getFirst();
   }
 
-  private static List<JsonNode> list(WireClient of, String query) {
-    var response = of.get("/api/v1/dlq?" + query);
+  private static List<JsonNode> list(ApiClient of, String query) {
+    var response = of.get("dlq?" + query);
     assertEquals(200, response.status(), response.body());
     var letters = new ArrayList<JsonNode>();
     response.json().get("messages").forEach(letters::add);
@@ -238,14 +236,7 @@ class DeadLettersIT {
     return letters;
   }
 
-  private Response replay(String id, String body) {
-    return api.postAs(TENANT, "/api/v1/dlq/" + id + "/replay", body);
-  }
-
-  private Response deleteAs(UUID tenant, String path) {
-    return api.send(
-        api.request(path)
-            .header("x-queen-tenant", tenant.toString())
-            .method("DELETE", BodyPublishers.noBody()));
+  private ApiResponse replay(String id, String body) {
+    return client.post("dlq/" + id + "/replay", body);
   }
 }

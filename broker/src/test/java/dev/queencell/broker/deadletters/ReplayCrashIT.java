@@ -4,18 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.TestDatabase;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -43,43 +40,45 @@ class ReplayCrashIT {
   private static final UUID TENANT = UUID.randomUUID();
   private static final UUID NEIGHBOUR = UUID.randomUUID();
 
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-
   /** The payload of each delivered message by its id; a delivery after a lost lease counts once. */
   private final Map<String, Integer> delivered = new ConcurrentHashMap<>();
 
-  private volatile URI broker;
+  private volatile ApiClient broker;
 
   @TempDir Path spools;
 
   @Test
   void theStandbyFinishesTheJobAndEveryLetterIsDeliveredOnceMore() {
     try (var owner = startBroker()) {
-      broker = owner.awaitReady();
+      broker = new ApiClient(owner.awaitReady());
       try (var standby = startBroker()) {
         bury(NEIGHBOUR, PARTITIONS);
         bury(TENANT, LETTERS);
         assertEquals(LETTERS, causes(TENANT).at("/signatures/0/n").intValue());
         var successor = standby.awaitReady();
         // The job can't run far ahead of the consumers, however slow they are.
-        call(TENANT, "configure", queue().put("maxSize", LETTERS / 2).put("leaseTime", 5));
+        broker
+            .as(TENANT)
+            .post("configure", queue().put("maxSize", LETTERS / 2).put("leaseTime", 5));
         var order = queue().put("signature", "order <n> failed").put("perSecond", 2_000);
-        var job = "dlq/replay/" + call(TENANT, "dlq/replay", order).get("job").stringValue();
+        var job =
+            "dlq/replay/"
+                + broker.as(TENANT).post("dlq/replay", order).json().get("job").stringValue();
         consume(LETTERS / 4);
-        assertEquals("running", call(TENANT, job, null).get("state").stringValue());
+        assertEquals("running", broker.as(TENANT).get(job).json().get("state").stringValue());
         owner.kill9();
-        broker = successor;
+        broker = broker.at(successor);
         consume(LETTERS);
 
-        var ended = call(TENANT, job, null);
+        var ended = broker.as(TENANT).get(job).json();
         assertEquals("done", ended.get("state").stringValue());
         assertEquals(LETTERS, ended.get("moved").intValue());
         assertEquals(
             IntStream.range(0, LETTERS).boxed().toList(),
             delivered.values().stream().sorted().toList());
         assertEquals(
-            2 * LETTERS, call(TENANT, "resources/queues/q", null).at("/totals/total").intValue());
+            2 * LETTERS,
+            broker.as(TENANT).get("resources/queues/q").json().at("/totals/total").intValue());
         assertEquals(0, causes(TENANT).get("rowsNow").intValue());
         assertEquals(PARTITIONS, causes(NEIGHBOUR).get("rowsNow").intValue());
       }
@@ -87,14 +86,14 @@ class ReplayCrashIT {
   }
 
   private void bury(UUID tenant, int letters) {
-    call(tenant, "configure", queue().put("dedupWindowSeconds", 0));
+    broker.as(tenant).post("configure", queue().put("dedupWindowSeconds", 0));
     for (int from = 0; from < letters; from += PARTITIONS) {
       var push = Json.object();
       var items = push.putArray("items");
       for (int i = 0; i < PARTITIONS; i++) {
         items.add(queue().put("partition", "p" + i).put("payload", from + i));
       }
-      call(tenant, "push", push);
+      broker.as(tenant).post("push", push);
       acknowledge(tenant, pop(tenant), "dlq");
     }
   }
@@ -121,45 +120,27 @@ class ReplayCrashIT {
   }
 
   private JsonNode pop(UUID tenant) {
-    return call(tenant, "pop/queue/q?batch=500&partitions=0", null).path("messages");
+    return broker.as(tenant).get("pop/queue/q?batch=500&partitions=0").json().path("messages");
   }
 
   private void acknowledge(UUID tenant, JsonNode messages, String status) {
     var batch = Json.object();
     var items = batch.putArray("acknowledgments");
     for (var message : messages) {
-      var item =
-          items
-              .addObject()
-              .put("status", status)
-              .put("error", "order " + message.get("data") + " failed");
-      List.of("transactionId", "partitionId", "leaseId")
-          .forEach(field -> item.set(field, message.get(field)));
+      var error = "order " + message.get("data") + " failed";
+      items.add(new Message(message).ack(status).put("error", error));
     }
     if (!items.isEmpty()) {
-      call(tenant, "ack/batch", batch);
+      broker.as(tenant).post("ack/batch", batch);
     }
   }
 
   private JsonNode causes(UUID tenant) {
-    return call(tenant, "analytics/dlq-signatures?queue=q", null);
+    return broker.as(tenant).get("analytics/dlq-signatures?queue=q").json();
   }
 
   private static ObjectNode queue() {
     return Json.object().put("queue", "q");
-  }
-
-  /** Posts a body, or gets without one. */
-  private JsonNode call(UUID tenant, String path, ObjectNode body) {
-    var request =
-        HttpRequest.newBuilder(broker.resolve("/api/v1/" + path))
-            .header("x-queen-tenant", tenant.toString());
-    if (body != null) {
-      request.POST(HttpRequest.BodyPublishers.ofString(body.toString()));
-    }
-    return Json.mapper()
-        .readTree(
-            http.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join().body());
   }
 
   private JavaProcess startBroker() {

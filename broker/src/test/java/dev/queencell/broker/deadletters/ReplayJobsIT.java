@@ -1,34 +1,27 @@
 package dev.queencell.broker.deadletters;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
-import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.BrokerCase;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -36,28 +29,12 @@ import tools.jackson.databind.node.ObjectNode;
  * Replay jobs and causes over HTTP. A neighbour keeps a dead letter of the same queue and cause.
  */
 @Timeout(120)
-class ReplayJobsIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class ReplayJobsIT extends BrokerCase {
 
   private static final String JOBS = "/api/v1/dlq/replay";
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
-
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
+  private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
 
   @BeforeEach
   void giveTheNeighbourALetter() {
@@ -66,7 +43,7 @@ class ReplayJobsIT {
 
   @AfterEach
   void theNeighbourHasItsLetterAndNoJob() {
-    assertEquals(1, neighbour.get("/api/v1/dlq").json().get("total").intValue());
+    assertEquals(1, neighbour.get("dlq").json().get("total").intValue());
     assertEquals(0, neighbour.get(JOBS).json().get("jobs").size());
   }
 
@@ -89,16 +66,16 @@ class ReplayJobsIT {
     bury(client, "timeout 30", "a", "b");
     bury(client, "", "silent");
     bury(client, "é😀".repeat(400), "long");
-    var causes = client.get("/api/v1/analytics/dlq-signatures?queue=q&limit=1").json();
+    var causes = client.get("analytics/dlq-signatures?queue=q&limit=1").json();
     assertEquals(3, causes.get("signatureCount").intValue());
     assertEquals(0.5, causes.at("/signatures/0/share").doubleValue());
-    var none = client.get("/api/v1/analytics/dlq-signatures?queue=q&consumerGroup=g").json();
+    var none = client.get("analytics/dlq-signatures?queue=q&consumerGroup=g").json();
     assertEquals(0, none.get("rowsNow").intValue());
     assertEquals(List.of("silent"), letters("&signature="));
-    var cut = client.get("/api/v1/dlq").json().at("/messages/0/signature").stringValue();
+    var cut = client.get("dlq").json().at("/messages/0/signature").stringValue();
     assertEquals(
         List.of("long"), letters("&signature=" + URLEncoder.encode(cut, StandardCharsets.UTF_8)));
-    client.delete("/api/v1/dlq?queue=q&signature=timeout+%3Cn%3E");
+    client.delete("dlq?queue=q&signature=timeout+%3Cn%3E");
     assertEquals(List.of("long", "silent"), letters(""));
   }
 
@@ -108,7 +85,7 @@ class ReplayJobsIT {
     assertEquals("done 0 0 0", progress(ended(start(order().put("consumerGroup", "g")))));
     assertEquals(
         "done 1 0 0", progress(ended(start(order().put("limit", 1).put("toQueue", "to")))));
-    var newest = client.get("/api/v1/dlq").json().at("/messages/0/failedAt").stringValue();
+    var newest = client.get("dlq").json().at("/messages/0/failedAt").stringValue();
     ended(start(order().put("before", newest).put("toQueue", "to")));
     assertEquals(List.of("a", "b"), texts(client.pop("to/partition/p", "batch=9")));
     assertEquals(List.of("c"), letters(""));
@@ -119,7 +96,7 @@ class ReplayJobsIT {
     bury(client, "e", "a", "b");
     bury(client, "x", "deleted");
     var job = startUntilFull("q");
-    client.delete("/api/v1/dlq?queue=q&signature=x");
+    client.delete("dlq?queue=q&signature=x");
     giveUp(client, "e");
     giveUp(client, "e");
     assertEquals("done 2 1 0", progress(ended(job)));
@@ -135,11 +112,11 @@ class ReplayJobsIT {
     Await.until("the tenant has left", () -> WriterMemory.unload(engine.calls(), client.tenant()));
     Await.until("the job waits", () -> client.get(stuck).body().contains("can't load"));
 
-    var other = new WireClient(api, UUID.randomUUID());
+    var other = api.asNewTenant();
     bury(other, "e", "theirs");
     assertEquals(202, other.post(JOBS, order()).status());
     assertEquals(List.of("theirs"), texts(other.pop("q", "wait=true")));
-    assertEquals(200, client.delete("/api/v1/system/state?force=true").status());
+    assertEquals(200, client.delete("system/state?force=true").status());
   }
 
   @Test
@@ -159,8 +136,8 @@ class ReplayJobsIT {
   void aJobWaitsWhilePushesToItsQueueArePaused() {
     bury(client, "e", "a");
     client.configure("q", "{\"paused\":{\"pushes\":true}}");
-    var letter = client.get("/api/v1/dlq").json().at("/messages/0/id").stringValue();
-    assertEquals(409, client.post("/api/v1/dlq/" + letter + "/replay", Json.object()).status());
+    var letter = client.get("dlq").json().at("/messages/0/id").stringValue();
+    assertEquals(409, client.post("dlq/" + letter + "/replay", Json.object()).status());
     var job = start(order());
     Await.until("the job says why it waits", () -> client.get(job).body().contains("are paused"));
     client.configure("q", "{\"paused\":null}");
@@ -170,8 +147,7 @@ class ReplayJobsIT {
   @Test
   void aLetterWhoseIdTheDestinationHasIsKept() {
     bury(client, "e", "a", "b");
-    client.push(
-        "q", "p", "dlq:" + client.get("/api/v1/dlq").json().at("/messages/1/id").stringValue());
+    client.push("q", "p", "dlq:" + client.get("dlq").json().at("/messages/1/id").stringValue());
     assertEquals("done 1 1 0", progress(ended(start(order()))));
     assertEquals(List.of("a"), letters(""));
   }
@@ -180,9 +156,9 @@ class ReplayJobsIT {
   void aJobFailsWithoutItsDestinationAndGoesWithItsQueue() {
     bury(client, "e", "a", "b");
     var job = startUntilFull("to");
-    client.delete("/api/v1/resources/queues/to");
+    client.delete("resources/queues/to");
     assertEquals("failed 1 0 1", progress(ended(job)));
-    client.delete("/api/v1/resources/queues/q");
+    client.delete("resources/queues/q");
     assertEquals(404, client.get(job).status());
     Await.until(
         "the job's row is gone",
@@ -255,13 +231,7 @@ class ReplayJobsIT {
     for (int perSecond : new int[] {10, 1_000}) {
       for (var group : List.of("billing", "billing", "mail", "mail")) {
         var got = client.pop("q", "batch=1&subscriptionMode=all&consumerGroup=" + group).getFirst();
-        client.post(
-            "/api/v1/ack",
-            Json.object()
-                .put("transactionId", got.transactionId())
-                .put("partitionId", got.partitionId())
-                .put("consumerGroup", group)
-                .put("status", "dlq"));
+        client.post("ack", got.ids().put("consumerGroup", group).put("status", "dlq"));
       }
       assertEquals("done 4 0 0", progress(ended(start(order().put("perSecond", perSecond)))));
       assertEquals(List.of(), letters(""));
@@ -287,8 +257,7 @@ class ReplayJobsIT {
             (error, cause) -> {
               bury(client, error, error);
               assertEquals(
-                  cause,
-                  client.get("/api/v1/dlq").json().at("/messages/0/signature").stringValue());
+                  cause, client.get("dlq").json().at("/messages/0/signature").stringValue());
             });
   }
 
@@ -305,22 +274,16 @@ class ReplayJobsIT {
     assertEquals(2, ended(start(order().put("signature", saved))).get("moved").intValue());
   }
 
-  private static void bury(WireClient who, String error, String... texts) {
+  private static void bury(ApiClient who, String error, String... texts) {
     for (var text : texts) {
       who.push("q", "p", text);
       giveUp(who, error);
     }
   }
 
-  private static void giveUp(WireClient who, String error) {
+  private static void giveUp(ApiClient who, String error) {
     var got = who.pop("q", "batch=1&wait=true").getFirst();
-    who.post(
-        "/api/v1/ack",
-        Json.object()
-            .put("transactionId", got.transactionId())
-            .put("partitionId", got.partitionId())
-            .put("status", "dlq")
-            .put("error", error));
+    who.post("ack", got.ids().put("status", "dlq").put("error", error));
   }
 
   private static ObjectNode order() {
@@ -354,7 +317,7 @@ class ReplayJobsIT {
   }
 
   private List<String> letters(String filter) {
-    return client.get("/api/v1/dlq?queue=q" + filter).json().findValuesAsString("data");
+    return client.get("dlq?queue=q" + filter).json().findValuesAsString("data");
   }
 
   /** Runs a statement; true when it gives a row. */

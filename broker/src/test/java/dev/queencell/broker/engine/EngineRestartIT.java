@@ -12,13 +12,11 @@ import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.engine.PushOutcome.Status;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.DriverManager;
@@ -237,8 +235,7 @@ class EngineRestartIT {
       epoch = row.getLong(1);
     }
     cell.restart();
-    var database =
-        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
+    var database = BrokerDatabase.sessions(DATABASE);
     assertThrows(
         OwnershipLostException.class, () -> FencedSession.enter(database, "test", epoch).close());
   }
@@ -369,12 +366,7 @@ class EngineRestartIT {
 
   private static OwnerEngine second() {
     return OwnerEngine.open(
-        new EngineSetup(
-                new Database(
-                    new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
-                "http://127.0.0.1:2",
-                1 << 20,
-                1 << 20)
+        new EngineSetup(BrokerDatabase.sessions(DATABASE), "http://127.0.0.1:2", 1 << 20, 1 << 20)
             .config());
   }
 }

@@ -13,11 +13,9 @@ import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.journal.CommitProbe;
 import dev.queencell.broker.journal.CommitWatch;
 import dev.queencell.broker.journal.PostgresStorage;
-import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.HistoryCalls;
-import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -79,8 +77,7 @@ class OwnerEngineIT {
         new HistoryCalls(cell.engine.calls())
             .record(TENANT, trace, false, QueueCaps.NONE)
             .orElseThrow();
-    var database =
-        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
+    var database = BrokerDatabase.sessions(DATABASE);
     try (var snapshot = new PostgresStorage(database, CommitWatch.NONE).snapshot()) {
       for (var probed : List.of(id, message)) {
         var commit = new Commit();

@@ -1,32 +1,26 @@
 package dev.queencell.broker.groups;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
-import dev.queencell.broker.WireClient.Message;
-import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.BrokerCase;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.Message;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -34,29 +28,12 @@ import tools.jackson.databind.JsonNode;
  * group, stands in the middle of its messages, and must not be moved.
  */
 @Timeout(120)
-class GroupsIT {
+class GroupsIT extends BrokerCase {
   private static final String ALL = "consumerGroup=g&subscriptionMode=all";
 
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
-  private static OwnerEngine engine;
-  private static ApiFixture api;
-
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
   private String queue;
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   @BeforeEach
   void giveTheNeighbourTheSameNames(TestInfo test) {
@@ -68,27 +45,23 @@ class GroupsIT {
   @AfterEach
   void theNeighbourHasNotMoved() {
     assertEquals(List.of("2", "3"), texts(neighbour.pop(queue, ALL + "&batch=10")));
-    assertEquals(200, neighbour.delete("/api/v1/resources/queues/" + queue).status());
+    assertEquals(200, neighbour.delete("resources/queues/" + queue).status());
   }
 
-  private static void ackAll(WireClient client, List<Message> messages) {
+  private static void ackAll(ApiClient client, List<Message> messages) {
     var body = Json.object().put("consumerGroup", "g");
     var items = body.putArray("acknowledgments");
     for (var message : messages) {
-      items
-          .addObject()
-          .put("transactionId", message.transactionId())
-          .put("partitionId", message.partitionId())
-          .put("leaseId", message.leaseId());
+      items.add(message.ack());
     }
-    for (var result : client.post("/api/v1/ack/batch", body).json()) {
+    for (var result : client.post("ack/batch", body).json()) {
       assertTrue(result.get("success").booleanValue(), result.toString());
     }
   }
 
-  private JsonNode listed(WireClient whose, String group) {
+  private JsonNode listed(ApiClient whose, String group) {
     var found = new ArrayList<JsonNode>();
-    for (var entry : whose.get("/api/v1/consumer-groups").json()) {
+    for (var entry : whose.get("consumer-groups").json()) {
       if (entry.get("queueName").stringValue().equals(queue)
           && entry.get("name").stringValue().equals(group)) {
         found.add(entry);
@@ -99,8 +72,7 @@ class GroupsIT {
   }
 
   private JsonNode position(String group, String partition) {
-    for (var entry :
-        client.get("/api/v1/consumer-groups/" + group).json().get(queue).get("partitions")) {
+    for (var entry : client.get("consumer-groups/" + group).json().get(queue).get("partitions")) {
       if (entry.get("partition").stringValue().equals(partition)) {
         return entry;
       }
@@ -108,11 +80,8 @@ class GroupsIT {
     throw new AssertionError(partition + " is missing");
   }
 
-  private ApiFixture.Response seek(String group, String rest, String body) {
-    return api.postAs(
-        client.tenant(),
-        "/api/v1/consumer-groups/%s/queues/%s%s/seek".formatted(group, queue, rest),
-        body);
+  private ApiResponse seek(String group, String rest, String body) {
+    return client.post("consumer-groups/%s/queues/%s%s/seek".formatted(group, queue, rest), body);
   }
 
   @Test
@@ -136,7 +105,7 @@ class GroupsIT {
   @Test
   void aGroupThatNeverConsumedIsDeadAndOneThatOnlyPinnedHasNoSubscription() {
     client.push(queue, "p", "1");
-    client.popPath("/api/v1/pop/queue/%s/partition/p?consumerGroup=pinned".formatted(queue));
+    client.popPath("pop/queue/%s/partition/p?consumerGroup=pinned".formatted(queue));
     var entry = listed(client, "pinned");
     assertEquals("Dead", entry.get("state").stringValue());
     assertTrue(entry.get("subscriptionMode").isNull());
@@ -156,25 +125,25 @@ class GroupsIT {
     assertFalse(position.get("leaseActive").booleanValue());
     assertEquals(2, position.get("totalConsumed").intValue());
     assertEquals(1, position.get("offsetLag").intValue());
-    assertEquals("{}", client.get("/api/v1/consumer-groups/nobody").body());
+    assertEquals("{}", client.get("consumer-groups/nobody").body());
   }
 
   @Test
   void laggingShowsWhatIsOldEnoughAndIsNoGroupsName() {
     client.push(queue, "p", "1", "2");
     client.pop(queue, ALL + "&batch=1");
-    assertEquals("[]", client.get("/api/v1/consumer-groups/lagging?minLagSeconds=3600").body());
+    assertEquals("[]", client.get("consumer-groups/lagging?minLagSeconds=3600").body());
     var lagging =
         Await.value(
             "a lag of a second",
-            () -> client.get("/api/v1/consumer-groups/lagging?minLagSeconds=1").json(),
+            () -> client.get("consumer-groups/lagging?minLagSeconds=1").json(),
             array -> !array.isEmpty());
     var entry = lagging.get(0);
     assertEquals("g", entry.get("consumer_group").stringValue());
     assertEquals(queue, entry.get("queue_name").stringValue());
     assertEquals(2, entry.get("offset_lag").intValue());
     assertTrue(entry.get("time_lag_seconds").intValue() >= 1);
-    client.delete("/api/v1/resources/queues/" + queue);
+    client.delete("resources/queues/" + queue);
   }
 
   @Test
@@ -234,17 +203,7 @@ class GroupsIT {
     assertTrue(response.json().get("seekToEnd").booleanValue());
     assertTrue(response.json().get("targetTimestamp").isNull());
     assertEquals(List.of(), client.pop(queue, ALL));
-    var late =
-        client
-            .post(
-                "/api/v1/ack",
-                Json.object()
-                    .put("transactionId", leased.getFirst().transactionId())
-                    .put("partitionId", leased.getFirst().partitionId())
-                    .put("leaseId", leased.getFirst().leaseId())
-                    .put("consumerGroup", "g"))
-            .json()
-            .get(0);
+    var late = client.ack(leased.getFirst().ack().put("consumerGroup", "g"));
     assertEquals("invalid or expired lease", late.get("error").stringValue());
     assertEquals("lease_expired", late.get("code").stringValue());
     client.push(queue, "p", "3");
@@ -293,8 +252,7 @@ class GroupsIT {
     assertEquals("Must specify toEnd=true or a timestamp", vague.json().get("error").stringValue());
     assertEquals(400, seek("g", "", "{\"timestamp\":\"yesterday\"}").status());
     for (var body : List.of("{\"toEnd\":true}", "{\"timestamp\":\"2020-01-01T00:00:00Z\"}")) {
-      var missing =
-          api.postAs(client.tenant(), "/api/v1/consumer-groups/g/queues/missing/seek", body);
+      var missing = client.post("consumer-groups/g/queues/missing/seek", body);
       assertEquals(404, missing.status());
       assertEquals(
           "Queue not found or has no partitions", missing.json().get("error").stringValue());
@@ -309,13 +267,13 @@ class GroupsIT {
   void aDeletedGroupMakesAFirstContactAgain() {
     client.push(queue, "p", "1");
     ackAll(client, client.pop(queue, ALL));
-    var response = client.delete("/api/v1/consumer-groups/g");
+    var response = client.delete("consumer-groups/g");
     assertEquals(200, response.status());
     assertTrue(response.json().get("metadataDeleted").booleanValue());
     assertTrue(response.json().get("deletedPartitions").intValue() >= 1);
-    assertEquals("{}", client.get("/api/v1/consumer-groups/g").body());
+    assertEquals("{}", client.get("consumer-groups/g").body());
     assertEquals(List.of(), client.pop(queue, "consumerGroup=g&subscriptionMode=new"));
-    client.delete("/api/v1/consumer-groups/g/queues/" + queue);
+    client.delete("consumer-groups/g/queues/" + queue);
     assertEquals(List.of("1"), texts(client.pop(queue, ALL)));
   }
 
@@ -325,8 +283,7 @@ class GroupsIT {
     client.pop(queue, "consumerGroup=g&subscriptionMode=new");
     client.push(queue, "p", "after");
     ackAll(client, client.pop(queue, ALL));
-    var response =
-        client.delete("/api/v1/consumer-groups/g/queues/" + queue + "?deleteMetadata=false");
+    var response = client.delete("consumer-groups/g/queues/" + queue + "?deleteMetadata=false");
     assertEquals(queue, response.json().get("queueName").stringValue());
     assertEquals(1, response.json().get("deletedPartitions").intValue());
     assertFalse(response.json().get("metadataDeleted").booleanValue());
@@ -341,7 +298,7 @@ class GroupsIT {
     var waiting =
         Thread.ofVirtual().start(() -> client.pop(queue, ALL + "&wait=true&timeout=60000"));
     Await.until("the pop is parked", () -> engine.stats().parkedConsumers() > 0);
-    client.delete("/api/v1/consumer-groups/g");
+    client.delete("consumer-groups/g");
     waiting.join();
     assertEquals(0, engine.stats().parkedConsumers());
   }
@@ -360,7 +317,7 @@ class GroupsIT {
         "2001-01-01T00:00:00.000000Z",
         listed(client, "g").get("subscriptionTimestamp").stringValue());
     assertEquals(List.of(), client.pop(queue, ALL));
-    client.delete("/api/v1/consumer-groups/g?deleteMetadata=false");
+    client.delete("consumer-groups/g?deleteMetadata=false");
     assertEquals(List.of("old"), texts(client.pop(queue, "consumerGroup=g")));
     assertEquals(400, client.post(path, Json.object()).status());
     assertEquals(400, client.post(path, body.put("subscriptionTimestamp", "x")).status());
@@ -392,12 +349,12 @@ class GroupsIT {
     client.push(queue, "a", "1", "2", "3");
     client.push(queue, "b", "1", "2");
     client.pop(queue, ALL + "&conflation=true&batch=1");
-    var depth = client.get("/api/v1/resources/queues/" + queue + "/depth?group=g").json();
+    var depth = client.get("resources/queues/" + queue + "/depth?group=g").json();
     assertTrue(depth.get("conflation").booleanValue());
     assertEquals(5, depth.get("pending").intValue());
     assertEquals(2, depth.get("effectivePending").intValue());
     assertEquals(1, depth.get("effectiveReady").intValue());
-    var plain = client.get("/api/v1/resources/queues/" + queue + "/depth").json();
+    var plain = client.get("resources/queues/" + queue + "/depth").json();
     assertFalse(plain.get("conflation").booleanValue());
     assertEquals(5, plain.get("effectivePending").intValue());
   }

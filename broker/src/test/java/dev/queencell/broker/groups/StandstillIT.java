@@ -6,60 +6,36 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
+import dev.queencell.broker.BrokerCase;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.GroupCommands;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.Message;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /** Why a group stands still, in the list of groups and in the metrics. */
 @Timeout(240)
-class StandstillIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class StandstillIT extends BrokerCase {
 
   private static final String CURSOR =
       "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE + "/queues/q/partitions/p";
 
-  private static OwnerEngine engine;
-  private static ApiFixture api;
-
   private final WireNeighbour neighbour =
       WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
-  private WireClient client = new WireClient(api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
+  private ApiClient client = api.asNewTenant();
 
   @AfterEach
   void theNeighbourIsUntouched() {
@@ -71,10 +47,10 @@ class StandstillIT {
   }
 
   private void restart(Runnable meanwhile) {
-    close();
+    closeBroker();
     meanwhile.run();
-    open();
-    client = new WireClient(api, client.tenant());
+    openBroker();
+    client = api.as(client.tenant());
   }
 
   @Test
@@ -114,7 +90,7 @@ class StandstillIT {
     assertTrue(group("consuming").get("lastPopAt").isString());
     client.configure("q", "{\"delayedProcessing\":600}");
     group("delayed");
-    client.delete("/api/v1/resources/queues/q/messages");
+    client.delete("resources/queues/q/messages");
     assertTrue(group("caught_up").get("head").isNull());
     client.configure("q", "{\"paused\":{\"pops\":true}}");
     assertEquals("queue", group("paused").get("pausedBy").stringValue());
@@ -138,7 +114,7 @@ class StandstillIT {
   }
 
   private Map<String, String> oldestUnconsumed() {
-    var lagging = client.get("/api/v1/consumer-groups/lagging?minLagSeconds=0").json();
+    var lagging = client.get("consumer-groups/lagging?minLagSeconds=0").json();
     return lagging
         .valueStream()
         .collect(
@@ -174,17 +150,17 @@ class StandstillIT {
   void theSeriesCarryThePlanThatARequestOrAnInventoryNamedLast() {
     client.pop("q", "consumerGroup=g");
     var push = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
-    api.send(
-        as("::1", "/api/v1/push")
-            .header(PlanHeaders.DEFAULT_RETENTION_SECONDS, "0")
-            .header(PlanHeaders.CODE, "free")
-            .POST(BodyPublishers.ofString(push)));
+    client
+        .with("x-queen-caller", "::1")
+        .with(PlanHeaders.DEFAULT_RETENTION_SECONDS, 0)
+        .with(PlanHeaders.CODE, "free")
+        .post("push", push);
     var series = "oldest_age_seconds{group=\"g\",plan=\"%s\",queue=\"q\",tenant=\"%s\"}";
     pageWith(text -> text.contains(series.formatted("free", client.tenant())));
     var inventory = "{\"tenants\":[\"%s\"],\"plans\":[\"pro\"]}".formatted(client.tenant());
     assertEquals(200, api.post("/internal/api/inventory", inventory).status());
     pageWith(text -> text.contains(series.formatted("pro", client.tenant())));
-    client.delete("/api/v1/resources/queues/q");
+    client.delete("resources/queues/q");
   }
 
   @Test
@@ -212,17 +188,18 @@ class StandstillIT {
           return whole.lines().filter(line -> line.startsWith("queencell_group_paused")).count()
               > GroupCommands.ListedBacklogs.GROUPS_MAX;
         });
-    client.delete("/api/v1/resources/queues/q");
+    client.delete("resources/queues/q");
     pageWith(text -> !text.contains("group=\"g1"));
   }
 
   @Test
   void aGroupNamesTheHolderTheLastErrorAndWhoPaused() {
     client.push("q", "p", "a");
-    var pop =
-        as("203.0.113.7 billing+%C3%BC", "/api/v1/pop/queue/q")
-            .header("User-Agent", "w".repeat(500));
-    var got = new WireClient.Message(api.send(pop).json().at("/messages/0"));
+    var worker =
+        client
+            .with("x-queen-caller", "203.0.113.7 billing+%C3%BC")
+            .with("User-Agent", "w".repeat(500));
+    var got = worker.popPath("pop/queue/q").getFirst();
     var holder = group("leased").at("/head/holder");
     assertEquals("billing ü", holder.get("name").stringValue());
     assertEquals("203.0.113.7", holder.get("address").stringValue());
@@ -231,7 +208,7 @@ class StandstillIT {
     fail(got, "declined " + "x".repeat(5_000));
     var error = group("retrying").at("/lastError/message").stringValue();
     assertEquals("declined " + "x".repeat(291), error);
-    var series = client.get("/api/v1/analytics/queue-ops").json().findValues("failures");
+    var series = client.get("analytics/queue-ops").json().findValues("failures");
     assertEquals(1, series.stream().mapToInt(JsonNode::intValue).sum());
     client.ack(client.pop("q", "").getFirst(), "completed");
     client.push("q", "p", "b");
@@ -240,12 +217,12 @@ class StandstillIT {
     assertEquals("127.0.0.1", group("leased").at("/head/holder/address").stringValue());
 
     var pause = "{\"queue\":\"q\",\"options\":{\"paused\":{\"pops\":true}}}";
-    api.send(as("::1 ann", "/api/v1/configure").POST(BodyPublishers.ofString(pause)));
+    client.with("x-queen-caller", "::1 ann").post("configure", pause);
     client.configure("q", "{\"paused\":{\"pops\":true},\"pauser\":{\"name\":\"bob\"}}");
     restart();
     assertEquals("ann", group("paused").at("/pauser/name").stringValue());
     client.configure("q", "{\"paused\":null}");
-    assertFalse(client.get("/api/v1/resources/queues").body().contains("ann"));
+    assertFalse(client.get("resources/queues").body().contains("ann"));
   }
 
   @Test
@@ -256,18 +233,18 @@ class StandstillIT {
     assertEquals(1, ownBacklog().get("troubledGroups").intValue());
     assertEquals(409, deadLetter(client, 1));
     assertEquals(400, deadLetter(client, -1));
-    assertEquals(404, deadLetter(new WireClient(api, UUID.randomUUID()), 0));
+    assertEquals(404, deadLetter(api.asNewTenant(), 0));
     assertEquals(200, deadLetter(client, 0));
     assertEquals(409, deadLetter(client, 0));
     assertFalse(client.ack(held, "completed").get("success").booleanValue());
     restart();
     assertEquals(200, deadLetter(client, 1));
-    assertEquals(List.of("fine"), WireClient.texts(client.pop("q", "")));
+    assertEquals(List.of("fine"), Message.texts(client.pop("q", "")));
     assertEquals(2, ownBacklog().get("deadLetters").intValue());
     assertEquals(1, ownBacklog().get("backlog").intValue());
     assertEquals(
         List.of("Sent to the dead letters by hand: Card declined"),
-        client.get("/api/v1/dlq?errorContains=card+DEC").json().findValuesAsString("errorMessage"));
+        client.get("dlq?errorContains=card+DEC").json().findValuesAsString("errorMessage"));
   }
 
   @Test
@@ -286,31 +263,22 @@ class StandstillIT {
   void aTenantKeepsABoundedNumberOfErrors() {
     IntStream.range(0, 70).forEach(i -> client.push("q", "p" + i, "a"));
     client.pop("q", "partitions=70").forEach(message -> fail(message, "no"));
-    var partitions = client.get("/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE).json();
+    var partitions = client.get("consumer-groups/" + PopRequest.QUEUE_MODE).json();
     assertEquals(
         64, partitions.findValues("lastError").stream().filter(JsonNode::isObject).count());
     assertEquals("no", group("retrying").at("/lastError/message").stringValue());
   }
 
-  private HttpRequest.Builder as(String caller, String path) {
-    return api.request(path)
-        .header("x-queen-tenant", client.tenant().toString())
-        .header("x-queen-caller", caller);
+  private void fail(Message message, String error) {
+    assertTrue(client.ack(message.ack("failed").put("error", error)).get("success").booleanValue());
   }
 
-  private void fail(WireClient.Message message, String error) {
-    var ack = Json.object().put("status", "failed").put("error", error);
-    List.of("transactionId", "partitionId", "leaseId")
-        .forEach(id -> ack.set(id, message.json().get(id)));
-    assertTrue(client.post("/api/v1/ack", ack).json().at("/0/success").booleanValue());
-  }
-
-  private static int deadLetter(WireClient who, long offset) {
+  private static int deadLetter(ApiClient who, long offset) {
     return who.post(CURSOR + "/dead-letter", Json.object().put("offset", offset)).status();
   }
 
   private JsonNode ownBacklog() {
-    return api.get("/api/v1/system/backlogs")
+    return api.get("system/backlogs")
         .json()
         .get("tenants")
         .valueStream()
@@ -320,17 +288,13 @@ class StandstillIT {
   }
 
   private JsonNode group(String reason) {
-    var group = client.get("/api/v1/consumer-groups").json().get(0);
+    var group = client.get("consumer-groups").json().get(0);
     assertEquals(reason, group.get("reason").stringValue(), group::toString);
     return group;
   }
 
   private static String pageWith(Predicate<String> wanted) {
-    return Await.value(
-        "the metrics follow",
-        Duration.ofSeconds(100),
-        () -> api.get("/metrics/prometheus").body(),
-        wanted);
+    return Await.value("the metrics follow", Duration.ofSeconds(100), api::metrics, wanted);
   }
 
   /** The value of a series; -1 when it is missing. */

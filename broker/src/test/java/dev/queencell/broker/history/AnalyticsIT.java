@@ -6,14 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,15 +37,15 @@ class AnalyticsIT {
 
   private OwnerEngine engine;
   private ApiFixture api;
-  private WireClient client;
-  private WireClient neighbour;
+  private ApiClient client;
+  private ApiClient neighbour;
 
   @BeforeEach
   void open() {
     engine = ApiFixture.engineOn(DATABASE);
     api = new ApiFixture(engine, true);
-    client = new WireClient(api, UUID.randomUUID());
-    neighbour = new WireClient(api, UUID.randomUUID());
+    client = api.asNewTenant();
+    neighbour = api.asNewTenant();
   }
 
   @AfterEach
@@ -60,14 +58,14 @@ class AnalyticsIT {
    * Two requests with three messages, two of them taken and completed by the acknowledgement of the
    * second, one refused acknowledgement, one empty pop.
    */
-  private static void work(WireClient who) {
+  private static void work(ApiClient who) {
     int first = MESSAGES.getAndAdd(3);
     who.push("n.t.q", "p", "m" + first, "m" + (first + 1));
     who.push("n.t.q", "r", "m" + (first + 2));
-    var got = who.popPath("/api/v1/pop/queue/n.t.q/partition/p?batch=2");
+    var got = who.popPath("pop/queue/n.t.q/partition/p?batch=2");
     who.ackBatch(got.subList(1, 2), "completed");
     who.ack("never", got.getFirst().partitionId(), "", "completed");
-    who.popPath("/api/v1/pop/queue/n.t.q/partition/none");
+    who.popPath("pop/queue/n.t.q/partition/none");
   }
 
   @Test
@@ -78,16 +76,16 @@ class AnalyticsIT {
     }
     assertWorked(client, 1);
     assertWorked(neighbour, 3);
-    var refreshed = api.post("/api/v1/stats/refresh", "").json();
+    var refreshed = api.post("stats/refresh", "").json();
     // None, if the minute has ended just before.
     assertTrue(refreshed.get("queuesWritten").intValue() <= 2);
     assertEquals("segments", refreshed.get("engine").stringValue());
     assertTrue(refreshed.get("segPartitions").intValue() >= 4);
-    assertEquals(0, api.post("/api/v1/stats/refresh", "").json().get("queuesWritten").intValue());
+    assertEquals(0, api.post("stats/refresh", "").json().get("queuesWritten").intValue());
     assertWorked(client, 1);
     work(client);
     assertWorked(client, 2);
-    api.post("/api/v1/stats/refresh", "");
+    api.post("stats/refresh", "");
     close();
     reopen();
     assertWorked(client, 2);
@@ -98,7 +96,7 @@ class AnalyticsIT {
   void aSpanOfMillenniaHoldsWhatHappenedInIt() {
     work(client);
     work(neighbour);
-    api.post("/api/v1/stats/refresh", "");
+    api.post("stats/refresh", "");
     for (var span :
         List.of(
             "from=0001-01-01&to=9999-12-31",
@@ -106,7 +104,7 @@ class AnalyticsIT {
             "from=1970-01-01&to=%2B999999999-12-31T23:59:59Z")) {
       var document = client.get(ANALYTICS + "queue-ops?" + span).json();
       assertEquals(3, sum(document, "pushMessages"), span);
-      var status = client.get("/api/v1/status?" + span).json();
+      var status = client.get("status?" + span).json();
       assertTrue(status.get("pointCount").intValue() >= 1, span);
       assertEquals(status.get("pointCount").intValue(), status.get("throughput").size(), span);
     }
@@ -115,11 +113,11 @@ class AnalyticsIT {
   private void reopen() {
     engine = ApiFixture.engineOn(DATABASE);
     api = new ApiFixture(engine, true);
-    client = new WireClient(api, client.tenant());
-    neighbour = new WireClient(api, neighbour.tenant());
+    client = api.as(client.tenant());
+    neighbour = api.as(neighbour.tenant());
   }
 
-  private static void assertWorked(WireClient who, long times) {
+  private static void assertWorked(ApiClient who, long times) {
     var document = who.get(ANALYTICS + "queue-ops").json();
     assertEquals(1, document.get("bucketMinutes").intValue());
     assertEquals("[\"n.t.q\"]", document.get("queues").toString());
@@ -185,7 +183,7 @@ class AnalyticsIT {
     client.push("q", "p", "1");
     client.pop("q", "batch=1&autoAck=true");
     try (var socket = new Socket(InetAddress.getLoopbackAddress(), api.port())) {
-      client.sendPop(socket, "q", "wait=true&timeout=30000", "Accept: */*");
+      ApiFixture.sendPop(client, socket, "q", "wait=true&timeout=30000", "Accept: */*");
       Await.until(
           "the pop is parked",
           () -> {
@@ -233,13 +231,8 @@ class AnalyticsIT {
       for (int i = 0; i < (who.equals(client) ? 3 : 1); i++) {
         var got = who.pop("q", "batch=1").getFirst();
         var body =
-            Json.object()
-                .put("transactionId", got.transactionId())
-                .put("partitionId", got.partitionId())
-                .put("leaseId", got.leaseId())
-                .put("status", "dlq")
-                .put("error", i < 2 ? "order " + i + " of " + UUID.randomUUID() : "no");
-        who.post("/api/v1/ack", body);
+            got.ack("dlq").put("error", i < 2 ? "order " + i + " of " + UUID.randomUUID() : "no");
+        who.post("ack", body);
       }
     }
     var document = client.get(ANALYTICS + "dlq-signatures?queue=q").json();
@@ -286,7 +279,7 @@ class AnalyticsIT {
   void overviewAndPlacesAreTheTenantsOwnAndTheOperatorSeesTheSums() {
     work(client);
     work(neighbour);
-    var own = client.get("/api/v1/resources/overview").json();
+    var own = client.get("resources/overview").json();
     assertEquals(1, own.get("queues").intValue());
     assertEquals(2, own.get("partitions").intValue());
     assertEquals(1, own.get("namespaces").intValue());
@@ -298,16 +291,15 @@ class AnalyticsIT {
     assertTrue(own.get("lag").get("time").get("avg").isNumber());
     assertEquals(3.0 / 300, own.get("throughput").get("ingestedPerSecond").doubleValue(), 1e-9);
     assertEquals(0, own.get("statsAge").intValue());
-    var all = api.get("/api/v1/resources/overview").json();
+    var all = api.get("resources/overview").json();
     assertTrue(all.get("messages").get("total").intValue() >= 6);
     assertEquals(
         "{\"namespaces\":[{\"namespace\":\"n\",\"queues\":1,\"partitions\":2,"
             + "\"messages\":{\"total\":3,\"pending\":1}}]}",
-        client.get("/api/v1/resources/namespaces").body());
+        client.get("resources/namespaces").body());
     assertEquals(
-        "t",
-        client.get("/api/v1/resources/tasks").json().get("tasks").get(0).get("task").stringValue());
-    assertEquals("{\"namespaces\":[]}", api.get("/api/v1/resources/namespaces").body());
+        "t", client.get("resources/tasks").json().get("tasks").get(0).get("task").stringValue());
+    assertEquals("{\"namespaces\":[]}", api.get("resources/namespaces").body());
   }
 
   @Test
@@ -315,29 +307,28 @@ class AnalyticsIT {
     work(client);
     client.push("z", "p", "1");
     client.ack(client.pop("z", "batch=1").getFirst(), "dlq");
-    var status = client.get("/api/v1/status").json();
+    var status = client.get("status").json();
     assertEquals(2, status.get("queues").get("total").intValue());
     assertEquals(1, status.get("deadLetterQueue").get("total").intValue());
     assertEquals(1, status.get("deadLetterQueue").get("added").intValue());
     assertEquals(1, status.get("errors").get("ackFailed").intValue());
     assertEquals(status.get("pointCount").intValue(), status.get("throughput").size());
     assertEquals(1, status.get("workers").size());
-    assertEquals(
-        1, client.get("/api/v1/status?queue=z").json().get("queues").get("total").intValue());
-    var list = client.get("/api/v1/status/queues?limit=1&offset=1").json();
+    assertEquals(1, client.get("status?queue=z").json().get("queues").get("total").intValue());
+    var list = client.get("status/queues?limit=1&offset=1").json();
     assertEquals(2, list.get("pagination").get("total").intValue());
     assertEquals("z", list.get("queues").get(0).get("name").stringValue());
     assertEquals(1, list.get("queues").get(0).get("messages").get("deadLetter").intValue());
-    var detail = client.get("/api/v1/status/queues/n.t.q").json();
+    var detail = client.get("status/queues/n.t.q").json();
     assertEquals(6, detail.get("queue").get("config").size());
     assertEquals(2, detail.get("partitions").size());
     assertEquals(
         0, detail.get("partitions").get(0).get("cursor").get("batchesConsumed").intValue());
     assertEquals(3, detail.get("totals").get("total").intValue());
-    var missing = neighbour.get("/api/v1/status/queues/n.t.q");
+    var missing = neighbour.get("status/queues/n.t.q");
     assertEquals(404, missing.status());
     assertEquals("{\"error\":\"Queue not found\"}", missing.body());
-    var points = client.get("/api/v1/status/analytics?interval=minute").json();
+    var points = client.get("status/analytics?interval=minute").json();
     assertEquals("minute", points.get("interval").stringValue());
     long messages = 0;
     for (var point : points.get("dataPoints")) {
@@ -345,14 +336,13 @@ class AnalyticsIT {
     }
     assertEquals(4, messages);
     assertEquals(
-        "hour",
-        client.get("/api/v1/status/analytics?interval=x").json().get("interval").stringValue());
+        "hour", client.get("status/analytics?interval=x").json().get("interval").stringValue());
   }
 
   @Test
   void theCellTellsOfItselfAndOfPostgres() {
     work(client);
-    api.post("/api/v1/stats/refresh", "");
+    api.post("stats/refresh", "");
     var system = api.get(ANALYTICS + "system-metrics").json();
     var metrics = system.get("replicas").get(0).get("timeSeries").get(0).get("metrics");
     for (var leaf :
@@ -390,16 +380,13 @@ class AnalyticsIT {
   @Test
   void aQueueToWhichNothingHappensIsNotWrittenAndHistoryGoesWithItsQueue() throws Exception {
     client.configure("idle", "{}");
-    assertEquals(0, api.post("/api/v1/stats/refresh", "").json().get("queuesWritten").intValue());
+    assertEquals(0, api.post("stats/refresh", "").json().get("queuesWritten").intValue());
     work(client);
-    api.post("/api/v1/stats/refresh", "");
+    api.post("stats/refresh", "");
     assertTrue(minutes() > 0);
     client.push("n.t.q", "p", "9");
-    api.send(
-        api.request("/api/v1/resources/queues/n.t.q")
-            .header("x-queen-tenant", client.tenant().toString())
-            .method("DELETE", BodyPublishers.noBody()));
-    assertEquals(0, api.post("/api/v1/stats/refresh", "").json().get("queuesWritten").intValue());
+    client.delete("resources/queues/n.t.q");
+    assertEquals(0, api.post("stats/refresh", "").json().get("queuesWritten").intValue());
     Await.until("its history has gone after it", () -> minutes() == 0);
   }
 

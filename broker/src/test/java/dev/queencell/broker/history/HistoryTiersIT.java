@@ -8,18 +8,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
 import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.platform.series.Ageing;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.flywaydb.core.Flyway;
@@ -49,16 +48,16 @@ class HistoryTiersIT {
   private final Instant today = Instant.now().truncatedTo(DAYS);
   private OwnerEngine engine;
   private ApiFixture api;
-  private WireClient client;
-  private WireClient neighbour;
+  private ApiClient client;
+  private ApiClient neighbour;
 
   @BeforeEach
   void open() throws Exception {
     DATABASE.reset();
     engine = ApiFixture.engineOn(DATABASE, host);
     api = new ApiFixture(engine, true);
-    client = new WireClient(api, UUID.randomUUID());
-    neighbour = new WireClient(api, UUID.randomUUID());
+    client = api.asNewTenant();
+    neighbour = api.asNewTenant();
     client.configure("q", "{}");
     neighbour.configure("q", "{}");
   }
@@ -82,7 +81,7 @@ class HistoryTiersIT {
 
     client.push("q", "p", "1");
     refresh();
-    client.popPath("/api/v1/pop/queue/q/partition/none");
+    client.popPath("pop/queue/q/partition/none");
     refresh();
     assertEquals(1, number("SELECT count(*) FROM queen.queue_minutes"));
     assertEquals(3, number("SELECT sum(pop_empty) FROM queen.queue_minutes"));
@@ -144,7 +143,7 @@ class HistoryTiersIT {
       addMinutes(neighbour, today.minus(daysAgo, DAYS), 1);
     }
     ageAllMinutes();
-    assertEquals(200, client.delete("/api/v1/resources/queues/q").status());
+    assertEquals(200, client.delete("resources/queues/q").status());
     Await.until(
         "the queue is reclaimed", () -> number("SELECT count(*) FROM queen.queue_reclaims") == 0);
     assertEquals(2, number("SELECT count(*) FROM " + ALL_ROWS + " t"));
@@ -179,14 +178,14 @@ class HistoryTiersIT {
   }
 
   private void refresh() {
-    api.post("/api/v1/stats/refresh", "");
+    api.post("stats/refresh", "");
   }
 
-  private static JsonNode ask(WireClient who, String report) {
-    return who.get("/api/v1/analytics/" + report).json();
+  private static JsonNode ask(ApiClient who, String report) {
+    return who.get("analytics/" + report).json();
   }
 
-  private static void addMinutes(WireClient who, Instant from, int count) {
+  private static void addMinutes(ApiClient who, Instant from, int count) {
     number(
         """
         INSERT INTO queen.queue_minutes

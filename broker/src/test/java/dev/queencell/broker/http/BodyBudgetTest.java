@@ -31,7 +31,7 @@ class BodyBudgetTest {
       Await.until("the slow body holds its share", () -> freeBytes(api) < BUDGET_BYTES);
       send(waiting, head(body.length()) + body);
       // A small body never waits behind large ones.
-      assertEquals(201, api.post("/api/v1/push", "{\"items\":[]}").status());
+      assertEquals(201, api.post("push", "{\"items\":[]}").status());
       assertEquals(0, waiting.getInputStream().available());
       send(slow, body.substring(1000));
       assertEquals("HTTP/1.1 201 Created", firstLine(slow));
@@ -69,7 +69,7 @@ class BodyBudgetTest {
       Await.until("the slow body holds its share", () -> freeBytes(api) < budgetBytes);
 
       var other = push.formatted("x".repeat(budgetBytes / 3));
-      assertEquals(201, api.postAs(new UUID(2, 2), "/api/v1/push", other).status());
+      assertEquals(201, api.as(new UUID(2, 2)).post("push", other).status());
 
       send(slow, body.substring(1000));
       assertEquals("HTTP/1.1 201 Created", firstLine(slow));
@@ -93,17 +93,14 @@ class BodyBudgetTest {
     try (var api =
         new ApiFixture(new FixtureEngine(), false, 2 * BUDGET_BYTES, BUDGET_BYTES, null)) {
       for (int i = 0; i < 20; i++) {
-        assertEquals(400, api.post("/api/v1/push", "x".repeat(40_000)).status());
+        assertEquals(400, api.post("push", "x".repeat(40_000)).status());
       }
       Await.until("everything is given back", () -> freeBytes(api) == BUDGET_BYTES);
     }
   }
 
   private static long freeBytes(ApiFixture api) {
-    var page = api.get("/metrics/prometheus").body();
-    var name = "queencell_http_body_budget_free_bytes ";
-    int at = page.indexOf("\n" + name) + 1 + name.length();
-    return (long) Double.parseDouble(page.substring(at, page.indexOf('\n', at)));
+    return (long) api.metric("queencell_http_body_budget_free_bytes").orElseThrow();
   }
 
   private static Socket connect(ApiFixture api) throws IOException {

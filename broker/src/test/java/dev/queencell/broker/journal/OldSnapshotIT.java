@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Entry;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnerRow;
@@ -16,7 +15,6 @@ import dev.queencell.broker.store.Rows.PartitionRow;
 import dev.queencell.broker.store.Rows.RateRow;
 import dev.queencell.broker.store.Rows.TraceRow;
 import dev.queencell.broker.writer.calls.LogCalls;
-import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.platform.sql.Tx;
 import dev.queencell.testsupport.TestDatabase;
@@ -75,8 +73,7 @@ class OldSnapshotIT {
 
   @BeforeAll
   static void open() throws SQLException {
-    var database =
-        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
+    var database = BrokerDatabase.sessions(DATABASE);
     try (var control = database.open("owner")) {
       epoch = OwnerRow.take(control, UUID.randomUUID(), "http://127.0.0.1:1", 1).orElseThrow();
     }

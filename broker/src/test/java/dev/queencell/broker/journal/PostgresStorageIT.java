@@ -4,7 +4,6 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.OwnerRow;
-import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.UUID;
@@ -21,8 +20,7 @@ class PostgresStorageIT extends StorageContract {
 
   @BeforeAll
   static void open() {
-    database =
-        new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
+    database = BrokerDatabase.sessions(DATABASE);
   }
 
   @Override

@@ -8,22 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.EngineSetup;
-import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.crypto.PayloadCipher;
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
-import dev.queencell.platform.sql.DatabaseAddress;
-import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
 import dev.queencell.testsupport.TestSeed;
 import java.io.ByteArrayOutputStream;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -73,30 +67,15 @@ class JsonTortureIT {
 
   private static OwnerEngine engine;
   private static ApiFixture api;
-  private static HttpClient client;
 
   @BeforeAll
   static void start() {
     var cipher = PayloadCipher.of(List.of("5a".repeat(32)), List.of());
-    engine =
-        OwnerEngine.open(
-            new EngineSetup(
-                    new Database(
-                        new DatabaseAddress(
-                            DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
-                    ApiFixture.OWN_URL,
-                    8 << 20,
-                    1 << 20)
-                .with(cipher)
-                .config());
-    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
-    api =
-        new ApiFixture(
-            engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, cipher));
-    client = HttpClient.newHttpClient();
+    engine = new EngineSetup(DATABASE, 8 << 20, 1 << 20).with(cipher).open();
+    api = ApiFixture.encrypting(engine, cipher);
+
     var sealed = "{\"queue\":\"sealed\",\"options\":{\"encryptionEnabled\":true}}";
-    assertEquals(200, api.post("/api/v1/configure", sealed).status());
+    assertEquals(200, api.post("configure", sealed).status());
     for (var queue : List.of("plain", "sealed", "refused")) {
       NEIGHBOURS.add(WireNeighbour.beside(api, queue, "Default", PopRequest.QUEUE_MODE));
     }
@@ -107,7 +86,6 @@ class JsonTortureIT {
     NEIGHBOURS.forEach(neighbour -> neighbour.check(api));
     engine.close();
     api.close();
-    client.close();
   }
 
   private static int push(String queue, byte[]... payloads) throws Exception {
@@ -120,16 +98,11 @@ class JsonTortureIT {
       body.writeBytes(",\"queue\":\"%s\"}".formatted(queue).getBytes(UTF_8));
     }
     body.writeBytes("]}".getBytes(UTF_8));
-    var request =
-        api.request("/api/v1/push").POST(BodyPublishers.ofByteArray(body.toByteArray())).build();
-    return client.send(request, BodyHandlers.discarding()).statusCode();
+    return api.sendRaw("POST", "push", BodyPublishers.ofByteArray(body.toByteArray())).status();
   }
 
   private static byte[] pop(String queue) throws Exception {
-    var request = api.request("/api/v1/pop/queue/" + queue + "?batch=1&autoAck=true").build();
-    var response = client.send(request, BodyHandlers.ofByteArray());
-    assertEquals(200, response.statusCode());
-    return response.body();
+    return api.send(ApiRequest.pop(queue, "batch=1&autoAck=true")).expect(200).raw().body();
   }
 
   /** What stands between the key of the payload and the key behind it. */
@@ -195,6 +168,6 @@ class JsonTortureIT {
             new byte[] {'"', (byte) 0xed, (byte) 0xa0, (byte) 0x80, '"'})) {
       assertEquals(400, push("refused", bytes));
     }
-    assertTrue(api.get("/api/v1/pop/queue/refused").body().isEmpty());
+    assertTrue(api.get("pop/queue/refused").body().isEmpty());
   }
 }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.http.ApiConfig.Autopilot.Mode;
 import dev.queencell.broker.owner.OwnerEngine;
@@ -51,8 +50,8 @@ class AutopilotIT {
   @BeforeEach
   void serve() {
     serve(Mode.ON);
-    var client = new WireClient(api, tenant);
-    var beside = new WireClient(api, neighbour);
+    var client = api.as(tenant);
+    var beside = api.as(neighbour);
     for (var partition : List.of("a", "b", "c")) {
       client.push("pilot.q", partition, "1", "2");
       beside.push("pilot.q", partition, "x");
@@ -75,7 +74,7 @@ class AutopilotIT {
   }
 
   private JsonNode pop(UUID who, String query) {
-    return api.getAs(who, "/api/v1/pop/queue/pilot.q" + NEW_GROUP + query).json();
+    return api.as(who).get("pop/queue/pilot.q" + NEW_GROUP + query).json();
   }
 
   @Test
@@ -101,12 +100,12 @@ class AutopilotIT {
   @Test
   void whereItDoesNotApplyItIsAsIfAbsent() {
     var pinned = "/api/v1/pop/queue/pilot.q/partition/a" + NEW_GROUP + "k&autopilot=true";
-    assertFalse(api.getAs(tenant, pinned).json().has("autopilot"));
+    assertFalse(api.as(tenant).get(pinned).json().has("autopilot"));
     var discovery = "/api/v1/pop" + NEW_GROUP + "l&namespace=pilot&autopilot=true";
-    var found = api.getAs(tenant, discovery).json();
+    var found = api.as(tenant).get(discovery).json();
     assertFalse(found.has("autopilot"));
     assertEquals(1, found.get("partitionsClaimed").intValue());
-    var noGroup = api.getAs(tenant, "/api/v1/pop/queue/pilot.q?autopilot=true").json();
+    var noGroup = api.as(tenant).get("pop/queue/pilot.q?autopilot=true").json();
     assertFalse(noGroup.has("autopilot"));
     assertEquals(1, noGroup.get("partitionsClaimed").intValue());
     assertTrue(pop(tenant, "m&conflation=true&batch=1").get("conflation").booleanValue());
@@ -129,8 +128,7 @@ class AutopilotIT {
         engine.metering().autopilot(false));
     assertEquals(applied, engine.metering().autopilot(true));
     assertTrue(
-        api.get("/metrics/prometheus")
-            .body()
+        api.metrics()
             .contains("queencell_autopilot_pops_total{mode=\"shadow\"} " + (shadow.pops() + 1.0)));
   }
 

@@ -1,68 +1,43 @@
 package dev.queencell.broker.message;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
-import dev.queencell.broker.WireClient.Message;
+import dev.queencell.broker.SkippingBrokerCase;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.SkippingHost;
 import dev.queencell.broker.host.Host;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.Message;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 
 /** Queues with a lease for each message, over HTTP. The neighbour's queue leases spans. */
 @Timeout(120)
-class DeliveryModesIT {
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+class DeliveryModesIT extends SkippingBrokerCase {
 
   private static final String GROUP = "/api/v1/consumer-groups/" + PopRequest.QUEUE_MODE;
 
-  private static SkippingHost host;
-  private static OwnerEngine engine;
-  private static ApiFixture api;
-
   private WireNeighbour neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
-  private WireClient client = new WireClient(api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    host = new SkippingHost();
-    engine = ApiFixture.engineOn(DATABASE, host);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
+  private ApiClient client = api.asNewTenant();
 
   @AfterEach
   void theNeighbourIsUntouched() {
@@ -70,20 +45,20 @@ class DeliveryModesIT {
   }
 
   private void restart() {
-    close();
+    closeBroker();
     // As after a crash, so that the next broker reads the rows of open messages.
     DATABASE.rows("DELETE FROM queen.saved_queues RETURNING queue_id");
-    open();
-    client = new WireClient(api, client.tenant());
+    openBroker();
+    client = api.as(client.tenant());
   }
 
   /** The broker's gauges count the other tests' tenants too, whose leases expire at any time. */
   private void restartEmpty() throws Exception {
-    close();
+    closeBroker();
     DATABASE.reset();
-    open();
+    openBroker();
     neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
-    client = new WireClient(api, client.tenant());
+    client = api.as(client.tenant());
   }
 
   private void queue(String delivery, String more, String... texts) {
@@ -101,7 +76,7 @@ class DeliveryModesIT {
   }
 
   private JsonNode group() {
-    return client.get("/api/v1/consumer-groups").json().get(0);
+    return client.get("consumer-groups").json().get(0);
   }
 
   @Test
@@ -160,7 +135,7 @@ class DeliveryModesIT {
 
   private Map<String, String> statuses() {
     return client
-        .get("/api/v1/messages?queue=q")
+        .get("messages?queue=q")
         .json()
         .get("messages")
         .valueStream()
@@ -226,7 +201,7 @@ class DeliveryModesIT {
     var outcomes = client.ackBatch(again, "failed", "failed");
     outcomes.forEach(outcome -> assertTrue(outcome.get("dlq").booleanValue(), outcome.toString()));
     assertEquals(List.of(), pop(3));
-    assertEquals(2, client.get("/api/v1/dlq?queue=q").json().get("messages").size());
+    assertEquals(2, client.get("dlq?queue=q").json().get("messages").size());
     var retry = "/api/v1/messages/" + again.get(1).partitionId() + "/c/retry";
     assertEquals(200, client.post(retry, Json.object()).status());
     assertEquals(List.of("c"), texts(pop(3)));
@@ -249,18 +224,11 @@ class DeliveryModesIT {
     var body = Json.object();
     var operations = body.putArray("operations");
     for (var message : completed) {
-      operations.add(ack(message).put("type", "ack"));
+      operations.add(message.ack().put("type", "ack"));
     }
     var push = operations.addObject().put("type", "push");
     push.putArray("items").addObject().put("queue", "next").put("payload", "n");
-    return client.post("/api/v1/transaction", body).json().get("success").booleanValue();
-  }
-
-  private static ObjectNode ack(Message message) {
-    return Json.object()
-        .put("transactionId", message.transactionId())
-        .put("partitionId", message.partitionId())
-        .put("leaseId", message.leaseId());
+    return client.post("transaction", body).json().get("success").booleanValue();
   }
 
   @Test
@@ -269,7 +237,7 @@ class DeliveryModesIT {
     client.push("q", "p", "same");
     var both = pop(2);
 
-    assertDone(client.post("/api/v1/ack", ack(both.get(1)).put("offset", 1)).json().get(0));
+    assertDone(client.post("ack", both.get(1).ack().put("offset", 1)).json().get(0));
     var extend = "/api/v1/lease/" + both.getFirst().leaseId() + "/extend";
     assertEquals(1, client.post(extend, Json.object()).json().get("renewed").intValue());
     assertDone(client.ack(both.getFirst(), "retry"));
@@ -286,7 +254,7 @@ class DeliveryModesIT {
     assertFalse(client.ack(held.getFirst(), "completed").get("success").booleanValue());
     assertEquals(List.of(1, 1), pop(2).stream().map(Message::attempt).toList());
 
-    client.delete("/api/v1/resources/queues/q/messages");
+    client.delete("resources/queues/q/messages");
     restart();
     assertEquals(0, group().get("openMessages").intValue());
   }
@@ -306,10 +274,10 @@ class DeliveryModesIT {
     restart();
     Await.until("the segment is gone", () -> listed().at("/messages/total").intValue() == 1);
     for (var query : List.of("", "&contains=stuck", "&transactionId=stuck", "&status=processing")) {
-      var page = client.get("/api/v1/messages?queue=q" + query).json();
+      var page = client.get("messages?queue=q" + query).json();
       assertEquals(List.of("stuck"), page.findValuesAsString("data"), query);
     }
-    var one = client.get("/api/v1/messages/%s/stuck".formatted(got.getFirst().partitionId()));
+    var one = client.get("messages/%s/stuck".formatted(got.getFirst().partitionId()));
     assertEquals("processing", one.json().path("status").asString());
     long copyBytes = listed().get("retainedBytes").longValue();
     assertTrue(copyBytes > 0);
@@ -333,7 +301,7 @@ class DeliveryModesIT {
         .forEach(job -> assertDone(client.ack(job, "failed")));
     client.push("q", "p", "again");
     assertDone(client.ack(pop(1).getFirst(), "completed"));
-    var newest = client.get("/api/v1/messages?queue=q&limit=1").json().at("/messages/0/createdAt");
+    var newest = client.get("messages?queue=q&limit=1").json().at("/messages/0/createdAt");
 
     client.post(GROUP + "/queues/q/seek", Json.object().set("timestamp", newest));
     restart();
@@ -344,7 +312,7 @@ class DeliveryModesIT {
   }
 
   private JsonNode listed() {
-    return client.get("/api/v1/resources/queues").json().at("/queues/0");
+    return client.get("resources/queues").json().at("/queues/0");
   }
 
   @Test
@@ -377,14 +345,7 @@ class DeliveryModesIT {
   }
 
   private List<Message> popWithin(int openMax) {
-    var request =
-        api.request("/api/v1/pop/queue/q")
-            .header("x-queen-tenant", client.tenant().toString())
-            .header(PlanHeaders.OPEN_MESSAGES_MAX, Integer.toString(openMax));
-    var response = api.send(request);
-    return response.status() == 204
-        ? List.of()
-        : response.json().get("messages").valueStream().map(Message::new).toList();
+    return client.with(PlanHeaders.OPEN_MESSAGES_MAX, openMax).popPath("pop/queue/q");
   }
 
   @Test
@@ -395,9 +356,9 @@ class DeliveryModesIT {
 
     assertEquals(3, openRows(partition));
 
-    client.delete("/api/v1/consumer-groups/g");
+    client.delete("consumer-groups/g");
     Await.until("the group's row is gone", () -> openRows(partition) == 2);
-    client.delete("/api/v1/resources/queues/q");
+    client.delete("resources/queues/q");
     Await.until("the queue's rows are gone", () -> openRows(partition) == 0);
   }
 
@@ -423,22 +384,20 @@ class DeliveryModesIT {
     assertRefused(configure("{\"retryDelayMax\":10}"), "at least options.retryDelay");
     assertRefused(configure("{\"delivery\":\"span\"}"), "delete its consumer groups");
     assertRefused(
-        client.get("/api/v1/pop/queue/q?consumerGroup=g&conflation=true"),
+        client.get("pop/queue/q?consumerGroup=g&conflation=true"),
         "conflation can't be combined with");
 
     var replace = Json.object().put("queue", "q").put("mode", "replace");
     replace.putObject("options");
     assertEquals(
-        "shared",
-        client.post("/api/v1/configure", replace).json().at("/options/delivery").asString());
+        "shared", client.post("configure", replace).json().at("/options/delivery").asString());
   }
 
-  private ApiFixture.Response configure(String options) {
-    var body = Json.object().put("queue", "q");
-    return client.post("/api/v1/configure", body.set("options", Json.mapper().readTree(options)));
+  private ApiResponse configure(String options) {
+    return client.send(ApiRequest.configure("q", options));
   }
 
-  private static void assertRefused(ApiFixture.Response response, String reason) {
+  private static void assertRefused(ApiResponse response, String reason) {
     assertEquals(400, response.status(), response.body());
     assertTrue(response.body().contains(reason), response.body());
   }
@@ -449,7 +408,7 @@ class DeliveryModesIT {
     queue("shared", ",\"retryDelay\":60000", "waits", "leased", "new");
     assertDone(client.ack(pop(2).getFirst(), "failed"));
 
-    var depth = client.get("/api/v1/resources/queues/q/depth").json();
+    var depth = client.get("resources/queues/q/depth").json();
     assertEquals(
         List.of(3, 1, 1),
         Stream.of("pending", "processing", "ready").map(key -> depth.get(key).intValue()).toList());
@@ -458,9 +417,6 @@ class DeliveryModesIT {
   }
 
   private static long openMessages() {
-    var name = "queencell_open_messages ";
-    var lines = api.get("/metrics/prometheus").body().lines();
-    var line = lines.filter(each -> each.startsWith(name)).findFirst().orElseThrow();
-    return (long) Double.parseDouble(line.substring(name.length()));
+    return (long) api.metric("queencell_open_messages").orElseThrow();
   }
 }

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.ApiFixture.Response;
 import dev.queencell.broker.FixtureEngine;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
 import java.util.List;
 import java.util.UUID;
@@ -32,13 +32,13 @@ class HeldPushTest {
         {"queue":"slowed","transactionId":"t","payload":1},{"queue":"slowed","payload":2}]}"""
             .formatted("x".repeat(payloadBytes));
     try (var api = new ApiFixture(engine, true, 1 << 20, BODY_BUDGET_BYTES, null)) {
-      var first = CompletableFuture.supplyAsync(() -> api.postAs(TENANT, "/api/v1/push", body));
+      var first = CompletableFuture.supplyAsync(() -> api.as(TENANT).post("push", body));
       Await.until("the answer is held", () -> holds.heldNow() == 1);
 
-      Response neighbours;
+      ApiResponse neighbours;
       try {
-        var unslowed = api.postAs(TENANT, "/api/v1/push", body.replace("slowed", "slower"));
-        neighbours = api.postAs(new UUID(2, 2), "/api/v1/push", body);
+        var unslowed = api.as(TENANT).post("push", body.replace("slowed", "slower"));
+        neighbours = api.as(new UUID(2, 2)).post("push", body);
         assertEquals(List.of(201, 201), List.of(unslowed.status(), neighbours.status()));
         assertFalse(first.isDone());
       } finally {

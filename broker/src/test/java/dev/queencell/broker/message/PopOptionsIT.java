@@ -26,7 +26,7 @@ class PopOptionsIT extends PopsOverHttp {
       boolean longer = message.get("data").stringValue().equals("a3");
       assertEquals(longer ? 2 : 0, ack.get("conflated").intValue());
     }
-    var empty = client.get("/api/v1/pop/queue/" + queue + "?" + GROUP + "&conflation=true");
+    var empty = client.get("pop/queue/" + queue + "?" + GROUP + "&conflation=true");
     assertEquals(200, empty.status());
     assertTrue(empty.json().get("conflation").booleanValue());
     assertEquals(0, empty.json().get("messages").size());
@@ -54,7 +54,7 @@ class PopOptionsIT extends PopsOverHttp {
   void theStoredPolicyWinsAndTheConflictIsSaid() {
     client.push(queue, "a", "1", "2");
     assertEquals(List.of("1", "2"), data(popResponse(GROUP)));
-    var conflict = client.get("/api/v1/pop/queue/" + queue + "?" + GROUP + "&conflation=true");
+    var conflict = client.get("pop/queue/" + queue + "?" + GROUP + "&conflation=true");
     assertEquals(200, conflict.status());
     assertFalse(conflict.json().has("conflation"));
     assertTrue(conflict.json().get("conflationConflict").booleanValue());
@@ -65,7 +65,7 @@ class PopOptionsIT extends PopsOverHttp {
     assertEquals(List.of("4"), data(plain));
     assertTrue(plain.get("conflation").booleanValue());
     assertTrue(plain.get("conflationConflict").booleanValue());
-    var listed = client.get("/api/v1/consumer-groups/other").json().get(queue);
+    var listed = client.get("consumer-groups/other").json().get(queue);
     assertTrue(listed.get("conflation").booleanValue());
   }
 
@@ -77,21 +77,17 @@ class PopOptionsIT extends PopsOverHttp {
     assertEquals(64, popResponse(GROUP + "&conflation=true&batch=1000").get("messages").size());
     assertEquals(3, popResponse(GROUP + "&conflation=true&partitions=3").get("messages").size());
     var pinned =
-        client.get(
-            "/api/v1/pop/queue/%s/partition/p79?consumerGroup=pin&conflation=true"
-                .formatted(queue));
+        client.get("pop/queue/%s/partition/p79?consumerGroup=pin&conflation=true".formatted(queue));
     assertEquals(200, pinned.status());
     assertTrue(pinned.json().get("conflation").booleanValue());
   }
 
   @Test
   void conflationNeedsAGroupAndAnAcknowledgement() {
-    assertEquals(400, client.get("/api/v1/pop/queue/" + queue + "?conflation=true").status());
+    assertEquals(400, client.get("pop/queue/" + queue + "?conflation=true").status());
     assertEquals(
         400,
-        client
-            .get("/api/v1/pop/queue/" + queue + "?" + GROUP + "&conflation=true&autoAck=true")
-            .status());
+        client.get("pop/queue/" + queue + "?" + GROUP + "&conflation=true&autoAck=true").status());
   }
 
   // Width.

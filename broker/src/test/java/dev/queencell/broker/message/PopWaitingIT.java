@@ -1,11 +1,11 @@
 package dev.queencell.broker.message;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.queencell.broker.WireClient.Message;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -102,12 +102,12 @@ class PopWaitingIT extends PopsOverHttp {
     items.addObject().put("queue", queue).put("payload", "now");
     items.addObject().put("queue", queue).put("payload", "later").put("delaySeconds", 600);
     items.addObject().put("queue", queue).put("payload", "behind");
-    assertEquals(201, client.post("/api/v1/push", body).status());
+    assertEquals(201, client.post("push", body).status());
     var now = popResponse(GROUP + "&batch=10");
     assertEquals(List.of("now"), data(now));
     ackAs(now.get("messages").get(0), "completed");
     assertEquals(List.of("later", "behind"), popAfterTenMinutes());
     items.addObject().put("queue", queue).put("payload", 1).put("delaySeconds", -1);
-    assertEquals(400, client.post("/api/v1/push", body).status());
+    assertEquals(400, client.post("push", body).status());
   }
 }

@@ -1,30 +1,22 @@
 package dev.queencell.broker.message;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
-import dev.queencell.broker.WireClient.Message;
-import dev.queencell.broker.engine.SkippingHost;
-import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.broker.SkippingBrokerCase;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.Message;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -32,31 +24,12 @@ import tools.jackson.databind.JsonNode;
  * queue of the same name, which must deliver everything at once.
  */
 @Timeout(120)
-abstract class PopsOverHttp {
+abstract class PopsOverHttp extends SkippingBrokerCase {
   static final String GROUP = "consumerGroup=g&subscriptionMode=all";
 
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
-  private static final SkippingHost HOST = new SkippingHost();
-
-  static OwnerEngine engine;
-  static ApiFixture api;
-
-  final WireClient client = new WireClient(api, UUID.randomUUID());
-  final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  final ApiClient client = api.asNewTenant();
+  final ApiClient neighbour = api.asNewTenant();
   String queue;
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE, HOST);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
 
   @BeforeEach
   void giveTheNeighbourTheSameNames(TestInfo test) {
@@ -70,7 +43,7 @@ abstract class PopsOverHttp {
   }
 
   JsonNode popResponse(String query) {
-    var response = client.get("/api/v1/pop/queue/" + queue + "?" + query);
+    var response = client.get("pop/queue/" + queue + "?" + query);
     return response.status() == 204 ? Json.object() : response.json();
   }
 
@@ -83,17 +56,7 @@ abstract class PopsOverHttp {
   }
 
   JsonNode ackAs(JsonNode message, String status) {
-    return client
-        .post(
-            "/api/v1/ack",
-            Json.object()
-                .put("consumerGroup", "g")
-                .put("transactionId", message.get("transactionId").stringValue())
-                .put("partitionId", message.get("partitionId").stringValue())
-                .put("leaseId", message.get("leaseId").stringValue())
-                .put("status", status))
-        .json()
-        .get(0);
+    return client.ack(new Message(message).ack(status).put("consumerGroup", "g"));
   }
 
   Message awaitOne(String query) {
@@ -103,7 +66,7 @@ abstract class PopsOverHttp {
 
   /** Lets the broker's time pass at once. */
   static void skip(long seconds) {
-    HOST.skip(engine, Duration.ofSeconds(seconds));
+    host.skip(engine, Duration.ofSeconds(seconds));
   }
 
   /** What a waiting pop gets at the end of a delay of ten minutes, and not a minute before. */

@@ -1,6 +1,6 @@
 package dev.queencell.broker.message;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -70,7 +70,7 @@ class QueueEffectsIT extends PopsOverHttp {
     client.push(queue, "p", "1");
     var body = Json.object();
     body.putArray("items").addObject().put("queue", queue).put("payload", 1);
-    var refused = client.post("/api/v1/push", body);
+    var refused = client.post("push", body);
     assertEquals(429, refused.status());
     assertEquals("1", refused.header("Retry-After"));
     assertEquals("queue_full", refused.json().get("code").stringValue());
@@ -79,7 +79,7 @@ class QueueEffectsIT extends PopsOverHttp {
         .addObject()
         .put("queue", queue + "-other")
         .put("payload", 1);
-    var mixed = client.post("/api/v1/push", body);
+    var mixed = client.post("push", body);
     assertEquals(201, mixed.status());
     assertEquals("queue_full", mixed.json().get(0).get("code").stringValue());
   }
@@ -94,7 +94,7 @@ class QueueEffectsIT extends PopsOverHttp {
     client.configure(queue + "-low", "{\"priority\":-1,\"namespace\":\"ranked\"}");
     var seen = new ArrayList<String>();
     for (int i = 0; i < 3; i++) {
-      seen.addAll(texts(client.popPath("/api/v1/pop?namespace=ranked&batch=1")));
+      seen.addAll(texts(client.popPath("pop?namespace=ranked&batch=1")));
     }
     assertEquals(List.of("high", "middle", "low"), seen);
   }
@@ -105,7 +105,7 @@ class QueueEffectsIT extends PopsOverHttp {
     assertEquals(
         1,
         popResponse(GROUP + "&batch=1").get("messages").get(0).get("deliveryAttempt").intValue());
-    client.get("/api/v1/pop/queue/" + queue + "?" + GROUP);
+    client.get("pop/queue/" + queue + "?" + GROUP);
     var other = "consumerGroup=h&subscriptionMode=all&batch=2&leaseSeconds=1";
     assertEquals(1, popResponse(other).get("messages").get(0).get("deliveryAttempt").intValue());
     skip(1);
@@ -125,7 +125,7 @@ class QueueEffectsIT extends PopsOverHttp {
     assertEquals(List.of(), client.pop(queue, GROUP));
     assertTrue(ackAs(got, "completed").get("leaseReleased").booleanValue());
     var wrong = Json.object().put("queue", queue).put("leaseDurability", "loose");
-    var refused = client.post("/api/v1/configure", wrong);
+    var refused = client.post("configure", wrong);
     assertEquals(400, refused.status());
     assertTrue(refused.json().get("error").stringValue().contains("leaseDurability"));
     configured = client.configure(queue, "{\"leaseDurability\":null}");

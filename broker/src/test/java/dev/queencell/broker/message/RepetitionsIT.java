@@ -1,6 +1,6 @@
 package dev.queencell.broker.message;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,7 +22,7 @@ class RepetitionsIT extends PopsOverHttp {
           .put("queue", queue)
           .put("transactionId", "twin")
           .put("payload", text);
-      client.post("/api/v1/push", push);
+      client.post("push", push);
     }
     var got = client.pop(queue, "batch=4").getFirst();
     if (!leased) {
@@ -38,11 +38,11 @@ class RepetitionsIT extends PopsOverHttp {
           .put("status", status);
     }
 
-    var responses = client.post("/api/v1/ack/batch", body).json();
+    var responses = client.post("ack/batch", body).json();
 
     assertEquals(List.of("true", "true", "true"), responses.findValuesAsString("success"));
     assertEquals(List.of("false", "false", "true"), responses.findValuesAsString("dlq"));
-    var dead = client.get("/api/v1/dlq?queue=" + queue).json().get("messages");
+    var dead = client.get("dlq?queue=" + queue).json().get("messages");
     assertEquals(List.of("c"), dead.findValuesAsString("data"));
     assertEquals(List.of("d"), texts(client.pop(queue, "batch=4")));
   }
@@ -61,9 +61,9 @@ class RepetitionsIT extends PopsOverHttp {
         .put("transactionId", "1")
         .put("partitionId", got.partitionId())
         .put("leaseId", leased ? got.leaseId() : null);
-    assertTrue(client.post("/api/v1/transaction", body).json().get("success").booleanValue());
+    assertTrue(client.post("transaction", body).json().get("success").booleanValue());
 
-    var again = client.post("/api/v1/transaction", body).json();
+    var again = client.post("transaction", body).json();
 
     assertEquals("ack_rejected", again.path("reason").stringValue(""));
     assertEquals(1, again.get("failedIndex").intValue());

@@ -1,6 +1,6 @@
 package dev.queencell.broker.message;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -9,14 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.EngineSetup;
-import dev.queencell.broker.WireClient;
-import dev.queencell.broker.WireClient.Message;
-import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.DatabaseAddress;
-import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -43,8 +39,8 @@ class TransactionIT {
   private static final UUID NEIGHBOUR = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");
   private static OwnerEngine engine;
   private static ApiFixture api;
-  private WireClient client;
-  private WireClient neighbour;
+  private ApiClient client;
+  private ApiClient neighbour;
   private String queue;
 
   @BeforeAll
@@ -55,17 +51,7 @@ class TransactionIT {
 
   private static void start() {
     // Next to no memory for windows and segments: most of what is asked for must be read.
-    engine =
-        OwnerEngine.open(
-            new EngineSetup(
-                    new Database(
-                        new DatabaseAddress(
-                            DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())),
-                    ApiFixture.OWN_URL,
-                    4,
-                    4)
-                .config());
-    Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
+    engine = new EngineSetup(DATABASE, 4, 4).open();
   }
 
   @AfterAll
@@ -76,8 +62,8 @@ class TransactionIT {
 
   @BeforeEach
   void nameTheQueue(TestInfo test) {
-    client = new WireClient(api, TENANT);
-    neighbour = new WireClient(api, NEIGHBOUR);
+    client = api.as(TENANT);
+    neighbour = api.as(NEIGHBOUR);
     queue = "tx." + test.getTestMethod().orElseThrow().getName();
   }
 
@@ -118,7 +104,7 @@ class TransactionIT {
     assertEquals(1, beside.get("results").size());
     assertEquals(0, beside.get("results").get(0).get("index").intValue());
     assertEquals(List.of("1"), texts(client.pop(queue, "batch=5")));
-    var none = api.postAs(TENANT, "/api/v1/transaction", "{\"operations\":[]}");
+    var none = client.post("transaction", "{\"operations\":[]}");
     assertEquals(400, none.status());
     assertEquals("bad body: operations is empty", none.json().get("error").stringValue());
   }
@@ -132,7 +118,7 @@ class TransactionIT {
     var result = execute(ops(ack)).get("results").get(0);
     assertTrue(result.get("success").booleanValue());
     assertTrue(result.get("dlq").booleanValue());
-    var filed = client.get("/api/v1/dlq?queue=" + queue).json().get("messages").get(0);
+    var filed = client.get("dlq?queue=" + queue).json().get("messages").get(0);
     assertEquals("{\"code\":7}", filed.get("errorMessage").stringValue());
   }
 
@@ -319,10 +305,10 @@ class TransactionIT {
           {"queue":"%1$s","partition":"p"}],"type":"push"}]}\
         """
             .formatted(queue, trace);
-    var response = api.postAs(TENANT, "/api/v1/transaction", body);
+    var response = client.post("transaction", body);
     assertEquals(200, response.status(), response.body());
     assertEquals(3, response.json().get("results").size());
-    var popped = client.get("/api/v1/pop/queue/" + queue + "?batch=5").body();
+    var popped = client.get("pop/queue/" + queue + "?batch=5").body();
     assertTrue(popped.contains("{\"a\" : 1e400,\"\\u00e9\":[ ]}"), popped);
     assertTrue(popped.contains("\"traceId\":\"" + trace + "\""), popped);
     assertTrue(popped.contains("\"data\":\"text\""), popped);
@@ -345,7 +331,7 @@ class TransactionIT {
             "{\"operations\":[{\"type\":\"push\",\"queue\":\"q\"}],\"kv\":[{\"op\":\"set\"}]}",
             "{\"operations\":[{\"type\":\"push\",\"queue\":\"q\"}],\"timers\":[{}]}",
             "{\"operations\":[{\"type\":\"push\",\"queue\":\"q\"},{\"type\":\"nope\"}]}")) {
-      var response = api.postAs(TENANT, "/api/v1/transaction", body);
+      var response = client.post("transaction", body);
       assertEquals(400, response.status(), body);
       assertEquals("bad_request", response.json().get("reason").stringValue(), body);
       assertFalse(response.json().get("success").booleanValue());
@@ -397,7 +383,7 @@ class TransactionIT {
     engine.close();
     start();
     api = new ApiFixture(engine, true);
-    client = new WireClient(api, TENANT);
+    client = api.as(TENANT);
   }
 
   private JsonNode execute(ArrayNode operations, String... requiredLeases) {
@@ -407,7 +393,7 @@ class TransactionIT {
       var leases = body.putArray("requiredLeases");
       List.of(requiredLeases).forEach(leases::add);
     }
-    var response = client.post("/api/v1/transaction", body);
+    var response = client.post("transaction", body);
     assertEquals(200, response.status(), response.body());
     return response.json();
   }

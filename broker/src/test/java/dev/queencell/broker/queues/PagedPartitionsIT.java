@@ -4,70 +4,45 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
+import dev.queencell.broker.SkippingBrokerCase;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Scope;
-import dev.queencell.broker.engine.SkippingHost;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.StoredSize;
 import dev.queencell.broker.writer.WriterMemory;
 import dev.queencell.broker.writer.calls.HistoryCalls;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
+import dev.queencell.testsupport.Message;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** The routes on a queue of which most partitions are paged out. */
 @Timeout(120)
-class PagedPartitionsIT {
+class PagedPartitionsIT extends SkippingBrokerCase {
   private static final String QUEUE = "/api/v1/resources/queues/q";
   private static final int ORDERS = 1_500;
   private static final List<String> NAMES =
       IntStream.range(0, ORDERS).mapToObj(n -> "order-" + n).sorted().toList();
 
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
-  private static final SkippingHost HOST = new SkippingHost();
-  private static OwnerEngine engine;
-  private static ApiFixture api;
-
-  private WireClient client = new WireClient(api, UUID.randomUUID());
+  private ApiClient client = api.asNewTenant();
   private final WireNeighbour neighbour =
       WireNeighbour.beside(api, "q", "order-1", PopRequest.QUEUE_MODE);
-  private WireClient.Message first;
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE, HOST);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
+  private Message first;
 
   @AfterEach
   void theNeighbourIsUntouched() {
@@ -87,7 +62,7 @@ class PagedPartitionsIT {
     var items = push.putArray("items");
     names.forEach(
         name -> items.addObject().put("queue", "q").put("partition", name).put("payload", name));
-    client.post("/api/v1/push", push);
+    client.post("push", push);
     assertEquals(names.size(), drain("").size());
     Await.until(
         "partitions are paged out",
@@ -98,15 +73,13 @@ class PagedPartitionsIT {
     return Stream.generate(() -> client.pop("q", "batch=500&partitions=500&autoAck=true" + query))
         .takeWhile(some -> !some.isEmpty())
         .flatMap(List::stream)
-        .map(WireClient.Message::text)
+        .map(Message::text)
         .sorted()
         .toList();
   }
 
   private JsonNode get(String path) {
-    var response = client.get(path);
-    assertEquals(200, response.status(), response::body);
-    return response.json();
+    return client.get(path).expect(200).json();
   }
 
   private static List<String> column(JsonNode rows, String field) {
@@ -123,7 +96,7 @@ class PagedPartitionsIT {
           .put("since", since)
           .put("after", after)
           .put("limit", 400);
-      var page = client.post("/api/v1/partitions/changed", body).json().at("/entries/0");
+      var page = client.post("partitions/changed", body).json().at("/entries/0");
       names.addAll(column(page.get("partitions"), "name"));
       after = page.get("next").stringValue(null);
     }
@@ -163,7 +136,7 @@ class PagedPartitionsIT {
     var afterFirst = Instant.parse(first.json().get("createdAt").stringValue()).plusNanos(1_000);
     var seek =
         client.post(
-            "/api/v1/consumer-groups/audit/queues/q/seek",
+            "consumer-groups/audit/queues/q/seek",
             Json.object().put("timestamp", afterFirst.toString()));
 
     assertEquals(ORDERS, seek.json().get("partitionsUpdated").intValue());
@@ -181,7 +154,7 @@ class PagedPartitionsIT {
     client.post(path, Json.object().put("timestamp", Instant.EPOCH.toString()));
     var seek = Json.object().put("timestamp", since.toString());
     var depth = QUEUE + "/depth?partitionName=longer-than-all-names";
-    var releaseReads = HOST.holdReads();
+    var releaseReads = host.holdReads();
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       var seeking = CompletableFuture.supplyAsync(() -> client.post(path, seek), threads);
       try {
@@ -189,11 +162,11 @@ class PagedPartitionsIT {
             "the seek is applied",
             () -> WriterMemory.isCounting(engine.calls(), client.tenant(), "q"));
         assertTrue(get(depth).get("pending").intValue() > ORDERS, "an upper bound");
-        assertEquals(200, client.delete("/api/v1/consumer-groups/other/queues/q").status());
+        assertEquals(200, client.delete("consumer-groups/other/queues/q").status());
         client.configure("q", "{\"leaseTime\":77}");
         client.push("other", "p", "m");
         assertEquals(1, get("/api/v1/resources/queues/other/depth").get("pending").intValue());
-        assertEquals(200, client.delete("/api/v1/resources/queues/other").status());
+        assertEquals(200, client.delete("resources/queues/other").status());
         Stream.of(
                 "resources/overview",
                 "resources/namespaces",
@@ -240,7 +213,7 @@ class PagedPartitionsIT {
 
   @Test
   void deadLettersAndRetentionReachPagedOutPartitions() {
-    assertEquals(200, client.delete("/api/v1/dlq?queue=q").status());
+    assertEquals(200, client.delete("dlq?queue=q").status());
     assertEquals(0, get(QUEUE + "?partitionLimit=1").at("/totals/deadLetter").intValue());
 
     client.configure(
@@ -255,9 +228,8 @@ class PagedPartitionsIT {
     client.push("q", "busy", "dead", "waiting");
     client.ack(client.pop("q", "batch=1").getFirst(), "dlq");
     var bytes = get("/api/v1/resources/queues").get("deadLetterBytes");
-    close();
-    open();
-    client = new WireClient(api, client.tenant());
+    restartBroker();
+    client = api.as(client.tenant());
     Await.until(
         "the changes are folded",
         () -> DATABASE.number("SELECT count(*) FROM queen.dead_letter_changes") == 0);

@@ -1,62 +1,38 @@
 package dev.queencell.broker.queues;
 
-import static dev.queencell.broker.WireClient.texts;
+import static dev.queencell.testsupport.Message.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.route.RouteTable;
-import dev.queencell.broker.ApiFixture;
-import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
+import dev.queencell.broker.BrokerCase;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.TestDatabase;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.Message;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Pausing and purging one queue over HTTP. */
 @Timeout(120)
-class PauseAndPurgeIT {
+class PauseAndPurgeIT extends BrokerCase {
   private static final String QUEUE = "/api/v1/resources/queues/q";
-
-  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
-
-  private static OwnerEngine engine;
-  private static ApiFixture api;
 
   private final WireNeighbour neighbour =
       WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
-  private WireClient client = new WireClient(api, UUID.randomUUID());
-
-  @BeforeAll
-  static void open() {
-    engine = ApiFixture.engineOn(DATABASE);
-    api = new ApiFixture(engine, true);
-  }
-
-  @AfterAll
-  static void close() {
-    engine.close();
-    api.close();
-  }
+  private ApiClient client = api.asNewTenant();
 
   @AfterEach
   void theNeighbourIsUntouched() {
@@ -64,9 +40,8 @@ class PauseAndPurgeIT {
   }
 
   private void restart() {
-    close();
-    open();
-    client = new WireClient(api, client.tenant());
+    restartBroker();
+    client = api.as(client.tenant());
   }
 
   @ParameterizedTest
@@ -77,15 +52,13 @@ class PauseAndPurgeIT {
     var held = client.pop("q", "batch=1").getFirst();
     client.configure("q", "{\"paused\":{\"pops\":true}}");
     assertTrue(client.ack(held, "completed").get("success").booleanValue());
-    assertEquals(List.of(), client.popPath("/api/v1/pop" + way));
+    assertEquals(List.of(), client.popPath("pop" + way));
     var waiting =
         CompletableFuture.supplyAsync(
-            () -> client.popPath("/api/v1/pop" + way + "wait=true&batch=9"),
-            Thread::startVirtualThread);
+            () -> client.popPath("pop" + way + "wait=true&batch=9"), Thread::startVirtualThread);
     Await.until(
         "the pop waits",
-        () ->
-            client.get("/api/v1/consumer-groups").json().at("/0/waitingConsumers").intValue() == 1);
+        () -> client.get("consumer-groups").json().at("/0/waitingConsumers").intValue() == 1);
     client.push("q", "p", "meanwhile");
     client.configure("q", "{\"paused\":{\"pops\":false}}");
     assertEquals(List.of("next", "meanwhile"), texts(waiting.join()));
@@ -96,18 +69,17 @@ class PauseAndPurgeIT {
     client.push("q", "p", "before");
     client.configure("q", "{\"paused\":{\"pops\":true}}");
     client.configure("q", "{\"paused\":{\"pushes\":true}}");
-    client.post("/api/v1/configure", Json.object().put("queue", "q").put("mode", "replace"));
+    client.post("configure", Json.object().put("queue", "q").put("mode", "replace"));
     restart();
     assertEquals(
         "{\"pops\":true,\"pushes\":true}",
-        client.get("/api/v1/status/queues").json().at("/queues/0/paused").toString());
+        client.get("status/queues").json().at("/queues/0/paused").toString());
     assertEquals(List.of(), client.pop("q", ""));
     var pushed = client.push("q", "p", "before", "refused");
     assertEquals(List.of("duplicate", "failed"), pushed.findValuesAsString("status"));
     var transaction =
-        api.postAs(
-            client.tenant(),
-            "/api/v1/transaction",
+        client.post(
+            "transaction",
             "{\"operations\":[{\"type\":\"push\",\"items\":[{\"queue\":\"q\",\"payload\":1}]}]}");
     assertEquals("queue is paused", transaction.json().get("error").stringValue());
     assertFalse(client.configure("q", "{\"paused\":null}").get("options").has("paused"));
@@ -135,7 +107,7 @@ class PauseAndPurgeIT {
     var queue = client.get(QUEUE).json();
     assertEquals(900, queue.at("/options/leaseTime").intValue());
     assertEquals(1, queue.at("/totals/deadLetter").intValue());
-    assertEquals(1, client.get("/api/v1/consumer-groups").json().size());
+    assertEquals(1, client.get("consumer-groups").json().size());
     Await.until("the purged segment is deleted", () -> segments(held) == 1);
     assertEquals(List.of("after"), texts(client.pop("q", "batch=9")));
     assertEquals(
@@ -170,15 +142,15 @@ class PauseAndPurgeIT {
     client.push("a/b", "p", "a");
     client.push("a\\b", "p", "stays");
     assertTrue(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
-    assertTrue(client.delete("/api/v1/resources/queues/a/b").json().get("existed").booleanValue());
+    assertTrue(client.delete("resources/queues/a/b").json().get("existed").booleanValue());
     restart();
     assertFalse(client.delete(QUEUE + "/messages").json().get("existed").booleanValue());
-    assertFalse(client.delete("/api/v1/resources/queues/a/b").json().get("existed").booleanValue());
-    assertEquals(200, client.get("/api/v1/resources/queues/a%5Cb").status());
+    assertFalse(client.delete("resources/queues/a/b").json().get("existed").booleanValue());
+    assertEquals(200, client.get("resources/queues/a%5Cb").status());
     client.push("q", "p", "b", "c");
     assertEquals(409, client.delete(QUEUE + "/messages").status());
     assertEquals(409, client.delete(QUEUE + "/messages?partition=p").status());
-    var purged = client.post("/api/v1/purge", Json.object().put("queue", "q"));
+    var purged = client.post("purge", Json.object().put("queue", "q"));
     assertEquals(2, purged.json().get("deleted").intValue());
   }
 
@@ -186,7 +158,7 @@ class PauseAndPurgeIT {
   void theNamesOfDeletedQueuesGoWithTheirTenant() {
     client.push("q/messages", "p", "a");
     client.delete(QUEUE + "%2Fmessages");
-    client.delete("/api/v1/system/state");
+    client.delete("system/state");
     assertEquals(404, client.delete(QUEUE + "/messages").status());
   }
 
@@ -196,8 +168,8 @@ class PauseAndPurgeIT {
     client.push("q/messages", "other", "stays");
     client.push("q", "p", "stays");
     var purge = Json.object().put("queue", "q/messages").put("partition", "p");
-    assertEquals(1, client.post("/api/v1/purge", purge).json().get("deleted").intValue());
-    assertEquals(404, client.post("/api/v1/purge", purge.put("partition", "")).status());
+    assertEquals(1, client.post("purge", purge).json().get("deleted").intValue());
+    assertEquals(404, client.post("purge", purge.put("partition", "")).status());
     assertEquals(List.of("stays"), texts(client.pop("q%2Fmessages", "batch=9&partitions=0")));
     assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
   }
@@ -208,8 +180,8 @@ class PauseAndPurgeIT {
     for (var route : RouteTable.all()) {
       if (route.takes() != null) {
         var path = route.path().replaceAll("[{<]\\w+[}>]", "q");
-        assertEquals(400, send(route.method(), path + "?only=p", "").status(), path);
-        var response = send(route.method(), path, "{\"only\":\"p\"}");
+        assertEquals(400, client.send(route.method(), path + "?only=p", "").status(), path);
+        var response = client.send(route.method(), path, "{\"only\":\"p\"}");
         assertEquals(400, response.status(), path);
         assertTrue(response.body().contains("only is unknown"), response::body);
       }
@@ -241,13 +213,8 @@ class PauseAndPurgeIT {
           """)
   void aFilterThatWouldBeIgnoredIsRefused(String method, String path, String body) {
     client.push("q", "p", "stays");
-    assertEquals(400, send(method, "/api/v1/" + path, body).status());
+    assertEquals(400, client.send(method, "/api/v1/" + path, body).status());
     assertEquals(List.of("stays"), texts(client.pop("q", "batch=9")));
-  }
-
-  private ApiFixture.Response send(String method, String path, String body) {
-    var request = api.request(path).header("x-queen-tenant", client.tenant().toString());
-    return api.send(request.method(method, BodyPublishers.ofString(body)));
   }
 
   @Test
@@ -265,7 +232,7 @@ class PauseAndPurgeIT {
     assertEquals(200, deleted + client.pop("q", "batch=200").size());
   }
 
-  private static long segments(WireClient.Message message) {
+  private static long segments(Message message) {
     try (var session = DATABASE.connect();
         var query =
             session.prepareStatement(

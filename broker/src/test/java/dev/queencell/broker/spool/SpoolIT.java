@@ -10,7 +10,6 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.EngineSetup;
 import dev.queencell.broker.FixtureEngine;
 import dev.queencell.broker.GatesFixture;
-import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
@@ -20,10 +19,11 @@ import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.broker.store.Database;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.PostgresServer;
 import java.io.IOException;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -69,8 +69,8 @@ class SpoolIT {
   @TempDir Path directory;
   private OwnerEngine engine;
   private ApiFixture api;
-  private WireClient ann;
-  private WireClient bob;
+  private ApiClient ann;
+  private ApiClient bob;
   private WireNeighbour neighbour;
 
   @BeforeAll
@@ -94,8 +94,8 @@ class SpoolIT {
     engine = open(database);
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
     api = new ApiFixture(engine, new GatesFixture(engine, directory));
-    ann = new WireClient(api, ANN);
-    bob = new WireClient(api, BOB);
+    ann = api.as(ANN);
+    bob = api.as(BOB);
     neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
   }
 
@@ -139,23 +139,17 @@ class SpoolIT {
   /** Pushes under a limit of 2; returns the item's status, or the code of the refusal. */
   private String pushUnder(String limitHeader, String queue) {
     var body = "{\"items\":[{\"queue\":\"%s\",\"payload\":1}]}".formatted(queue);
-    var json =
-        api.send(
-                api.request("/api/v1/push")
-                    .header("x-queen-tenant", ANN.toString())
-                    .header(limitHeader, "2")
-                    .POST(BodyPublishers.ofString(body)))
-            .json();
+    var json = ann.with(limitHeader, "2").post("push", body).json();
     return json.at(json.isArray() ? "/0/status" : "/code").asString();
   }
 
   @Test
   void theCapOnQueuesHoldsForWhatIsSpooled() {
     assertEquals("queued", pushCapped("a"));
-    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":true}").status());
+    assertEquals(200, api.post("system/maintenance", "{\"enabled\":true}").status());
     assertEquals("buffered", pushCapped("b"));
     assertEquals("quota_exceeded", pushCapped("c"));
-    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":false}").status());
+    assertEquals(200, api.post("system/maintenance", "{\"enabled\":false}").status());
     Await.until("all is replayed", () -> pending() == 0);
     assertEquals("quota_exceeded", pushCapped("c"));
 
@@ -179,9 +173,9 @@ class SpoolIT {
   void aLoweredCapRefusesNoQueueThatExists() {
     var queues = List.of("a", "b", "c");
     queues.forEach(queue -> ann.push(queue, "p", "before the cap"));
-    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":true}").status());
+    assertEquals(200, api.post("system/maintenance", "{\"enabled\":true}").status());
     var paused = queues.stream().map(this::pushCapped).toList();
-    assertEquals(200, api.post("/api/v1/system/maintenance", "{\"enabled\":false}").status());
+    assertEquals(200, api.post("system/maintenance", "{\"enabled\":false}").status());
     assertEquals(List.of("buffered", "buffered", "buffered"), paused);
     Await.until("all is replayed", () -> pending() == 0);
     ann.push("d", "p", "before the cap");
@@ -193,7 +187,7 @@ class SpoolIT {
   }
 
   private int pending() {
-    return api.get("/api/v1/status/buffers").json().get("pending").intValue();
+    return api.get("status/buffers").json().get("pending").intValue();
   }
 
   private static String status(JsonNode rows) {
@@ -210,8 +204,7 @@ class SpoolIT {
     }
     assertEquals(40, pending());
     var waiting =
-        CompletableFuture.supplyAsync(
-            () -> ann.get("/api/v1/pop/queue/q"), Thread::startVirtualThread);
+        CompletableFuture.supplyAsync(() -> ann.get("pop/queue/q"), Thread::startVirtualThread);
     Await.until(
         "the pop has waited for long enough",
         () -> {
@@ -229,7 +222,7 @@ class SpoolIT {
       expected.add("a" + i);
     }
     expected.add("after");
-    assertEquals(expected, WireClient.texts(ann.pop("q", "batch=100")));
+    assertEquals(expected, Message.texts(ann.pop("q", "batch=100")));
     var bobs = bob.pop("q", "batch=100");
     assertEquals(20, bobs.size());
     assertEquals("b0", bobs.getFirst().text());
@@ -240,7 +233,7 @@ class SpoolIT {
   void theIdsThatWereAnsweredAreTheIdsThatAreDelivered() {
     crash();
     var body = "{\"items\":[{\"queue\":\"q\",\"payload\":\"nameless\"}]}";
-    var row = api.postAs(ANN, "/api/v1/push", body).json().get(0);
+    var row = ann.post("push", body).json().get(0);
     assertEquals("buffered", row.get("status").stringValue());
     comeBack();
     var message = ann.pop("q", "batch=10").getFirst();
@@ -257,10 +250,10 @@ class SpoolIT {
           Arrays.copyOfRange(record, SpoolRecord.HEADER_BYTES, record.length));
     }
     assertEquals(2, buffers(api).get("failed").intValue());
-    var response = api.postAs(BOB, "/api/v1/system/spool/requeue", "").json();
+    var response = bob.post("system/spool/requeue", "").json();
     assertEquals("{\"requeued\":2,\"failed\":0}", response.toString());
     Await.until("all is replayed", () -> pending() == 0);
-    assertEquals(List.of("8", "100"), WireClient.texts(ann.pop("q", "batch=10")));
+    assertEquals(List.of("8", "100"), Message.texts(ann.pop("q", "batch=10")));
     assertEquals(List.of(), bob.pop("q", "batch=10"));
   }
 
@@ -271,7 +264,7 @@ class SpoolIT {
     assertEquals("buffered", status(ann.push("q", "p", "twice")));
     assertEquals("buffered", status(ann.push("q", "p", "once", "once")));
     comeBack();
-    assertEquals(List.of("twice", "once"), WireClient.texts(ann.pop("q", "batch=10")));
+    assertEquals(List.of("twice", "once"), Message.texts(ann.pop("q", "batch=10")));
   }
 
   /** More than one replayed push long, so that the replay is under way when the push comes. */
@@ -292,7 +285,7 @@ class SpoolIT {
     ann.push("q", "p", "last");
     expected.add("last");
     Await.until("all is replayed", () -> pending() == 0);
-    assertEquals(expected, WireClient.texts(ann.pop("q", "batch=5000")));
+    assertEquals(expected, Message.texts(ann.pop("q", "batch=5000")));
   }
 
   /**
@@ -353,7 +346,7 @@ class SpoolIT {
     byPartition.values().forEach(texts -> assertEquals(texts.stream().sorted().toList(), texts));
   }
 
-  private List<WireClient.Message> pop() {
+  private List<Message> pop() {
     return ann.pop("q", "batch=5000&partitions=0&autoAck=true&subscriptionMode=all");
   }
 
@@ -362,7 +355,7 @@ class SpoolIT {
     var deposed = new FixtureEngine();
     deposed.role = Engine.Role.LOADING;
     try (var other = new ApiFixture(deposed, new GatesFixture(deposed, otherDirectory))) {
-      var client = new WireClient(other, ANN);
+      var client = other.as(ANN);
       assertEquals("buffered", status(client.push("q", "p", "kept by the deposed")));
       assertEquals(1, buffers(other).get("pending").intValue());
       deposed.ownerUrl = "http://127.0.0.1:" + api.port();
@@ -370,7 +363,7 @@ class SpoolIT {
       Await.until("it is handed over", () -> buffers(other).get("pending").intValue() == 0);
     }
     assertTrue(deposed.asked.isEmpty());
-    assertEquals(List.of("kept by the deposed"), WireClient.texts(ann.pop("q", "batch=10")));
+    assertEquals(List.of("kept by the deposed"), Message.texts(ann.pop("q", "batch=10")));
     assertEquals(List.of(), bob.pop("q", "batch=10"));
   }
 
@@ -379,7 +372,7 @@ class SpoolIT {
     var deposed = new FixtureEngine();
     deposed.role = Engine.Role.LOADING;
     try (var other = new ApiFixture(deposed, new GatesFixture(deposed, otherDirectory))) {
-      var client = new WireClient(other, ANN);
+      var client = other.as(ANN);
       for (int i = 0; i < 50; i++) {
         client.push("q", "p", "a" + i);
       }
@@ -388,7 +381,7 @@ class SpoolIT {
       client.push("q", "p", "behind them");
       assertEquals(0, buffers(other).get("pending").intValue());
     }
-    var texts = WireClient.texts(ann.pop("q", "batch=1000"));
+    var texts = Message.texts(ann.pop("q", "batch=1000"));
     assertEquals(51, texts.size());
     assertEquals("behind them", texts.getLast());
   }
@@ -399,19 +392,19 @@ class SpoolIT {
     away.role = Engine.Role.LOADING;
     var full = new SpoolConfig(otherDirectory, 0, 10, 10, 10);
     try (var other = new ApiFixture(away, new GatesFixture(away, full))) {
-      var rows = new WireClient(other, ANN).push("q", "p", "1", "2");
+      var rows = other.as(ANN).push("q", "p", "1", "2");
       assertEquals(2, rows.size());
       assertEquals("failed", status(rows));
     }
   }
 
   private static JsonNode buffers(ApiFixture of) {
-    return of.get("/api/v1/status/buffers").json();
+    return of.get("status/buffers").json();
   }
 
   @Test
   void recordsOfSomebodyElseAreRefusedByTheOwner() {
-    var response = api.postAs(BOB, "/internal/api/spool", "nothing of the kind");
+    var response = bob.post("/internal/api/spool", "nothing of the kind");
     assertEquals(400, response.status());
     assertEquals(
         Json.mapper().readTree("{\"error\":\"bad body: a record is truncated\"}"), response.json());

@@ -2,19 +2,15 @@ package dev.queencell.broker.sqs;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.EngineSetup;
-import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.host.Clock;
 import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
 import dev.queencell.broker.writer.EngineConfig;
-import dev.queencell.broker.writer.RetentionConfig;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Waits;
-import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.time.Instant;
@@ -96,19 +92,15 @@ final class SqsCell implements AutoCloseable {
     this.database = database;
     engine = OwnerEngine.open(config());
     Await.until("the engine owns its database", () -> engine.role() == Engine.Role.OWNER);
-    api =
-        new ApiFixture(
-            engine,
-            new GatesFixture(engine, null, GatesFixture.switches(), GatesFixture.OPEN, CIPHER));
+    api = ApiFixture.encrypting(engine, CIPHER);
   }
 
   private EngineConfig config() {
-    var address =
-        new Database(new DatabaseAddress(database.jdbcUrl(), database.user(), database.password()));
-    return new EngineSetup(address, ApiFixture.OWN_URL, 8 << 20, 8 << 20)
+
+    return new EngineSetup(database, 8 << 20, 8 << 20)
         .with(CIPHER)
         .with(clock)
-        .with(new RetentionConfig(100, 1_000, 30, 30))
+        .withFastRetention()
         .config();
   }
 

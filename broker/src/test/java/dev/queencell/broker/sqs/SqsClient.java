@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
+import dev.queencell.testsupport.ApiResponse;
 import java.io.IOException;
 import java.io.StringReader;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -64,24 +66,25 @@ record SqsClient(ApiFixture api, UUID tenant, SqsProtocol protocol, Map<String, 
     return queue == null ? json(fields) : json(fields).put("QueueUrl", url(queue));
   }
 
-  HttpRequest.Builder request(String path) {
-    var request = api.request(path).header("x-queen-tenant", tenant.toString());
-    headers.forEach(request::header);
-    return request;
+  /** A plain HTTP client with this client's tenant and headers. */
+  ApiClient http() {
+    var http = api.as(tenant);
+    for (var header : headers.entrySet()) {
+      http = http.with(header.getKey(), header.getValue());
+    }
+    return http;
   }
 
-  ApiFixture.Response raw(String action, ObjectNode parameters) {
+  ApiResponse raw(String action, ObjectNode parameters) {
     if (protocol == SqsProtocol.JSON) {
-      return api.send(
-          request("/")
-              .header("Content-Type", "application/x-amz-json-1.0")
-              .header("X-Amz-Target", "AmazonSQS." + action)
-              .POST(BodyPublishers.ofByteArray(Json.bytes(parameters))));
+      return http()
+          .with("Content-Type", "application/x-amz-json-1.0")
+          .with("X-Amz-Target", "AmazonSQS." + action)
+          .sendRaw("POST", "/", BodyPublishers.ofByteArray(Json.bytes(parameters)));
     }
-    return api.send(
-        request("/")
-            .header("Content-Type", "application/x-www-form-urlencoded")
-            .POST(BodyPublishers.ofString(form(action, parameters))));
+    return http()
+        .with("Content-Type", "application/x-www-form-urlencoded")
+        .send(new ApiRequest("POST", "/", form(action, parameters)));
   }
 
   JsonNode call(String action, String queue, String fields) {
@@ -106,7 +109,7 @@ record SqsClient(ApiFixture api, UUID tenant, SqsProtocol protocol, Map<String, 
     return errorOf(raw(action, parameters));
   }
 
-  static String errorOf(ApiFixture.Response response) {
+  static String errorOf(ApiResponse response) {
     if (response.status() == 200) {
       return "200";
     }

@@ -15,7 +15,6 @@ import dev.queencell.broker.auth.Tokens;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -84,26 +83,23 @@ class SqsQueuesIT extends SqsCase {
   @Test
   void aFormWorksByGetAndAtTheQueuesPath() {
     var path = "/000000000000/q";
-    var sent = cell.api.send(sqs.request(path + "?Action=SendMessage&MessageBody=a+%C3%A9"));
+    var sent = sqs.http().get(path + "?Action=SendMessage&MessageBody=a+%C3%A9");
     assertTrue(SqsClient.result("SendMessage", sent.body()).has("MessageId"));
     var count = path + "?Action=GetQueueAttributes&AttributeName=ApproximateNumberOfMessages";
     assertEquals(
         json("'Attributes':{'ApproximateNumberOfMessages':'1'}"),
-        SqsClient.result("GetQueueAttributes", cell.api.send(sqs.request(count)).body()));
+        SqsClient.result("GetQueueAttributes", sqs.http().get(count).body()));
     for (var action : List.of("CreateQueue&QueueName=x", "ListQueues", "Fly")) {
-      assertEquals(
-          "400 InvalidAction", errorOf(cell.api.send(sqs.request(path + "?Action=" + action))));
+      assertEquals("400 InvalidAction", errorOf(sqs.http().get(path + "?Action=" + action)));
     }
-    var none = cell.api.send(sqs.request(path));
+    var none = sqs.http().get(path);
     assertEquals("404 <UnknownOperationException/>", none.status() + " " + none.body());
   }
 
   @Test
   void aForeignPageCausesNoAction() {
-    var link =
-        sqs.request("/000000000000/q?Action=DeleteQueue").header("Sec-Fetch-Site", "cross-site");
-    assertEquals(
-        "403 AccessDenied", errorOf(cell.api.send(link.header("Sec-Fetch-Mode", "navigate"))));
+    var link = sqs.http().with("Sec-Fetch-Site", "cross-site").with("Sec-Fetch-Mode", "navigate");
+    assertEquals("403 AccessDenied", errorOf(link.get("/000000000000/q?Action=DeleteQueue")));
     assertEquals(
         403, sqs.with("Origin", "http://evil.example").raw("DeleteQueue", sqs.on(Q, "")).status());
     assertEquals(OK, sqs.error("ListQueueTags", Q, ""));
@@ -141,7 +137,7 @@ class SqsQueuesIT extends SqsCase {
 
   @Test
   void aNativeQueueIsNotSeenButTakesItsNameAndCountsInThePlan() {
-    cell.api.postAs(sqs.tenant(), "/api/v1/configure", "{\"queue\":\"native\"}");
+    cell.api.as(sqs.tenant()).post("configure", "{\"queue\":\"native\"}");
     assertEquals("400 QueueAlreadyExists", create("native", ""));
     assertEquals(NO_QUEUE, sqs.error("DeleteQueue", "native", ""));
     assertEquals(List.of(Q, FIFO), names(sqs.call("ListQueues", null, "").get("QueueUrls")));
@@ -156,12 +152,12 @@ class SqsQueuesIT extends SqsCase {
     var api = cell.api;
     assertEquals(
         200,
-        api.postAs(sqs.tenant(), "/api/v1/configure", configure.formatted("\"leaseTime\":7"))
-            .status());
+        api.as(sqs.tenant()).post("configure", configure.formatted("\"leaseTime\":7")).status());
     assertEquals("7", fields(sqs.attributes(Q), "VisibilityTimeout"));
     assertEquals(
         400,
-        api.postAs(sqs.tenant(), "/api/v1/configure", configure.formatted("\"delivery\":\"span\""))
+        api.as(sqs.tenant())
+            .post("configure", configure.formatted("\"delivery\":\"span\""))
             .status());
   }
 
@@ -388,15 +384,10 @@ class SqsQueuesIT extends SqsCase {
 
   @Test
   void aBodyThatIsMalformedIsRefusedInItsProtocol() {
-    var malformed =
-        sqs.request("/")
-            .header("X-Amz-Target", "AmazonSQS.SendMessage")
-            .POST(BodyPublishers.ofString("{"));
-    var response = cell.api.send(malformed);
+    var malformed = sqs.http().with("X-Amz-Target", "AmazonSQS.SendMessage").post("/", "{");
+    var response = malformed;
     assertEquals(
         "com.amazonaws.sqs#InvalidParameterValueException", fields(response.json(), "__type"));
-    assertEquals(
-        INVALID,
-        errorOf(cell.api.send(sqs.request("/").POST(BodyPublishers.ofString("Action=%")))));
+    assertEquals(INVALID, errorOf(sqs.http().post("/", "Action=%")));
   }
 }

@@ -324,8 +324,8 @@ class SqsReceiveIT extends SqsCase {
     sqs.send(Q, "m", "");
     try (var api = new ApiFixture(cell.engine, gates)) {
       var paused = new SqsClient(api, sqs.tenant(), protocol, Map.of());
-      api.post("/api/v1/system/maintenance/pop", "{\"enabled\":true}");
-      api.post("/api/v1/system/maintenance", "{\"enabled\":true}");
+      api.post("system/maintenance/pop", "{\"enabled\":true}");
+      api.post("system/maintenance", "{\"enabled\":true}");
       long beginNanos = System.nanoTime();
       assertEquals(NONE, paused.bodies(Q, ""));
       assertTrue(System.nanoTime() - beginNanos >= 1_000_000_000L, "held for a second");
@@ -389,10 +389,9 @@ class SqsReceiveIT extends SqsCase {
   @Test
   void aNativePushArrivesWithItsJsonTextAsTheBody() {
     var payload = "{\"body\": \"looks like ours\"}";
-    cell.api.postAs(
-        sqs.tenant(),
-        "/api/v1/push",
-        "{\"items\":[{\"queue\":\"q\",\"payload\":" + payload + "}]}");
+    cell.api
+        .as(sqs.tenant())
+        .post("push", "{\"items\":[{\"queue\":\"q\",\"payload\":" + payload + "}]}");
     var message = sqs.receive(Q, "").getFirst();
     assertEquals(payload, fields(message, "Body"));
     assertFalse(message.has("MessageAttributes"));
@@ -402,7 +401,7 @@ class SqsReceiveIT extends SqsCase {
   void whatANativeGroupHasCompletedStaysForSqs() {
     sqs.send(Q, "m", "");
     var pop = "/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all&autoAck=true";
-    assertEquals(200, cell.api.getAs(sqs.tenant(), pop).status());
+    assertEquals(200, cell.api.as(sqs.tenant()).get(pop).status());
     // A second queue shows when retention has had its round.
     sqs.create("short", "'MessageRetentionPeriod':'600'");
     sqs.send("short", "m", "");

@@ -114,14 +114,14 @@ class SqsRedriveIT extends SqsCase {
     var pop =
         "/api/v1/pop/queue/q?subscriptionMode=all"
             + (group == null ? "" : "&consumerGroup=" + group);
-    var message = (ObjectNode) cell.api.getAs(sqs.tenant(), pop).json().at("/messages/0");
+    var message = (ObjectNode) cell.api.as(sqs.tenant()).get(pop).json().at("/messages/0");
     message.retain("transactionId", "partitionId", "leaseId", "consumerGroup").put("status", "dlq");
-    var response = cell.api.postAs(sqs.tenant(), "/api/v1/ack", message.toString());
+    var response = cell.api.as(sqs.tenant()).post("/api/v1/ack", message.toString());
     assertTrue(response.json().findValue("dlq").asBoolean(), response.body());
   }
 
   private int nativeDeadLetters() {
-    return cell.api.getAs(sqs.tenant(), "/api/v1/dlq?queue=q").json().get("messages").size();
+    return cell.api.as(sqs.tenant()).get("/api/v1/dlq?queue=q").json().get("messages").size();
   }
 
   @Test
@@ -147,7 +147,7 @@ class SqsRedriveIT extends SqsCase {
     long beforeMs = cell.nowMs() - 60_000;
     var action = "/api/v1/consumer-groups/__QUEUE_MODE__/queues/q.fifo/partitions/a/dead-letter";
     for (int offset : List.of(0, 1)) {
-      var response = cell.api.postAs(sqs.tenant(), action, "{\"offset\":" + offset + "}");
+      var response = cell.api.as(sqs.tenant()).post(action, "{\"offset\":" + offset + "}");
       assertEquals(200, response.status(), response.body());
     }
     assertEquals(List.of("a3"), sqs.bodies(FIFO, ""));
@@ -175,7 +175,7 @@ class SqsRedriveIT extends SqsCase {
     for (int i = 0; i < 4; i++) {
       assertEquals(List.of("m"), sqs.bodies(Q, AT_ONCE));
     }
-    var made = cell.api.postAs(sqs.tenant(), "/api/v1/configure", "{\"queue\":\"dlq\"}");
+    var made = cell.api.as(sqs.tenant()).post("/api/v1/configure", "{\"queue\":\"dlq\"}");
     assertEquals(200, made.status());
     assertEquals(List.of("m"), sqs.bodies(Q, AT_ONCE), "a native queue has taken the name");
   }

@@ -344,7 +344,7 @@ class SqsSendIT extends SqsCase {
   void aNativeGroupReadsBodyAndAttributesAsThePayload() {
     sqs.send(Q, "hello", "'MessageAttributes':{'k':{'DataType':'Binary','BinaryValue':'AP8='}}");
     var popped =
-        cell.api.getAs(sqs.tenant(), "/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all");
+        cell.api.as(sqs.tenant()).get("/api/v1/pop/queue/q?consumerGroup=g&subscriptionMode=all");
     assertEquals(
         json("'body':'hello','attributes':{'k':{'BinaryValue':'AP8=','DataType':'Binary'}}"),
         Json.mapper().readTree(popped.body()).at("/messages/0/data"));

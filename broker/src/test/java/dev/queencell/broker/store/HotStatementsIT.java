@@ -7,7 +7,6 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.retention.RetentionStore;
 import dev.queencell.platform.Json;
-import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.platform.sql.Statements;
 import dev.queencell.testsupport.TestDatabase;
 import java.nio.charset.StandardCharsets;
@@ -57,8 +56,7 @@ class HotStatementsIT {
 
   @BeforeAll
   static void measure() throws SQLException {
-    new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()))
-        .migrate();
+    BrokerDatabase.sessions(DATABASE).migrate();
     session = DATABASE.connect();
     try (var statement = session.createStatement()) {
       statement.execute(

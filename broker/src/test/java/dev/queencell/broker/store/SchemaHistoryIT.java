@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.platform.sql.SchemaHistory;
 import dev.queencell.testsupport.TestDatabase;
@@ -43,8 +43,7 @@ class SchemaHistoryIT {
   }
 
   private static Database database() {
-    return new Database(
-        new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
+    return BrokerDatabase.sessions(DATABASE);
   }
 
   private static void run(String sql) throws SQLException {

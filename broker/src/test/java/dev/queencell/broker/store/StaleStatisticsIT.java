@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.platform.Resources;
-import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -32,8 +31,7 @@ class StaleStatisticsIT {
 
   @BeforeAll
   static void migrate() throws SQLException {
-    new Database(new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()))
-        .migrate();
+    BrokerDatabase.sessions(DATABASE).migrate();
   }
 
   @ParameterizedTest

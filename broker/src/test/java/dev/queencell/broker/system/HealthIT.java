@@ -4,12 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -21,7 +19,7 @@ class HealthIT {
   void aBrokerIsHealthyForAsLongAsItStoresPushes() throws SQLException {
     try (var engine = ApiFixture.engineOn(DATABASE);
         var api = new ApiFixture(engine, true)) {
-      var client = new WireClient(api, UUID.randomUUID());
+      var client = api.asNewTenant();
       // Sessions that open late must be there before the door closes.
       client.push("q", "p", "before");
       onServer("ALTER DATABASE %s ALLOW_CONNECTIONS false");

@@ -7,16 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.broker.GatesFixture;
-import dev.queencell.broker.WireClient;
 import dev.queencell.broker.WireNeighbour;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.maintenance.DatabaseSwitches;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.owner.OwnerEngine;
-import dev.queencell.broker.store.Database;
-import dev.queencell.platform.sql.DatabaseAddress;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
+import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,8 +47,8 @@ class MaintenanceIT {
   @TempDir Path directory;
   private OwnerEngine engine;
   private ApiFixture api;
-  private WireClient ann;
-  private WireClient bob;
+  private ApiClient ann;
+  private ApiClient bob;
 
   /** Has what a pause must keep. */
   private WireNeighbour neighbour;
@@ -60,8 +60,8 @@ class MaintenanceIT {
         new ApiFixture(
             engine,
             new GatesFixture(engine, directory, switches(), GatesFixture.OPEN, PayloadCipher.NONE));
-    ann = new WireClient(api, ANN);
-    bob = new WireClient(api, BOB);
+    ann = api.as(ANN);
+    bob = api.as(BOB);
     neighbour = WireNeighbour.beside(api, "q", "p", PopRequest.QUEUE_MODE);
   }
 
@@ -75,9 +75,7 @@ class MaintenanceIT {
   }
 
   private static DatabaseSwitches switches() {
-    return new DatabaseSwitches(
-        new Database(
-            new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password())));
+    return new DatabaseSwitches(BrokerDatabase.sessions(DATABASE));
   }
 
   private JsonNode pause(String what, boolean enabled) {
@@ -85,7 +83,7 @@ class MaintenanceIT {
   }
 
   private int pending() {
-    return api.get("/api/v1/status/buffers").json().get("pending").intValue();
+    return api.get("status/buffers").json().get("pending").intValue();
   }
 
   @Test
@@ -102,7 +100,7 @@ class MaintenanceIT {
     }
     // Pops, acknowledgements and transactions go on.
     var popped = ann.pop("q", "batch=10");
-    assertEquals(List.of("a"), WireClient.texts(popped));
+    assertEquals(List.of("a"), Message.texts(popped));
     assertTrue(ann.ack(popped.getFirst(), "completed").get("success").booleanValue());
     assertEquals(6, pending());
 
@@ -112,8 +110,8 @@ class MaintenanceIT {
         off.get("message").stringValue());
     ann.push("q", "p", "d");
     Await.until("all is replayed", () -> pending() == 0);
-    assertEquals(List.of("b", "c", "d"), WireClient.texts(ann.pop("q", "batch=10")));
-    assertEquals(List.of("b", "c"), WireClient.texts(bob.pop("q", "batch=10")));
+    assertEquals(List.of("b", "c", "d"), Message.texts(ann.pop("q", "batch=10")));
+    assertEquals(List.of("b", "c"), Message.texts(bob.pop("q", "batch=10")));
   }
 
   @Test
@@ -121,7 +119,7 @@ class MaintenanceIT {
     pause(PUSH, true);
     var away = directory.resolveSibling(directory.getFileName() + "-away");
     Files.move(directory, away);
-    var response = api.postAs(ANN, "/api/v1/push", "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}");
+    var response = ann.post("push", "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}");
     Files.move(away, directory);
     assertEquals(500, response.status());
     assertEquals("failed", response.json().get(0).get("status").stringValue());
@@ -145,34 +143,33 @@ class MaintenanceIT {
     for (var key : List.of("count", "totalBytes", "totalMB", "failoverCount", "qos0Count")) {
       assertEquals(0, failed.get(key).doubleValue(), key);
     }
-    var metrics = api.get("/metrics/prometheus").body();
+    var metrics = api.metrics();
     assertTrue(metrics.contains("queen_file_buffer_pending 2.0"), metrics);
     assertTrue(metrics.contains("queen_maintenance_mode_enabled 1.0"), metrics);
-    var shared = api.get("/api/v1/system/shared-state").json();
+    var shared = api.get("system/shared-state").json();
     assertTrue(shared.get("maintenance_mode").booleanValue());
     assertEquals("single_node_segments_broker", shared.get("reason").stringValue());
-    assertEquals(0, api.get("/api/v1/status/buffers").json().get("worker").intValue());
+    assertEquals(0, api.get("status/buffers").json().get("worker").intValue());
   }
 
   @Test
   void pausedPopsAreAnsweredWithNothingAtOnceAlsoThoseThatWait() throws Exception {
-    CompletableFuture<ApiFixture.Response> parked =
-        CompletableFuture.supplyAsync(
-            () -> ann.get("/api/v1/pop/queue/idle?wait=true&timeout=100000"));
+    CompletableFuture<ApiResponse> parked =
+        CompletableFuture.supplyAsync(() -> ann.get("pop/queue/idle?wait=true&timeout=100000"));
     Await.until("the pop is parked", () -> engine.stats().parkedConsumers() == 1);
     assertEquals(
         "Pop maintenance mode ENABLED. All POP operations will return empty arrays.",
         pause(POP, true).get("message").stringValue());
     assertEquals(204, parked.get().status());
     ann.push("q", "p", "a");
-    assertEquals(204, ann.get("/api/v1/pop/queue/q?wait=true&timeout=100000").status());
+    assertEquals(204, ann.get("pop/queue/q?wait=true&timeout=100000").status());
     assertTrue(api.get(POP).json().get("popMaintenanceMode").booleanValue());
 
     pause(POP, false);
     assertEquals(
         "Pop maintenance mode is OFF. Normal operation.",
         api.get(POP).json().get("message").stringValue());
-    assertEquals(List.of("a"), WireClient.texts(ann.pop("q", "batch=10")));
+    assertEquals(List.of("a"), Message.texts(ann.pop("q", "batch=10")));
   }
 
   @ParameterizedTest
@@ -180,7 +177,7 @@ class MaintenanceIT {
   void aPopThatHasJustParkedGetsNothingThatIsPushedAfterThePause(String route) throws Exception {
     var parked =
         CompletableFuture.supplyAsync(
-            () -> ann.get("/api/v1/pop" + route + "wait=true&timeout=100000&autoAck=true"));
+            () -> ann.get("pop" + route + "wait=true&timeout=100000&autoAck=true"));
     Await.until("the pop is parked", () -> engine.stats().parkedConsumers() == 1);
     pause(POP, true);
     ann.push("late.q", "p", "a");

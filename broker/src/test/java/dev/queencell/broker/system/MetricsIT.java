@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.BrokerDatabase;
-import dev.queencell.broker.WireClient;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
 import java.util.UUID;
@@ -27,8 +27,8 @@ class MetricsIT {
 
   private OwnerEngine engine;
   private ApiFixture api;
-  private WireClient client;
-  private WireClient neighbour;
+  private ApiClient client;
+  private ApiClient neighbour;
 
   @BeforeEach
   void open() {
@@ -38,8 +38,8 @@ class MetricsIT {
   private void start(UUID tenant, UUID otherTenant) {
     engine = ApiFixture.engineOn(DATABASE);
     api = new ApiFixture(engine, true);
-    client = new WireClient(api, tenant);
-    neighbour = new WireClient(api, otherTenant);
+    client = api.as(tenant);
+    neighbour = api.as(otherTenant);
   }
 
   @AfterEach
@@ -49,16 +49,10 @@ class MetricsIT {
   }
 
   private double value(String series) {
-    return api.get("/metrics/prometheus")
-        .body()
-        .lines()
-        .filter(line -> line.startsWith(series + " "))
-        .mapToDouble(line -> Double.parseDouble(line.substring(series.length() + 1)))
-        .findFirst()
-        .orElse(0);
+    return api.metric(series).orElse(0);
   }
 
-  private double depth(WireClient who) {
+  private double depth(ApiClient who) {
     return value("queen_dlq_depth_by_queue{queue=\"dead\",tenant=\"%s\"}".formatted(who.tenant()));
   }
 
@@ -66,7 +60,7 @@ class MetricsIT {
     return value("queen_dlq_depth{scope=\"cluster\"}");
   }
 
-  private static void giveUp(WireClient who, String text) {
+  private static void giveUp(ApiClient who, String text) {
     who.push("dead", "p", text);
     var response = who.ack(who.pop("dead", "batch=1").getFirst(), "dlq");
     assertTrue(response.get("dlq").booleanValue());
@@ -85,14 +79,14 @@ class MetricsIT {
     start(client.tenant(), neighbour.tenant());
     Await.until("the background has loaded both tenants", () -> depth() == 4);
     assertEquals(3, depth(client));
-    var letter = client.get("/api/v1/dlq?queue=dead&limit=1").json().get("messages").get(0);
+    var letter = client.get("dlq?queue=dead&limit=1").json().get("messages").get(0);
     var replayed = "/api/v1/dlq/" + letter.get("id").stringValue() + "/replay";
-    assertEquals(200, api.postAs(client.tenant(), replayed, "").status());
+    assertEquals(200, client.post(replayed, "").status());
     assertEquals(2, depth(client));
-    assertEquals(200, client.delete("/api/v1/dlq?queue=dead").status());
+    assertEquals(200, client.delete("dlq?queue=dead").status());
     assertEquals(0, depth(client));
     assertEquals(1, depth());
-    assertEquals(200, neighbour.delete("/api/v1/resources/queues/dead").status());
+    assertEquals(200, neighbour.delete("resources/queues/dead").status());
     assertEquals(0, depth());
   }
 
@@ -102,12 +96,12 @@ class MetricsIT {
     client.push("latest", "p", "1", "2", "3");
     neighbour.push("latest", "p", "1");
     client.post(
-        "/api/v1/ack",
+        "ack",
         Json.object()
             .put("consumerGroup", "g")
             .put("partitionId", client.pop("latest", pop).getFirst().partitionId())
             .put("transactionId", "3"));
-    api.post("/api/v1/stats/refresh", "");
+    api.post("stats/refresh", "");
     var series = "queen_queue_conflated_per_minute{queue=\"latest\",tenant=\"%s\"}";
     assertEquals(2, value(series.formatted(client.tenant())));
     assertEquals(0, value(series.formatted(neighbour.tenant())));

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.ApiFixture;
 import dev.queencell.broker.SharedEngine;
-import dev.queencell.broker.WireClient;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SharedService;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,8 +30,8 @@ class TracesIT {
   private static ApiFixture withoutTenants;
 
   private final ApiFixture api = BROKER.get().api();
-  private final WireClient client = new WireClient(api, UUID.randomUUID());
-  private final WireClient neighbour = new WireClient(api, UUID.randomUUID());
+  private final ApiClient client = api.asNewTenant();
+  private final ApiClient neighbour = api.asNewTenant();
 
   @BeforeAll
   static void open() {
@@ -111,12 +111,7 @@ class TracesIT {
   void aDeletedQueueLeavesItsTracesToWhoeverKnowsTheMessage() {
     var partitionId = partition(client, "q", "t1");
     record(client, body("t1", partitionId, "1").put("traceNames", "order"));
-    client
-        .api()
-        .send(
-            api.request("/api/v1/resources/queues/q")
-                .header("x-queen-tenant", client.tenant().toString())
-                .DELETE());
+    client.delete("resources/queues/q");
     assertEquals(0, client.get(TRACES + "/names").json().get("total").intValue());
     assertEquals(0, client.get(TRACES + "/by-name/order").json().get("total").intValue());
     assertEquals(1, client.get(TRACES + "/" + partitionId + "/t1").json().get("traces").size());
@@ -174,7 +169,7 @@ class TracesIT {
   }
 
   /** Pushes messages and returns the id of their partition. */
-  private static String partition(WireClient who, String queue, String... ids) {
+  private static String partition(ApiClient who, String queue, String... ids) {
     who.push(queue, "p", ids);
     return who.pop(queue, "batch=10&autoAck=true").getFirst().partitionId();
   }
@@ -191,7 +186,7 @@ class TracesIT {
     return new RawValue(json);
   }
 
-  private static String record(WireClient who, ObjectNode body) {
+  private static String record(ApiClient who, ObjectNode body) {
     var response = who.post(TRACES, body);
     assertEquals(201, response.status(), response.body());
     assertTrue(response.json().get("success").booleanValue());

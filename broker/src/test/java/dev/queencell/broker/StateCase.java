@@ -1,0 +1,23 @@
+package dev.queencell.broker;
+
+import dev.queencell.testsupport.TestDatabase;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Base class that gives each test class a database and a {@link StateFixture} on it. */
+abstract class StateCase {
+  @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
+
+  static StateFixture cell;
+
+  @BeforeAll
+  static void openBroker() {
+    cell = new StateFixture(DATABASE);
+  }
+
+  @AfterAll
+  static void closeBroker() {
+    cell.close();
+  }
+}
