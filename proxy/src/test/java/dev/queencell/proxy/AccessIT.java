@@ -83,11 +83,9 @@ class AccessIT extends EdgeFixture {
     // Every host of such a listener keeps its secrets from those without a key.
     assertRefused(401, "unauthorized", client.get("/health").host("nobody.x").send());
     assertEquals(200, client.get("/health").host("nobody.x").key(a.key()).send().status());
-    assertEquals(200, client.get("/health").host(a.host()).key(a.key()).send().status());
+    assertEquals(200, client.get("/health").as(a).send().status());
     state.tenantStatus(a, "suspended");
-    Await.until(
-        "the suspension arrives",
-        () -> client.get("/health").host(a.host()).key(a.key()).send().status() == 403);
+    Await.until("the suspension arrives", () -> client.get("/health").as(a).send().status() == 403);
     assertRefused(401, "unauthorized", client.get("/health").host(a.host()).send());
     assertRefused(
         403, "cluster_suspended", client.get("/health").host("queen.example").key(a.key()).send());
@@ -103,13 +101,7 @@ class AccessIT extends EdgeFixture {
     assertRefused(
         403,
         "forbidden",
-        client
-            .post("/api/v1/push")
-            .host(a.host())
-            .key(a.key())
-            .header("X-Queen-Act-Cluster", a.slug())
-            .body(ONE)
-            .send());
+        client.post("/api/v1/push").as(a).header("X-Queen-Act-Cluster", a.slug()).body(ONE).send());
     assertEquals(List.of(), broker.seen());
   }
 
@@ -196,7 +188,7 @@ class AccessIT extends EdgeFixture {
   })
   void whatIsNotForTenantsDoesNotExist(String method, String path) {
     var tenant = state.tenant("bench");
-    var response = client.call(method, path).host(tenant.host()).key(tenant.key()).send();
+    var response = client.call(method, path).as(tenant).send();
     assertTrue(
         (response.status() == 404 && response.code().equals("route_blocked"))
             || response.status() == 400,
@@ -218,7 +210,7 @@ class AccessIT extends EdgeFixture {
       })
   void trickySpellingsNeverReachTheBroker(String path) {
     var tenant = state.tenant("bench");
-    var response = client.get(path).host(tenant.host()).key(tenant.key()).send();
+    var response = client.get(path).as(tenant).send();
     assertTrue(
         response.status() == 404 || response.status() == 400, response.status() + " " + path);
     assertEquals(List.of(), broker.seen());
@@ -231,8 +223,7 @@ class AccessIT extends EdgeFixture {
     var response =
         client
             .post("/api/v1/push?x=%20y&x=2")
-            .host(tenant.host())
-            .key(tenant.key())
+            .as(tenant)
             .header("x-queen-tenant", other.brokerTenantUuid())
             .header("X-QUEEN-TENANT", "00000000-0000-0000-0000-000000000001")
             .header("Connection", "x-queen-tenant, x-private, keep-alive")
@@ -270,12 +261,7 @@ class AccessIT extends EdgeFixture {
   void withoutTheTenantHeaderTheClientsIsStillTakenAway() {
     var tenant = state.tenant("bench");
     restart(Map.of("QUEEN_PROXY_TENANT_HEADER", "false"));
-    client
-        .get("/health")
-        .host(tenant.host())
-        .key(tenant.key())
-        .header("x-queen-tenant", "mine")
-        .send();
+    client.get("/health").as(tenant).header("x-queen-tenant", "mine").send();
     assertEquals(List.of(), broker.last().header("x-queen-tenant"));
   }
 

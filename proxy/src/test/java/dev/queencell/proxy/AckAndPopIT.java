@@ -107,7 +107,7 @@ class AckAndPopIT {
   }
 
   private static EdgeClient.Call call(Tenant whose, String method, String target) {
-    return new EdgeClient(proxy.port()).call(method, target).host(whose.host()).key(whose.key());
+    return new EdgeClient(proxy.port()).call(method, target).as(whose);
   }
 
   /** Pushes the numbers from 0 to one partition. */

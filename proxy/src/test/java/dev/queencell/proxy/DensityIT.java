@@ -106,11 +106,7 @@ class DensityIT {
   void aChangeIsInForceWhenItsCallReturns() {
     var tenant = bench.state.tenant("bench");
     proxy = bench.proxy(Map.of());
-    var read =
-        new EdgeClient(proxy.port())
-            .get("/api/v1/resources/queues")
-            .host(tenant.host())
-            .key(tenant.key());
+    var read = new EdgeClient(proxy.port()).get("/api/v1/resources/queues").as(tenant);
     assertEquals(200, read.send().status());
     bench.state.revoke(tenant);
     assertEquals(401, read.send().status());

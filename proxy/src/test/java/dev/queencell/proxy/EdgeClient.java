@@ -21,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
 final class EdgeClient {
   private static final int READ_TIMEOUT_MS = 30_000;
 
-  /** An answer; {@code complete} says whether its end came as announced. */
+  /** An HTTP response; {@code complete} is false if the body ended before its announced end. */
   record Response(int status, Map<String, String> headers, byte[] body, boolean complete) {
     String header(String name) {
       return headers.get(name.toLowerCase(Locale.ROOT));
@@ -64,6 +64,11 @@ final class EdgeClient {
 
     Call key(String key) {
       return header("Authorization", "Bearer " + key);
+    }
+
+    /** Sets the host and the API key of a tenant. */
+    Call as(TenantState.Tenant tenant) {
+      return host(tenant.host()).key(tenant.key());
     }
 
     Call header(String name, String value) {
@@ -148,7 +153,7 @@ final class EdgeClient {
     return new Call(port, method, pathAndQuery);
   }
 
-  /** Reads one answer. */
+  /** Reads one response. */
   static Response read(InputStream in, String method) throws IOException {
     var statusLine = line(in);
     int status = Integer.parseInt(statusLine.split(" ", -1)[1]);

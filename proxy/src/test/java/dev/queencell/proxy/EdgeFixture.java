@@ -55,15 +55,15 @@ abstract class EdgeFixture {
   }
 
   EdgeClient.Call call(String method, String path) {
-    return new EdgeClient(proxy.port()).call(method, path).host(tenant.host()).key(tenant.key());
+    return new EdgeClient(proxy.port()).call(method, path).as(tenant);
   }
 
   EdgeClient.Response push(TenantState.Tenant whose, String body) {
-    return client.post("/api/v1/push").host(whose.host()).key(whose.key()).body(body).send();
+    return client.post("/api/v1/push").as(whose).body(body).send();
   }
 
   EdgeClient.Response get(TenantState.Tenant whose, String path) {
-    return client.get(path).host(whose.host()).key(whose.key()).send();
+    return client.get(path).as(whose).send();
   }
 
   static void assertRefused(int status, String code, EdgeClient.Response response) {

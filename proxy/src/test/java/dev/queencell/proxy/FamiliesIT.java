@@ -490,7 +490,7 @@ class FamiliesIT extends EdgeFixture {
   /** A tenant whose queue has options that the broker can't read. */
   private TenantState.Tenant unloadableTenant() throws SQLException {
     var broken = state.tenant("bench");
-    var configure = client.post("/api/v1/configure").host(broken.host()).key(broken.key());
+    var configure = client.post("/api/v1/configure").as(broken);
     done(configure.body("{\"queue\":\"q\"}").send());
     changeRows(
         "UPDATE queen.queues SET options = '{\"leaseTime\":[]}' WHERE tenant = '%s'"

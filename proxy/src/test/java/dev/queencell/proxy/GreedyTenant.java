@@ -93,7 +93,7 @@ final class GreedyTenant implements AutoCloseable {
     inputs.aimAt(call.parameters(), call.body());
     var target = target(call.route().path(), inputs.draw("", call.parameters()));
     var body = call.body().isMissingNode() ? "" : inputs.draw("", call.body()).toString();
-    var wire = client.call(call.route().method(), target).host(tenant.host()).key(tenant.key());
+    var wire = client.call(call.route().method(), target).as(tenant);
     return new Request(call, target + " " + body, inputs, wire.body(body));
   }
 

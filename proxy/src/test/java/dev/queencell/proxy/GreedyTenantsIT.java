@@ -110,7 +110,7 @@ class GreedyTenantsIT {
     cell = new SmallCell(STATE, broker.jvmFlag("-Xmx64m"), "-Xmx64m");
     client = new EdgeClient(cell.proxyPort);
     var onFree = cell.bench.state.tenant("free");
-    var account = client.get("/api/v1/account").host(onFree.host()).key(onFree.key()).send();
+    var account = client.get("/api/v1/account").as(onFree).send();
     var withoutRates = Json.object();
     for (var limit : PlanLimit.values()) {
       if (limit.type() != PlanLimit.Type.RATE && limit.type() != PlanLimit.Type.BURST) {
@@ -210,7 +210,7 @@ class GreedyTenantsIT {
         "a push is stored",
         () -> post(tenant, "push", "{'items':[{'queue':'held','payload':1}]}"),
         response -> response.status() == 201);
-    var pop = client.get("/api/v1/pop/queue/held").host(tenant.host()).key(tenant.key());
+    var pop = client.get("/api/v1/pop/queue/held").as(tenant);
     var message =
         Await.value("a pop is served", pop::send, response -> response.status() == 200)
             .json()
@@ -278,12 +278,7 @@ class GreedyTenantsIT {
   }
 
   private EdgeClient.Response post(TenantState.Tenant tenant, String route, String json) {
-    return client
-        .post("/api/v1/" + route)
-        .host(tenant.host())
-        .key(tenant.key())
-        .body(json.replace('\'', '"'))
-        .send();
+    return client.post("/api/v1/" + route).as(tenant).body(json.replace('\'', '"')).send();
   }
 
   private List<Call> hoardingCalls() {
@@ -373,11 +368,10 @@ class GreedyTenantsIT {
   private void modestTenantIsServed() {
     var text = "m" + random.nextInt();
     var push = "{\"items\":[{\"queue\":\"q\",\"payload\":\"%s\"}]}".formatted(text);
-    var pushed =
-        client.post("/api/v1/push").host(modest.host()).key(modest.key()).body(push).send();
+    var pushed = client.post("/api/v1/push").as(modest).body(push).send();
     assertEquals(201, pushed.status(), pushed::text);
     var pop = client.get("/api/v1/pop/queue/q?autoAck=true&wait=true&timeout=25000");
-    var popped = pop.host(modest.host()).key(modest.key()).send();
+    var popped = pop.as(modest).send();
     assertEquals(200, popped.status(), popped::text);
     assertEquals(text, popped.json().at("/messages/0/data").asString());
   }

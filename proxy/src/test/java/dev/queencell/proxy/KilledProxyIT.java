@@ -96,8 +96,7 @@ class KilledProxyIT {
   private static int status(JavaProcess proxy, TenantState.Tenant tenant) {
     return new EdgeClient(proxy.awaitReady().getPort())
         .get("/api/v1/resources/queues")
-        .host(tenant.host())
-        .key(tenant.key())
+        .as(tenant)
         .send()
         .status();
   }

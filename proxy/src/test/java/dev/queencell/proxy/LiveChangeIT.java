@@ -36,8 +36,7 @@ class LiveChangeIT extends EdgeFixture {
   @ValueSource(strings = {"revoked", "suspended"})
   void aPopThatWaitsEndsSoonWhenItMayNoLongerBeThere(String how) throws Exception {
     var other = state.tenant("bench");
-    var otherPop =
-        new EdgeClient(proxy.port()).get(WAITING).host(other.host()).key(other.key()).open();
+    var otherPop = new EdgeClient(proxy.port()).get(WAITING).as(other).open();
     try (otherPop;
         var socket = call("GET", WAITING).open()) {
       Await.until("both wait", () -> bench.broker.parked() == 2);

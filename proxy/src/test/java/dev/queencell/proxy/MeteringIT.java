@@ -49,7 +49,7 @@ class MeteringIT {
   }
 
   private EdgeClient.Response send(String method, String path, String body) {
-    var call = new EdgeClient(port).call(method, path).host(tenant.host()).key(tenant.key());
+    var call = new EdgeClient(port).call(method, path).as(tenant);
     return (body == null ? call : call.body(body)).send();
   }
 
@@ -135,8 +135,7 @@ class MeteringIT {
     var client = new EdgeClient(port);
     int responded = 0;
     for (int i = 0; i < 60; i++) {
-      responded +=
-          client.get("/health").host(free.host()).key(free.key()).send().status() == 200 ? 1 : 0;
+      responded += client.get("/health").as(free).send().status() == 200 ? 1 : 0;
     }
     client.get("/health").host(free.host()).send();
     int expected = responded;
@@ -270,8 +269,7 @@ class MeteringIT {
     try {
       return new EdgeClient(target)
           .post("/api/v1/push")
-          .host(tenant.host())
-          .key(tenant.key())
+          .as(tenant)
           .body(
               "{\"items\":[{\"queue\":\"q\",\"transactionId\":\"%s\",\"payload\":1}]}"
                   .formatted(id))

@@ -209,6 +209,6 @@ class OutageIT extends ForwardingFixture {
   }
 
   private EdgeClient.Response get(TenantState.Tenant whose) {
-    return client.get("/x").host(whose.host()).key(whose.key()).send();
+    return client.get("/x").as(whose).send();
   }
 }

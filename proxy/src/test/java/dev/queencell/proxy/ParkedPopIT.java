@@ -71,14 +71,11 @@ class ParkedPopIT extends ForwardingFixture {
   }
 
   private EdgeClient.Call pop(TenantState.Tenant whose) {
-    return client
-        .get("/api/v1/pop/queue/q?wait=true&timeout=60000")
-        .host(whose.host())
-        .key(whose.key());
+    return client.get("/api/v1/pop/queue/q?wait=true&timeout=60000").as(whose);
   }
 
   private EdgeClient.Response popNow(TenantState.Tenant whose) {
-    return client.get("/api/v1/pop/queue/q").host(whose.host()).key(whose.key()).send();
+    return client.get("/api/v1/pop/queue/q").as(whose).send();
   }
 
   @Test

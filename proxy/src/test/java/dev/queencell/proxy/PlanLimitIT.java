@@ -42,12 +42,7 @@ class PlanLimitIT extends EdgeFixture {
     assertRefused(
         413,
         "payload_too_large",
-        client
-            .post("/api/v1/push")
-            .host(tenant.host())
-            .key(tenant.key())
-            .chunked("{\"items\":[" + over + "]}")
-            .send());
+        client.post("/api/v1/push").as(tenant).chunked("{\"items\":[" + over + "]}").send());
     assertEquals(1, broker.seen().size());
   }
 
@@ -58,19 +53,9 @@ class PlanLimitIT extends EdgeFixture {
     var body = "{\"items\":[" + " ".repeat(100) + "]}";
     assertRefused(413, "payload_too_large", push(tenant, body));
     assertRefused(
-        413,
-        "payload_too_large",
-        client.post("/api/v1/push").host(tenant.host()).key(tenant.key()).chunked(body).send());
+        413, "payload_too_large", client.post("/api/v1/push").as(tenant).chunked(body).send());
     // What is not looked at is the broker's to bound.
-    assertEquals(
-        200,
-        client
-            .post("/api/v1/ack")
-            .host(tenant.host())
-            .key(tenant.key())
-            .body(body)
-            .send()
-            .status());
+    assertEquals(200, client.post("/api/v1/ack").as(tenant).body(body).send().status());
   }
 
   @Test
@@ -184,7 +169,7 @@ class PlanLimitIT extends EdgeFixture {
   }
 
   private EdgeClient.Response configure(TenantState.Tenant tenant, String body) {
-    return client.post("/api/v1/configure").host(tenant.host()).key(tenant.key()).body(body).send();
+    return client.post("/api/v1/configure").as(tenant).body(body).send();
   }
 
   @Test
@@ -196,15 +181,7 @@ class PlanLimitIT extends EdgeFixture {
     Await.until(
         "the plan arrives",
         BY_THE_FEED,
-        () ->
-            client
-                    .post("/api/v1/traces")
-                    .host(tenant.host())
-                    .key(tenant.key())
-                    .body("{}")
-                    .send()
-                    .status()
-                == 200);
+        () -> client.post("/api/v1/traces").as(tenant).body("{}").send().status() == 200);
   }
 
   @Test

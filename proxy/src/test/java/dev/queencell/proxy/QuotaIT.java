@@ -111,7 +111,7 @@ class QuotaIT extends EdgeFixture {
   }
 
   private EdgeClient.Response get(TenantState.Tenant whose) {
-    return new EdgeClient(proxy.port()).get("/x").host(whose.host()).key(whose.key()).send();
+    return new EdgeClient(proxy.port()).get("/x").as(whose).send();
   }
 
   @Test

@@ -77,12 +77,7 @@ class SecretsIT {
       refuse(client().get("/health").host(key));
       refuse(client().get("/health").host(tenant.host()).header("Cookie", "queen_session=" + key));
       refuse(client().get("/health").host(tenant.host()).header("Authorization", key));
-      refuse(
-          client()
-              .get("/health")
-              .host(tenant.host())
-              .key(tenant.key())
-              .header("x-queen-act-cluster", key));
+      refuse(client().get("/health").as(tenant).header("x-queen-act-cluster", key));
       refuse(client().post("/auth/login").host(tenant.host()).body(key));
     }
     var pair = SqsRequest.Pair.of(client(), tenant.key());
@@ -131,7 +126,7 @@ class SecretsIT {
   }
 
   private EdgeClient.Call call(String method, String path, TenantState.Tenant tenant) {
-    return client().call(method, path).host(tenant.host()).key(tenant.key());
+    return client().call(method, path).as(tenant);
   }
 
   private void refuse(EdgeClient.Call call) {

@@ -48,12 +48,7 @@ class SharedLimitIT {
   }
 
   private int request(ProxyMain proxy) {
-    return new EdgeClient(proxy.port())
-        .get("/health")
-        .host(tenant.host())
-        .key(tenant.key())
-        .send()
-        .status();
+    return new EdgeClient(proxy.port()).get("/health").as(tenant).send().status();
   }
 
   /** How many of so many requests pass, spread over all proxies by many clients. */
@@ -155,20 +150,14 @@ class SharedLimitIT {
     bench.broker.respondWith(
         (ctx, seen) ->
             RecordingBroker.json(ctx, 200, "{\"messages\":[" + "{},".repeat(499) + "{}]}"));
-    var pop =
-        new EdgeClient(proxies.get(0).port())
-            .get("/api/v1/pop/queue/q")
-            .host(tenant.host())
-            .key(tenant.key())
-            .send();
+    var pop = new EdgeClient(proxies.get(0).port()).get("/api/v1/pop/queue/q").as(tenant).send();
     assertEquals(200, pop.status());
     Await.until(
         "the other proxy refuses",
         () ->
             new EdgeClient(proxies.get(1).port())
                     .post("/api/v1/push")
-                    .host(tenant.host())
-                    .key(tenant.key())
+                    .as(tenant)
                     .body("{\"items\":[{\"queue\":\"q\",\"payload\":1}]}")
                     .send()
                     .status()

@@ -1,16 +1,16 @@
 package dev.queencell.proxy;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Settings;
 import dev.queencell.state.StateMain;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -202,26 +202,9 @@ final class TenantState implements AutoCloseable {
   }
 
   private ObjectNode call(String method, String path, String body) {
-    var request =
-        HttpRequest.newBuilder(url.resolve(path))
-            .header("x-queen-cp-token", ADMIN_TOKEN)
-            .method(
-                method,
-                body == null
-                    ? HttpRequest.BodyPublishers.noBody()
-                    : HttpRequest.BodyPublishers.ofString(body))
-            .build();
-    try {
-      var response = http.send(request, HttpResponse.BodyHandlers.ofByteArray());
-      var answer = Json.readObject(response.body());
-      if (response.statusCode() >= 300) {
-        throw new AssertionError(method + " " + path + " answered " + answer);
-      }
-      return answer;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new AssertionError(e);
-    }
+    var admin = new ApiClient(http, () -> url).with("x-queen-cp-token", ADMIN_TOKEN);
+    var response = admin.send(new ApiRequest(method, path, body));
+    assertTrue(response.status() < 300, response::toString);
+    return Json.readObject(response.raw().body());
   }
 }

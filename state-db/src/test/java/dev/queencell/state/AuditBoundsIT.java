@@ -29,17 +29,17 @@ class AuditBoundsIT extends FrontFixture {
     addActs(1_000, "25 hours");
     addActs(1_999, "23 hours");
     front("POST", "/auth/logout", "{}", "Authorization", "Bearer " + session("vic@acme.test"));
-    var key = json(console("POST", "/keys", KEY, ann)).get("id").stringValue();
+    var key = console("POST", "/keys", KEY, ann).json().get("id").stringValue();
 
-    assertEquals(429, console("POST", "/keys", KEY, ann).statusCode());
+    assertEquals(429, console("POST", "/keys", KEY, ann).status());
     assertEquals(1, state.count("SELECT count(*) FROM queen_proxy.api_keys WHERE name = 'k'"));
     assertEquals(429, call(ann, acme));
     assertEquals(200, call(session("eve@other.test"), other));
-    assertEquals(200, console("DELETE", "/keys/" + key, null, ann).statusCode());
+    assertEquals(200, console("DELETE", "/keys/" + key, null, ann).status());
     var vic = "{\"email\": \"vic@acme.test\"}";
-    assertEquals(200, console("DELETE", "/members", vic, ann).statusCode());
+    assertEquals(200, console("DELETE", "/members", vic, ann).status());
     front("POST", "/auth/logout", "{}", "Authorization", "Bearer " + ann);
-    assertEquals(401, console("GET", "/keys", null, ann).statusCode());
+    assertEquals(401, console("GET", "/keys", null, ann).status());
     assertEquals(0, acts("session_ended"));
   }
 
@@ -51,10 +51,10 @@ class AuditBoundsIT extends FrontFixture {
         INSERT INTO queen_proxy.api_keys (cluster_id, name, key_hash, scopes)
         SELECT '%s', n, repeat(md5(n::text), 2), '{read}' FROM generate_series(1, 998) AS n"""
             .formatted(acme));
-    var last = json(console("POST", "/keys", KEY, ann)).get("id").stringValue();
-    assertEquals(409, console("POST", "/keys", KEY, ann).statusCode());
+    var last = console("POST", "/keys", KEY, ann).json().get("id").stringValue();
+    assertEquals(409, console("POST", "/keys", KEY, ann).status());
     console("DELETE", "/keys/" + last, null, ann);
-    assertEquals(201, console("POST", "/keys", KEY, ann).statusCode());
+    assertEquals(201, console("POST", "/keys", KEY, ann).status());
   }
 
   private int call(String token, String cluster) {

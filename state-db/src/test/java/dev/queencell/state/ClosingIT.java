@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.platform.Json;
 import dev.queencell.state.purge.ClosedTenants;
 import dev.queencell.state.purge.Dormancy;
-import java.net.http.HttpResponse;
+import dev.queencell.testsupport.ApiResponse;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -33,13 +33,13 @@ class ClosingIT extends FrontFixture {
     var viewer = session("vic@acme.test");
     assertEquals(
         "ann@acme.test",
-        json(console("GET", "/closing", null, viewer)).at("/closing/closed_by").stringValue());
-    assertEquals(403, reopen(viewer).statusCode());
-    assertEquals(403, reopen(session("eve@other.test")).statusCode());
+        console("GET", "/closing", null, viewer).json().at("/closing/closed_by").stringValue());
+    assertEquals(403, reopen(viewer).status());
+    assertEquals(403, reopen(session("eve@other.test")).status());
     assertEquals("suspended", statusAfter(6, false));
 
-    assertTrue(json(reopen(ann)).get("reopened").booleanValue());
-    assertFalse(json(reopen(ann)).get("reopened").booleanValue());
+    assertTrue(reopen(ann).json().get("reopened").booleanValue());
+    assertFalse(reopen(ann).json().get("reopened").booleanValue());
     assertEquals("grace", statusAfter(30, false));
     assertEquals(
         List.of("tenant_closed", "tenant_reopened"),
@@ -53,7 +53,7 @@ class ClosingIT extends FrontFixture {
     setStatus("active");
     close();
     reopen(ann);
-    assertEquals(429, close().statusCode());
+    assertEquals(429, close().status());
   }
 
   @Test
@@ -63,7 +63,7 @@ class ClosingIT extends FrontFixture {
     assertEquals("suspended", statusAfter(7, true));
     assertEquals("suspended", statusAfter(6, false));
     assertEquals("deleting", statusAfter(1, false));
-    assertEquals(409, reopen(ann).statusCode());
+    assertEquals(409, reopen(ann).status());
   }
 
   @Test
@@ -78,12 +78,12 @@ class ClosingIT extends FrontFixture {
     assertEquals("deleting", state.client().get("/api/cp/tenants/other").text("status"));
   }
 
-  private HttpResponse<String> close() throws Exception {
+  private ApiResponse close() throws Exception {
     var body = Json.object().put("close_tenant", "acme").put("password", "password of ann");
     return front("POST", "/auth/leave", body.toString(), "Authorization", "Bearer " + ann);
   }
 
-  private HttpResponse<String> reopen(String session) throws Exception {
+  private ApiResponse reopen(String session) throws Exception {
     return console("POST", "/reopen", "{}", session);
   }
 

@@ -33,11 +33,11 @@ class DormancyIT extends FrontFixture {
     assertEquals("acme other", warned());
     assertEquals(2, notices(), "one warning each");
     var ann = session("ann@acme.test");
-    assertTrue(json(console("GET", "/overview", null, ann)).at("/dormant/removal_at").isString());
+    assertTrue(console("GET", "/overview", null, ann).json().at("/dormant/removal_at").isString());
 
     var minute = Instant.now().truncatedTo(ChronoUnit.MINUTES).toString();
     state.usage(UUID.randomUUID(), List.of(RunningState.row(acme, minute, "read", 0)));
-    assertTrue(json(console("GET", "/overview", null, ann)).get("dormant").isNull());
+    assertTrue(console("GET", "/overview", null, ann).json().get("dormant").isNull());
     assertEquals("", closed());
     pass(1);
     assertEquals("other", closed());

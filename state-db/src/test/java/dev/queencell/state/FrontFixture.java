@@ -3,19 +3,19 @@ package dev.queencell.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
+import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.LoggedErrors;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import tools.jackson.databind.JsonNode;
 
-/** Two tenants with people, and their calls as the proxy carries them here. */
+/** Two tenants with users, and methods that send their requests as the proxy forwards them. */
 abstract class FrontFixture {
   static final String SECRET = "a-signing-secret-of-32-bytes-or-more";
 
@@ -96,23 +96,17 @@ abstract class FrontFixture {
   }
 
   String session(String email) {
-    try {
-      var response = login(email, "password of " + email.substring(0, 3));
-      assertEquals(200, response.statusCode(), response.body());
-      var cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
-      return cookie.substring("queen_session=".length(), cookie.indexOf(';'));
-    } catch (Exception e) {
-      throw new AssertionError(e);
-    }
+    var cookie =
+        login(email, "password of " + email.substring(0, 3)).expect(200).header("Set-Cookie");
+    return cookie.substring("queen_session=".length(), cookie.indexOf(';'));
   }
 
-  HttpResponse<String> login(String email, String password, String... headers) throws Exception {
+  ApiResponse login(String email, String password, String... headers) {
     var body = Json.object().put("email", email).put("password", password).toString();
     return front("POST", "/auth/login", body, headers);
   }
 
-  HttpResponse<String> console(String method, String path, String body, String token)
-      throws Exception {
+  ApiResponse console(String method, String path, String body, String token) {
     return front(
         method,
         "/api/console" + path,
@@ -130,24 +124,10 @@ abstract class FrontFixture {
         Json.object().put("token", token).put("cluster", cluster).put("act_cluster", act));
   }
 
-  HttpResponse<String> front(String method, String path, String body, String... headers)
-      throws Exception {
-    var request =
-        HttpRequest.newBuilder(
-                URI.create("http://127.0.0.1:%d/api/edge/front%s".formatted(state.port(), path)))
-            .header("x-queen-edge-token", StateClient.EDGE_TOKEN)
-            .method(
-                method,
-                body == null
-                    ? HttpRequest.BodyPublishers.noBody()
-                    : HttpRequest.BodyPublishers.ofString(body));
-    for (int i = 0; i < headers.length; i += 2) {
-      request.header(headers[i], headers[i + 1]);
-    }
-    return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
-  }
-
-  static JsonNode json(HttpResponse<String> response) {
-    return Json.mapper().readTree(response.body());
+  ApiResponse front(String method, String path, String body, String... headers) {
+    return new ApiClient(http, () -> URI.create("http://127.0.0.1:" + state.port()))
+        .with("x-queen-edge-token", StateClient.EDGE_TOKEN)
+        .withAll(headers)
+        .send(new ApiRequest(method, "/api/edge/front" + path, body));
   }
 }

@@ -66,12 +66,12 @@ class IncidentsIT extends FrontFixture {
 
     var off = "{\"mail_enabled\": false}";
     var viewer = session("vic@acme.test");
-    assertEquals(403, console("PUT", "/incidents", off, viewer).statusCode());
-    assertEquals(403, console("GET", "/incidents", null, session("eve@other.test")).statusCode());
-    assertEquals(200, console("PUT", "/incidents", off, session("ann@acme.test")).statusCode());
+    assertEquals(403, console("PUT", "/incidents", off, viewer).status());
+    assertEquals(403, console("GET", "/incidents", null, session("eve@other.test")).status());
+    assertEquals(200, console("PUT", "/incidents", off, session("ann@acme.test")).status());
     assertEquals(1, store(check, "g"));
     assertEquals(
-        List.of("g"), json(console("GET", "/incidents", null, viewer)).findValuesAsString("name"));
+        List.of("g"), console("GET", "/incidents", null, viewer).json().findValuesAsString("name"));
   }
 
   @Test
@@ -95,7 +95,7 @@ class IncidentsIT extends FrontFixture {
     assertEquals(200, mute("q", true, ann));
     report(1, true);
     assertEquals(0, store(dueAfter(6).orElseThrow(), "a"));
-    var listed = json(console("GET", "/incidents", null, ann));
+    var listed = console("GET", "/incidents", null, ann).json();
     assertEquals("[\"q\"]", listed.get("muted_queues").toString());
     assertEquals(List.of("a"), listed.findValuesAsString("name"));
     assertTrue(dueAfter(10_000).isEmpty(), "a muted queue has no reminder");
@@ -112,7 +112,7 @@ class IncidentsIT extends FrontFixture {
 
   private int mute(String queue, boolean muted, String session) throws Exception {
     var body = Json.object().put("queue", queue).put("muted", muted);
-    return console("PUT", "/incidents", body.toString(), session).statusCode();
+    return console("PUT", "/incidents", body.toString(), session).status();
   }
 
   private void report(long backlog, boolean unattended) {

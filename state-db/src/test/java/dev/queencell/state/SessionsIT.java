@@ -21,37 +21,37 @@ class SessionsIT extends FrontFixture {
   @Test
   void aPasswordOpensASessionWithAGuardedCookie() throws Exception {
     var response = login("ann@acme.test", "password of ann", "X-Forwarded-Proto", "https");
-    assertEquals(200, response.statusCode(), response.body());
-    var cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
+    assertEquals(200, response.status(), response.body());
+    var cookie = response.raw().headers().firstValue("Set-Cookie").orElseThrow();
     for (var part : List.of("Path=/", "HttpOnly", "SameSite=Lax", "Max-Age=86400", "Secure")) {
       assertTrue(cookie.contains(part), cookie);
     }
     assertFalse(response.body().contains("eyJ"), "the token is in the cookie only");
     var plain = login("ann@acme.test", "password of ann");
-    assertFalse(plain.headers().firstValue("Set-Cookie").orElseThrow().contains("Secure"));
+    assertFalse(plain.header("Set-Cookie").contains("Secure"));
 
     var me = front("GET", "/auth/me", null, "Cookie", "queen_session=" + session("ann@acme.test"));
-    assertEquals("ann@acme.test", json(me).at("/user/email").stringValue());
-    assertEquals("acme", json(me).at("/tenant/slug").stringValue());
-    assertEquals("admin", json(me).at("/clusters/0/role").stringValue());
-    assertTrue(json(me).get("acting_cluster").isNull());
+    assertEquals("ann@acme.test", me.json().at("/user/email").stringValue());
+    assertEquals("acme", me.json().at("/tenant/slug").stringValue());
+    assertEquals("admin", me.json().at("/clusters/0/role").stringValue());
+    assertTrue(me.json().get("acting_cluster").isNull());
   }
 
   @Test
   void wrongPasswordsAndUnknownPeopleLookAlikeAndAreThrottledByAddress() throws Exception {
     var wrong = login("ann@acme.test", "not the password", "x-queen-edge-client", "192.0.2.1");
     var unknown = login("who@acme.test", "not the password", "x-queen-edge-client", "192.0.2.1");
-    assertEquals(401, wrong.statusCode());
+    assertEquals(401, wrong.status());
     assertEquals(wrong.body(), unknown.body());
     for (int i = 2; i < 10; i++) {
       login("who@acme.test", "x".repeat(100), "x-queen-edge-client", "192.0.2.1");
     }
     var throttled = login("ann@acme.test", "password of ann", "x-queen-edge-client", "192.0.2.1");
-    assertEquals(429, throttled.statusCode());
-    assertEquals("60", throttled.headers().firstValue("Retry-After").orElseThrow());
+    assertEquals(429, throttled.status());
+    assertEquals("60", throttled.header("Retry-After"));
     assertEquals(
         200,
-        login("ann@acme.test", "password of ann", "x-queen-edge-client", "192.0.2.2").statusCode());
+        login("ann@acme.test", "password of ann", "x-queen-edge-client", "192.0.2.2").status());
   }
 
   @ParameterizedTest
@@ -59,8 +59,8 @@ class SessionsIT extends FrontFixture {
       strings = {"{", "[]", "{\"email\": 5, \"password\": \"p\"}", "{\"email\": \"a@b.c\"}"})
   void aLoginThatCantBeReadIsRefusedInTheWordsOfTheEdge(String body) throws Exception {
     var response = front("POST", "/auth/login", body, "Content-Type", "application/json");
-    assertEquals(400, response.statusCode());
-    assertEquals("invalid_request", json(response).get("code").stringValue());
+    assertEquals(400, response.status());
+    assertEquals("invalid_request", response.json().get("code").stringValue());
   }
 
   @Test
@@ -69,12 +69,12 @@ class SessionsIT extends FrontFixture {
     assertEquals(200, verify(token, acme, null).status());
     var feed = state.feedStart();
     var out = front("POST", "/auth/logout", "", "Cookie", "queen_session=" + token);
-    assertEquals(200, out.statusCode());
-    assertTrue(out.headers().firstValue("Set-Cookie").orElseThrow().contains("Max-Age=0"));
+    assertEquals(200, out.status());
+    assertTrue(out.header("Set-Cookie").contains("Max-Age=0"));
     assertEquals(401, verify(token, acme, null).status());
     assertEquals(List.of("session"), state.changesAfter(feed));
     assertEquals(
-        401, front("POST", "/auth/logout", "", "Cookie", "queen_session=" + token).statusCode());
+        401, front("POST", "/auth/logout", "", "Cookie", "queen_session=" + token).status());
     state.restart();
     assertEquals(401, verify(token, acme, null).status(), "also after a restart");
   }
@@ -138,7 +138,7 @@ class SessionsIT extends FrontFixture {
   @Test
   void theConsoleShowsAndChangesOneClusterAndAuditsThePerson() throws Exception {
     var token = session("ann@acme.test");
-    var overview = json(console("GET", "/overview", null, token));
+    var overview = console("GET", "/overview", null, token).json();
     assertEquals("acme", overview.get("slug").stringValue());
     assertEquals("admin", overview.get("role").stringValue());
     assertEquals(PlanLimit.columns().size() - 1, overview.get("limits").size());
@@ -147,22 +147,21 @@ class SessionsIT extends FrontFixture {
     assertEquals("free", overview.at("/plan/code").stringValue());
 
     var made = console("POST", "/keys", "{\"name\": \"ci\", \"scopes\": [\"produce\"]}", token);
-    assertEquals(201, made.statusCode(), made.body());
-    var id = json(made).get("id").stringValue();
-    assertTrue(json(made).get("key").stringValue().startsWith("qk_"));
-    assertEquals(2, json(console("GET", "/keys", null, token)).get("keys").size());
-    assertEquals(200, console("DELETE", "/keys/" + id, null, token).statusCode());
-    assertEquals(404, console("DELETE", "/keys/" + id, null, token).statusCode());
-    assertEquals(400, console("DELETE", "/keys/7", null, token).statusCode());
+    assertEquals(201, made.status(), made.body());
+    var id = made.json().get("id").stringValue();
+    assertTrue(made.json().get("key").stringValue().startsWith("qk_"));
+    assertEquals(2, console("GET", "/keys", null, token).json().get("keys").size());
+    assertEquals(200, console("DELETE", "/keys/" + id, null, token).status());
+    assertEquals(404, console("DELETE", "/keys/" + id, null, token).status());
+    assertEquals(400, console("DELETE", "/keys/7", null, token).status());
     var foreign = state.client().get("/api/cp/clusters/other/keys").body().at("/keys/0/id");
-    assertEquals(
-        404, console("DELETE", "/keys/" + foreign.stringValue(), null, token).statusCode());
+    assertEquals(404, console("DELETE", "/keys/" + foreign.stringValue(), null, token).status());
 
     var bob = "{\"email\": \"vic@acme.test\", \"role\": \"consumer\"}";
-    assertEquals(200, console("POST", "/members", bob, token).statusCode());
-    assertEquals(2, json(console("GET", "/members", null, token)).get("members").size());
+    assertEquals(200, console("POST", "/members", bob, token).status());
+    assertEquals(2, console("GET", "/members", null, token).json().get("members").size());
     assertEquals(
-        400, console("DELETE", "/members", "{\"email\": \"ann@acme.test\"}", token).statusCode());
+        400, console("DELETE", "/members", "{\"email\": \"ann@acme.test\"}", token).status());
     assertEquals(
         3,
         state.count(
@@ -173,33 +172,32 @@ class SessionsIT extends FrontFixture {
   @Test
   void theConsoleIsForPeopleOfTheClusterAndAdminsChangeIt() throws Exception {
     var viewer = session("vic@acme.test");
-    assertEquals(200, console("GET", "/overview", null, viewer).statusCode());
-    assertEquals(200, console("GET", "/usage?hours=2", null, viewer).statusCode());
+    assertEquals(200, console("GET", "/overview", null, viewer).status());
+    assertEquals(200, console("GET", "/usage?hours=2", null, viewer).status());
     for (var path : List.of("/keys", "/members")) {
-      assertEquals(403, console("GET", path, null, viewer).statusCode());
+      assertEquals(403, console("GET", path, null, viewer).status());
     }
-    assertEquals(403, console("GET", "/overview", null, session("eve@other.test")).statusCode());
+    assertEquals(403, console("GET", "/overview", null, session("eve@other.test")).status());
     assertEquals(
         421,
-        front("GET", "/api/console/overview", null, "Authorization", "Bearer " + viewer)
-            .statusCode());
-    assertEquals(401, console("GET", "/overview", null, "nonsense").statusCode());
+        front("GET", "/api/console/overview", null, "Authorization", "Bearer " + viewer).status());
+    assertEquals(401, console("GET", "/overview", null, "nonsense").status());
     state.client().put("/api/cp/tenants/acme/status", "{\"status\": \"suspended\"}");
     var suspended = console("GET", "/overview", null, viewer);
-    assertEquals("cluster_suspended", json(suspended).get("code").stringValue());
+    assertEquals("cluster_suspended", suspended.json().get("code").stringValue());
   }
 
   @Test
   void keysDontOpenTheConsole() throws Exception {
     var key = state.client().post("/api/cp/keys", issue(acme)).text("api_key");
     var refused = console("GET", "/overview", null, key);
-    assertEquals(403, refused.statusCode());
+    assertEquals(403, refused.status());
     assertTrue(refused.body().contains("human session required"), refused.body());
-    assertEquals(401, console("GET", "/overview", null, "qk_live_unknown").statusCode());
+    assertEquals(401, console("GET", "/overview", null, "qk_live_unknown").status());
     var foreign = state.client().post("/api/cp/keys", issue(other)).text("api_key");
     assertTrue(console("GET", "/overview", null, foreign).body().contains("mismatch"));
     var cookie = front("GET", "/auth/me", null, "Cookie", "queen_session=" + key);
-    assertEquals(401, cookie.statusCode());
+    assertEquals(401, cookie.status());
   }
 
   @Test
@@ -211,16 +209,15 @@ class SessionsIT extends FrontFixture {
     assertEquals(401, byCookie("POST", cookie, "Sec-Fetch-Site", "same-site"));
     assertEquals(400, byCookie("POST", cookie, "Sec-Fetch-Site", "same-origin"));
     assertEquals(
-        403,
-        login("ann@acme.test", "password of ann", "Sec-Fetch-Site", "cross-site").statusCode());
+        403, login("ann@acme.test", "password of ann", "Sec-Fetch-Site", "cross-site").status());
   }
 
   @Test
   void aPageThatIsNotThereDoesNotTellHowItWasAskedFor() throws Exception {
     for (var path : List.of("/auth/google", "/auth/nonsense", "/api/console/nonsense")) {
       var response = front("GET", path, null);
-      assertEquals(404, response.statusCode(), path);
-      assertEquals("not_found", json(response).path("code").stringValue(), path);
+      assertEquals(404, response.status(), path);
+      assertEquals("not_found", response.json().path("code").stringValue(), path);
       assertFalse(response.body().contains("edge"), response::body);
     }
   }
@@ -239,15 +236,8 @@ class SessionsIT extends FrontFixture {
   void aBearerForScriptsIsGoodForItsClusterOnly() throws Exception {
     var cookie = "queen_session=" + session("ann@acme.test");
     var made =
-        json(
-            front(
-                "GET",
-                "/auth/session-token",
-                null,
-                "Cookie",
-                cookie,
-                "x-queen-edge-cluster",
-                acme));
+        front("GET", "/auth/session-token", null, "Cookie", cookie, "x-queen-edge-cluster", acme)
+            .json();
     assertEquals(900, made.get("expires_in").intValue());
     var token = made.get("token").stringValue();
     assertEquals(200, verify(token, acme, null).status());
@@ -259,8 +249,8 @@ class SessionsIT extends FrontFixture {
     state.close();
     state = RunningState.start(DATABASE, Map.of());
     acme = admin("acme", "ann@acme.test");
-    assertEquals(503, login("ann@acme.test", "password of ann").statusCode());
-    assertEquals(503, console("GET", "/overview", null, "x").statusCode());
+    assertEquals(503, login("ann@acme.test", "password of ann").status());
+    assertEquals(503, console("GET", "/overview", null, "x").status());
     var bad =
         assertThrows(
             IllegalStateException.class,
@@ -278,7 +268,7 @@ class SessionsIT extends FrontFixture {
     for (var body : List.of("email=a%4&password=x", "email=a%00&password=x")) {
       var response =
           front("POST", "/auth/login", body, "Content-Type", "application/x-www-form-urlencoded");
-      assertEquals(400, response.statusCode(), response.body());
+      assertEquals(400, response.status(), response.body());
     }
   }
 
@@ -295,8 +285,8 @@ class SessionsIT extends FrontFixture {
             "application/x-www-form-urlencoded",
             "x-queen-edge-client",
             next.replaceAll("[^a-z]", ""));
-    assertEquals(303, response.statusCode(), response.body());
-    return response.headers().firstValue("Location").orElseThrow();
+    assertEquals(303, response.status(), response.body());
+    return response.raw().headers().firstValue("Location").orElseThrow();
   }
 
   private int byCookie(String method, String cookie, String header, String value) throws Exception {
@@ -310,6 +300,6 @@ class SessionsIT extends FrontFixture {
             acme,
             header,
             value)
-        .statusCode();
+        .status();
   }
 }

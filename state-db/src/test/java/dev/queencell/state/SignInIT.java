@@ -26,13 +26,14 @@ class SignInIT extends FrontFixture {
     var cookie = prefixed.getFirst().split(";", -1)[0];
     var planted = "queen_session=" + session("eve@other.test") + "; " + cookie;
     assertEquals(
-        VIC, json(front("GET", "/auth/me", null, "Cookie", planted)).at("/user/email").asString());
+        VIC, front("GET", "/auth/me", null, "Cookie", planted).json().at("/user/email").asString());
 
     assertLinesMatch(
         List.of("queen_session=.*=86400", "__Host-queen_session=;.*Max-Age=0; Secure"),
         cookiesOfBrowser("http", cookie));
     var ofNode = login(VIC, PASSWORD, "X-Forwarded-Proto", "https", "Sec-Fetch-Mode", "cors");
-    assertLinesMatch(List.of("queen_session=.*; Secure"), ofNode.headers().allValues("Set-Cookie"));
+    assertLinesMatch(
+        List.of("queen_session=.*; Secure"), ofNode.raw().headers().allValues("Set-Cookie"));
     state.restartWith("QUEEN_PROXY_COOKIE_DOMAIN", "example.test");
     assertLinesMatch(
         List.of("queen_session=.*; Domain=example.test; Secure"), cookiesOfBrowser("https", plain));
@@ -48,6 +49,7 @@ class SignInIT extends FrontFixture {
             "same-origin",
             "Cookie",
             cookie)
+        .raw()
         .headers()
         .allValues("Set-Cookie");
   }
@@ -65,7 +67,7 @@ class SignInIT extends FrontFixture {
         plane("PUT", "/users/password", "email", VIC, "password", "12345678")
             .text("warning")
             .contains("common"));
-    assertEquals(200, login(VIC, "12345678").statusCode());
+    assertEquals(200, login(VIC, "12345678").status());
   }
 
   @Test
@@ -77,7 +79,7 @@ class SignInIT extends FrontFixture {
         guesses++) {
       assertTrue(guesses < 30, "the guesses are not throttled");
     }
-    assertEquals(200, login(VIC, PASSWORD, "x-queen-edge-client", "192.0.2.1").statusCode());
+    assertEquals(200, login(VIC, PASSWORD, "x-queen-edge-client", "192.0.2.1").status());
     assertEquals(
         List.of("192.0.2.1", "192.0.2.1"),
         plane("GET", "/tenants/acme/audit").body().findValuesAsString("client"));
@@ -119,7 +121,7 @@ class SignInIT extends FrontFixture {
             "application/x-www-form-urlencoded",
             "Sec-Fetch-Mode",
             "navigate");
-    assertEquals(401, page.statusCode());
+    assertEquals(401, page.status());
     assertTrue(page.body().contains("<p role=\"alert\">Wrong email or password.</p>"), page.body());
   }
 
@@ -166,7 +168,8 @@ class SignInIT extends FrontFixture {
   }
 
   private String bearerOf(String token) throws Exception {
-    return json(front("GET", "/auth/session-token", null, "Cookie", "queen_session=" + token))
+    return front("GET", "/auth/session-token", null, "Cookie", "queen_session=" + token)
+        .json()
         .get("token")
         .asString();
   }

@@ -1,15 +1,13 @@
 package dev.queencell.state;
 
 import dev.queencell.platform.Json;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Calls a running service as an operator or as the edge. */
+/** Calls a running tenant-state service with the token of an operator or of the proxy. */
 final class StateClient implements AutoCloseable {
   static final String ADMIN_TOKEN = "admin-token-of-the-test";
   static final String EDGE_TOKEN = "edge-token-of-the-test";
@@ -29,11 +27,10 @@ final class StateClient implements AutoCloseable {
     }
   }
 
-  private final String base;
-  private final HttpClient http = HttpClient.newHttpClient();
+  private final ApiClient http;
 
   StateClient(int port) {
-    base = "http://127.0.0.1:" + port;
+    http = new ApiClient(HttpClient.newHttpClient(), () -> URI.create("http://127.0.0.1:" + port));
   }
 
   Response post(String path, String body) {
@@ -58,25 +55,8 @@ final class StateClient implements AutoCloseable {
 
   /** Takes the headers' names and values in turn; a null value leaves its header out. */
   Response call(String method, String path, String body, String... headers) {
-    var request = HttpRequest.newBuilder(URI.create(base + path));
-    for (int i = 0; i < headers.length; i += 2) {
-      if (headers[i + 1] != null) {
-        request.header(headers[i], headers[i + 1]);
-      }
-    }
-    request.method(
-        method,
-        body == null
-            ? HttpRequest.BodyPublishers.noBody()
-            : HttpRequest.BodyPublishers.ofString(body));
-    try {
-      var response = http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
-      return new Response(response.statusCode(), Json.readObject(response.body()));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new AssertionError("interrupted", e);
-    }
+    var response = http.withAll(headers).send(new ApiRequest(method, path, body));
+    return new Response(response.status(), Json.readObject(response.raw().body()));
   }
 
   @Override

@@ -48,7 +48,7 @@ class VerifiedAddressesIT extends FrontFixture {
     assertEquals(2, removal.get("revoked_passwords").size());
     assertEquals(Map.of(), bob.roles());
     assertEquals(Map.of(), vic.roles());
-    assertEquals(401, login(BOB, "password of bob").statusCode());
+    assertEquals(401, login(BOB, "password of bob").status());
     assertEquals(404, ann.use(pending, ADMINS_CHOICE).status());
     assertTrue(actors("/audit").contains("ann@acme.test"));
 
@@ -86,7 +86,7 @@ class VerifiedAddressesIT extends FrontFixture {
     assertEquals(
         List.of("eve@other.test", "sam@new.test"), removal.findValuesAsString("created_by"));
     assertEquals(Map.of(), kim.roles());
-    assertEquals(401, login("zoe@new.test", ADMINS_CHOICE).statusCode());
+    assertEquals(401, login("zoe@new.test", ADMINS_CHOICE).status());
     assertEquals(404, eve.use(pending, ADMINS_CHOICE).status());
   }
 
@@ -145,12 +145,12 @@ class VerifiedAddressesIT extends FrontFixture {
     assertEquals(
         409, plane("POST", "/users", "tenant_slug", "acme", "email", "pia@müller.test").status());
     admin("plain", "sam@strasse.test");
-    assertEquals(401, login("sam@straße.test", "password of sam").statusCode());
+    assertEquals(401, login("sam@straße.test", "password of sam").status());
     admin("sharp", "sam@straße.test");
     assertEquals(Map.of("sharp", "admin"), signedIn("sam@xn--strae-oqa.test").roles());
     assertEquals(
         401,
-        login("sam@" + "\ufdfa".repeat(80), "a guess").statusCode(),
+        login("sam@" + "\ufdfa".repeat(80), "a guess").status(),
         "IDNA expands each ligature to 18 characters");
   }
 

@@ -35,13 +35,13 @@ final class Visitor {
             path,
             method.equals("GET") ? null : body(fields),
             headers.toArray(String[]::new));
-    assertTrue(response.statusCode() < 500, response.body());
+    assertTrue(response.status() < 500, response.body());
     response
+        .raw()
         .headers()
         .firstValue("Set-Cookie")
         .ifPresent(cookie -> session = cookie.split("[=;]", -1)[1]);
-    return new StateClient.Response(
-        response.statusCode(), (ObjectNode) FrontFixture.json(response));
+    return new StateClient.Response(response.status(), (ObjectNode) response.json());
   }
 
   StateClient.Response auth(String path, String... fields) throws Exception {

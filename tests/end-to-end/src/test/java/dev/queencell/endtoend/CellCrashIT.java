@@ -3,14 +3,11 @@ package dev.queencell.endtoend;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.RunsAlone;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +17,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
@@ -86,29 +82,24 @@ class CellCrashIT {
     var stored = new AtomicLong();
     var goesOn = new AtomicBoolean(true);
     var failures = new ConcurrentLinkedQueue<String>();
-    try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+    try (var proxy = new ApiClient(URI.create(cell.proxyUrl()))) {
       var key =
           JsonMapper.shared()
               .readTree(folder.resolve("tenants.json"))
               .at("/0/apiKey")
               .stringValue();
-      BiFunction<String, String, String> call =
-          (path, body) -> {
-            var request =
-                HttpRequest.newBuilder(URI.create(cell.proxyUrl() + "/api/v1/" + path))
-                    .header("Authorization", "Bearer " + key)
-                    .method(body.isEmpty() ? "GET" : "POST", BodyPublishers.ofString(body));
-            return http.sendAsync(request.build(), BodyHandlers.ofString()).join().body();
-          };
+      var tenant = proxy.withBearer(key);
       var bare =
-          call.apply("configure", "{\"queue\":\"bare\",\"options\":{\"dedupWindowSeconds\":0}}");
+          tenant
+              .post("configure", "{\"queue\":\"bare\",\"options\":{\"dedupWindowSeconds\":0}}")
+              .body();
       assertTrue(bare.contains("\"dedupWindowSeconds\":0"), bare);
       try (var producers = Executors.newVirtualThreadPerTaskExecutor()) {
         for (int i = 0; i < PRODUCERS; i++) {
           producers.execute(
               () -> {
                 while (goesOn.get() && failures.isEmpty()) {
-                  var response = call.apply("push", push);
+                  var response = tenant.post("push", push).body();
                   if (response.matches("(.*\"status\":\"(queued|buffered)\"){2}.*")) {
                     stored.incrementAndGet();
                   } else {
@@ -130,7 +121,7 @@ class CellCrashIT {
         LongSupplier total =
             () ->
                 JsonMapper.shared()
-                    .readTree(call.apply("resources/queues/" + queue, ""))
+                    .readTree(tenant.send("GET", "resources/queues/" + queue, "").body())
                     .at("/partitions/0/stats/total")
                     .asLong(0);
         Await.until("the spool is stored", () -> total.getAsLong() >= stored.get());

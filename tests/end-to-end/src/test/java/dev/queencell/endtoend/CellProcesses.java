@@ -7,6 +7,8 @@ import dev.queencell.client.Caller;
 import dev.queencell.client.QueenTransport;
 import dev.queencell.client.QueueInfo;
 import dev.queencell.state.cli.TenantCommand;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
@@ -17,8 +19,6 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,10 +32,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The five processes of a cell without the kit: two PostgreSQL servers, state-db, broker and proxy,
- * each on a free port, each of which can be killed and started again on the same port.
+ * The five processes of a cell without its scripts: two PostgreSQL servers, state-db, broker and
+ * proxy, each on a free port, each of which can be killed and started again on the same port.
  */
 final class CellProcesses implements AutoCloseable {
+  /** Proxy settings under which the API key alone selects the cluster. */
+  static final Map<String, String> SHARED_HOST = Map.of("QUEEN_PROXY_SHARED_HOSTS", "127.0.0.1");
+
   private static final String ADMIN_TOKEN = "admin-token-of-a-test-that-nobody-else-uses";
   private static final String EDGE_TOKEN = "edge-token-of-a-test-that-nobody-else-uses";
 
@@ -211,28 +214,28 @@ final class CellProcesses implements AutoCloseable {
     control("POST", "/api/cp/cells", cell.toString());
   }
 
+  /** A client of one of the processes. Its connections are closed with the cell. */
+  ApiClient client(String url) {
+    return new ApiClient(http, () -> URI.create(url));
+  }
+
+  /** Creates a tenant on a cell. Returns its client of a proxy that has {@link #SHARED_HOST}. */
+  ApiClient newTenant(String slug, String cell) {
+    var body = "{\"tenant_slug\":\"%s\",\"plan\":\"bench\",\"cell\":\"%s\"}".formatted(slug, cell);
+    var key = control("POST", "/api/cp/bootstrap", body).get("api_key").stringValue();
+    return client(proxyUrl()).withBearer(key).with("Content-Type", "application/json");
+  }
+
   /** A call of the control plane, which must succeed. */
   JsonNode control(String method, String path, String body) {
-    var request =
-        HttpRequest.newBuilder(URI.create(stateUrl() + path))
-            .header("x-queen-cp-token", ADMIN_TOKEN)
-            .method(method, HttpRequest.BodyPublishers.ofString(body))
-            .build();
-    try {
-      var response = http.send(request, HttpResponse.BodyHandlers.ofString());
-      if (response.statusCode() / 100 != 2) {
-        throw new IllegalStateException("%s %s: %s".formatted(method, path, response.body()));
-      }
-      return JsonMapper.shared().readTree(response.body());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    return client(stateUrl())
+        .with("x-queen-cp-token", ADMIN_TOKEN)
+        .send(new ApiRequest(method, path, body))
+        .ok();
   }
 
   /**
-   * Runs a command of {@code tools/tenant.sh}; answers its exit code, a blank, and its last line.
+   * Runs a command of {@code tools/tenant.sh}; returns its exit code, a blank, and its last line.
    */
   String tenantCommand(String words) throws IOException {
     var token = Files.writeString(spool.resolveSibling("admin-token"), ADMIN_TOKEN);
@@ -285,13 +288,11 @@ final class CellProcesses implements AutoCloseable {
     return "http://127.0.0.1:" + brokerPort;
   }
 
-  /** Messages that the broker has taken since its start; 0 when it can't be asked. */
+  /** Messages that the broker has accepted since its start; 0 if it is unreachable. */
   long pushed() {
-    var request = HttpRequest.newBuilder(URI.create(brokerUrl() + "/metrics")).build();
-    return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
-        .thenApply(
-            response ->
-                JsonMapper.shared().readTree(response.body()).at("/messages/total").longValue(0))
+    return client(brokerUrl())
+        .sendAsync(ApiRequest.get("/metrics"))
+        .thenApply(response -> response.json().at("/messages/total").longValue(0))
         .exceptionally(_ -> 0L)
         .join();
   }

@@ -8,7 +8,6 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.token.Sha256;
 import dev.queencell.testsupport.Await;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -44,12 +43,9 @@ class ConsoleAccountIT extends ConsoleFixture {
       assertThat(named(AriaRole.LINK, screen)).hasCount(0);
     }
     for (var call : Map.of("audit", "GET", "keys/" + id + "/rotate", "POST").entrySet()) {
-      var request =
-          cell.request("/api/console/" + call.getKey())
-              .header("Authorization", "Bearer " + cell.session(VIEWER))
-              .header("x-queen-act-cluster", cluster.slug());
-      assertEquals(
-          403, cell.send(request.method(call.getValue(), BodyPublishers.noBody())).statusCode());
+      var response =
+          cluster.as(VIEWER).send(call.getValue(), "/api/console/" + call.getKey(), null);
+      assertEquals(403, response.status());
     }
 
     open(OPERATOR, "tenants");
@@ -76,18 +72,14 @@ class ConsoleAccountIT extends ConsoleFixture {
         "/clusters/" + id + "/status",
         Map.of("status", "suspended", "reason", "<b>unpaid</b>"));
 
-    var account =
-        cell.send(cell.request("/api/v1/account").header("Authorization", "Bearer " + key));
+    var account = cell.proxy.withBearer(key).get("/api/v1/account");
     assertTrue(
         account
             .body()
             .contains(
                 "\"plan\":\"bench\",\"status\":\"suspended\",\"status_reason\":\"<b>unpaid</b>\""),
         account::body);
-    assertEquals(
-        401,
-        cell.send(cell.request("/api/v1/account").header("Authorization", "Bearer " + key + "x"))
-            .statusCode());
+    assertEquals(401, cell.proxy.withBearer(key + "x").get("/api/v1/account").status());
     expectRefusal(403);
     open(VIEWER, "overview");
     sees("The cluster is suspended: <b>unpaid</b>");
@@ -186,11 +178,8 @@ class ConsoleAccountIT extends ConsoleFixture {
         "PUT",
         "/clusters/" + cluster.slug() + "/members",
         Map.of("email", email, "role", "viewer"));
-    var former =
-        cell.request("/api/v1/resources/queues")
-            .header("Authorization", "Bearer " + cell.session(email))
-            .header("x-queen-act-cluster", cluster.slug());
-    assertEquals(200, cell.send(former).statusCode());
+    var former = cluster.as(email);
+    assertEquals(200, former.get("resources/queues").status());
 
     // A poll that is under way during the change still has the former cookie.
     expectRefusal(401);
@@ -201,7 +190,8 @@ class ConsoleAccountIT extends ConsoleFixture {
     field("Confirm new password").fill("a second password");
     look("password");
     confirm("Save password");
-    Await.until("the former session is refused", () -> cell.send(former).statusCode() == 401);
+    Await.until(
+        "the former session is refused", () -> former.get("resources/queues").status() == 401);
     page.reload();
     assertThat(button("Sign out")).isVisible();
   }

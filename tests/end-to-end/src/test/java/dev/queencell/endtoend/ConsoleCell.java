@@ -1,20 +1,15 @@
 package dev.queencell.endtoend;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserType;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import dev.queencell.measure.page.Pictures;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.BrowserDriver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,8 +26,12 @@ final class ConsoleCell implements AutoCloseable {
   static final double DEADLINE_MS = 60_000;
 
   final Path folder = newFolder();
-  final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
   final CellProcesses processes;
+
+  /** A client of the proxy without credentials. */
+  final ApiClient proxy;
+
   final Browser browser;
   private final Playwright playwright;
   private final Map<String, String> sessions = new ConcurrentHashMap<>();
@@ -68,6 +67,7 @@ final class ConsoleCell implements AutoCloseable {
                 "sqs-secret-of-a-test-that-nobody-else-uses",
                 "QUEEN_PROXY_JWT_SECRET",
                 "session-secret-of-a-test-that-nobody-else-uses"));
+    proxy = processes.client(processes.proxyUrl());
     control("PUT", "/operators/first", Map.of("email", OPERATOR, "password", PASSWORD));
     control("POST", "/tenants", Map.of("slug", "acme"));
     for (var email : List.of(ADMIN, VIEWER)) {
@@ -115,29 +115,12 @@ final class ConsoleCell implements AutoCloseable {
   }
 
   private boolean hasEnded(String session) {
-    return send(request("/auth/me").header("Cookie", "queen_session=" + session)).statusCode()
-        == 401;
+    return proxy.with("Cookie", "queen_session=" + session).get("/auth/me").status() == 401;
   }
 
   private String signIn(String email) {
-    var body = Json.object().put("email", email).put("password", PASSWORD).toString();
-    var response = send(request("/auth/login").POST(HttpRequest.BodyPublishers.ofString(body)));
-    assertEquals(200, response.statusCode(), response.body());
-    return response.headers().firstValue("Set-Cookie").orElseThrow().split("[=;]", -1)[1];
-  }
-
-  HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(URI.create(processes.proxyUrl() + path));
-  }
-
-  HttpResponse<String> send(HttpRequest.Builder request) {
-    try {
-      return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    } catch (InterruptedException e) {
-      throw new IllegalStateException(e);
-    }
+    var body = Json.object().put("email", email).put("password", PASSWORD);
+    return proxy.post("/auth/login", body).expect(200).header("Set-Cookie").split("[=;]", -1)[1];
   }
 
   private static Path newFolder() {
@@ -150,8 +133,7 @@ final class ConsoleCell implements AutoCloseable {
 
   @Override
   public void close() {
-    try (processes;
-        http) {
+    try (processes) {
       playwright.close();
     }
   }

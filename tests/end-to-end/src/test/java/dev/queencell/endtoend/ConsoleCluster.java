@@ -1,34 +1,35 @@
 package dev.queencell.endtoend;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import dev.queencell.platform.Json;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiRequest;
+import dev.queencell.testsupport.ApiResponse;
+import dev.queencell.testsupport.Message;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
-/** A cluster as its programs use it, beside the page. Thread-safe. */
+/** API calls that prepare or inspect a cluster while a test drives the console. Thread-safe. */
 record ConsoleCluster(ConsoleCell cell, String slug) {
   /** A pop takes one message of each partition, and each of them can fail by itself. */
   private static final int PARTITIONS = 250;
 
-  HttpResponse<String> send(String method, String path, String body) {
-    return cell.send(
-        cell.request(path)
-            .header("Authorization", "Bearer " + cell.session(ConsoleCell.ADMIN))
-            .header("x-queen-act-cluster", slug)
-            .method(method, HttpRequest.BodyPublishers.ofString(body)));
+  /** A client that acts on this cluster with a person's session. */
+  ApiClient as(String email) {
+    return cell.proxy.withBearer(cell.session(email)).with("x-queen-act-cluster", slug);
+  }
+
+  ApiResponse send(String method, String path, String body) {
+    return as(ConsoleCell.ADMIN).send(new ApiRequest(method, path, body));
   }
 
   JsonNode get(String path) {
-    return succeeded(send("GET", path, ""));
+    return send("GET", path, "").ok();
   }
 
   JsonNode post(String path, Object body) {
-    return succeeded(send("POST", path, Json.mapper().writeValueAsString(body)));
+    return send("POST", path, Json.mapper().writeValueAsString(body)).ok();
   }
 
   void configure(String queue, Map<String, ?> options) {
@@ -57,9 +58,7 @@ record ConsoleCluster(ConsoleCell cell, String slug) {
     var body = Json.object().put("consumerGroup", group);
     var acks = body.putArray("acknowledgments");
     for (var message : messages) {
-      var ack = acks.addObject().put("status", status).put("error", error);
-      List.of("transactionId", "partitionId", "leaseId")
-          .forEach(id -> ack.set(id, message.get(id)));
+      acks.add(new Message(message).ack(status).put("error", error));
     }
     return body;
   }
@@ -90,10 +89,5 @@ record ConsoleCluster(ConsoleCell cell, String slug) {
 
   private static Map<String, Object> item(String queue, String partition, Object payload) {
     return Map.of("queue", queue, "partition", partition, "payload", payload);
-  }
-
-  private static JsonNode succeeded(HttpResponse<String> response) {
-    assertEquals(2, response.statusCode() / 100, () -> response + ": " + response.body());
-    return Json.mapper().readTree(response.body());
   }
 }

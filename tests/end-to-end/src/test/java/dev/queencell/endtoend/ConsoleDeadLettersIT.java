@@ -154,7 +154,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
   private void consume(Map<String, Integer> orderOfMessage, Set<String> completed) {
     var pop =
         ConsoleCluster.popPath("orders", "workers") + "&wait=true&timeout=500&leaseSeconds=15";
-    var messages = Json.mapper().readTree(cluster.send("GET", pop, "").body()).path("messages");
+    var messages = cluster.send("GET", pop, "").json().path("messages");
     if (messages.isEmpty()) {
       return;
     }
@@ -164,7 +164,7 @@ class ConsoleDeadLettersIT extends ConsoleFixture {
       orderOfMessage.put(id, message.at("/data/order").intValue());
     }
     var acks = ConsoleCluster.acks("workers", messages, "completed", null).toString();
-    var results = Json.mapper().readTree(cluster.send("POST", "/api/v1/ack/batch", acks).body());
+    var results = cluster.send("POST", "/api/v1/ack/batch", acks).json();
     for (int i = 0; i < messages.size(); i++) {
       if (results.path(i).path("success").booleanValue(false)) {
         completed.add(messages.get(i).get("id").stringValue());

@@ -100,20 +100,17 @@ class ConsoleFrameIT extends ConsoleFixture {
 
   @Test
   void filesAreCompressedKeptByTheirTagAndUnderAStrictPolicy() {
-    var first = cell.send(cell.request("/console").header("Accept-Encoding", "gzip")).headers();
+    var first = cell.proxy.with("Accept-Encoding", "gzip").get("/console").raw().headers();
     assertEquals(List.of("gzip"), first.allValues("Content-Encoding"));
     var policy = first.firstValue("Content-Security-Policy").orElseThrow();
     assertTrue(policy.startsWith("default-src 'none'") && !policy.contains("unsafe"), policy);
     var tag = first.firstValue("ETag").orElseThrow();
-    assertEquals(
-        304, cell.send(cell.request("/console").header("If-None-Match", tag)).statusCode());
+    assertEquals(304, cell.proxy.with("If-None-Match", tag).get("/console").status());
     assertTrue(
-        cell.send(cell.request("/console/app.js").header("If-None-Match", tag))
-            .body()
-            .contains("import"));
-    assertEquals(404, cell.send(cell.request("/console/none.js")).statusCode());
-    assertEquals(4, cell.send(cell.request("/console/../PageFile.class")).statusCode() / 100);
-    assertEquals(405, cell.send(cell.request("/console").DELETE()).statusCode());
+        cell.proxy.with("If-None-Match", tag).get("/console/app.js").body().contains("import"));
+    assertEquals(404, cell.proxy.get("/console/none.js").status());
+    assertEquals(4, cell.proxy.get("/console/../PageFile.class").status() / 100);
+    assertEquals(405, cell.proxy.delete("/console").status());
   }
 
   @Test

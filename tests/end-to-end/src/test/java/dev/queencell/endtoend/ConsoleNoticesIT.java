@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.icegreen.greenmail.util.GreenMail;
 import com.icegreen.greenmail.util.ServerSetup;
 import dev.queencell.platform.Json;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
-import java.net.http.HttpRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
       Await.value(
           "the proxy reaches the restarted service",
           Duration.ofMinutes(1),
-          () -> cell.send(cell.request("/auth/sign-up")).statusCode(),
+          () -> cell.proxy.get("/auth/sign-up").status(),
           status -> status == 200);
       makeTenantWhoseConsumerDies();
       hearOfTheDeadConsumer();
@@ -83,8 +83,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
         "/sign-up",
         Map.of(
             "mode", "open", "plan", "free", "service_name", "Example Queues", "contact", CONTACT));
-    assertEquals(
-        4, cell.send(cell.request("/")).statusCode() / 100, "a program is refused as before");
+    assertEquals(4, cell.proxy.get("/").status() / 100, "a program is refused as before");
     openBrowser();
     page.navigate(cell.processes.proxyUrl() + "/");
     sees(CONTACT);
@@ -145,13 +144,13 @@ class ConsoleNoticesIT extends ConsoleFixture {
             "scopes",
             List.of("read"));
     var readersKey = cell.control("POST", "/keys", reader).get("api_key").asString();
-    cell.send(cell.request("/api/v1/account").header("Authorization", "Bearer " + readersKey));
+    cell.proxy.withBearer(readersKey).get("/api/v1/account");
     cluster = new ConsoleCluster(cell, "shop");
     var body = Json.object();
     var items = body.putArray("items");
     List.of("first", "second", "third")
         .forEach(text -> items.addObject().put("queue", "orders").put("payload", text));
-    cell.send(withKey("push").POST(HttpRequest.BodyPublishers.ofString(body.toString())));
+    withKey().post("push", body);
     assertEquals(1, json(POP + 1).get("messages").size());
   }
 
@@ -173,8 +172,8 @@ class ConsoleNoticesIT extends ConsoleFixture {
     page.navigate(link);
     sees("billing: No consumer");
     assertEquals("no_consumer", json("account").at("/incidents/0/reason").asString());
-    var scrape = cell.send(withKey("metrics"));
-    assertTrue(scrape.headers().firstValue("Content-Type").orElseThrow().startsWith("text/plain"));
+    var scrape = withKey().get("metrics");
+    assertTrue(scrape.header("Content-Type").startsWith("text/plain"));
     assertTrue(scrape.body().contains("{group=\"billing\",queue=\"orders\"} 2.0"), scrape.body());
     assertFalse(scrape.body().contains("neighbour"));
   }
@@ -190,7 +189,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
     press("Close tenant");
     sees("This tenant is closed");
     look("closed-for-admin");
-    Await.until("the key is refused", () -> cell.send(withKey("metrics")).statusCode() == 403);
+    Await.until("the key is refused", () -> withKey().get("metrics").status() == 403);
     var day = json("account").get("deletion_at").asString().split("T", -1)[0];
     for (var recipient : List.of(ANN, BOB, CONTACT)) {
       var text =
@@ -219,7 +218,7 @@ class ConsoleNoticesIT extends ConsoleFixture {
     assertTrue(
         ConsoleSelfServiceIT.mail(smtp, BOB, "\"Müller & Söhne\" will not be deleted")
             .contains(ANN));
-    Await.until("the key works again", () -> cell.send(withKey("metrics")).statusCode() == 200);
+    Await.until("the key works again", () -> withKey().get("metrics").status() == 200);
   }
 
   private void seeMailFail() {
@@ -234,11 +233,11 @@ class ConsoleNoticesIT extends ConsoleFixture {
     look("mail-failing");
   }
 
-  private HttpRequest.Builder withKey(String path) {
-    return cell.request("/api/v1/" + path).header("Authorization", "Bearer " + key);
+  private ApiClient withKey() {
+    return cell.proxy.withBearer(key);
   }
 
   private JsonNode json(String path) {
-    return Json.mapper().readTree(cell.send(withKey(path)).body());
+    return withKey().get(path).json();
   }
 }

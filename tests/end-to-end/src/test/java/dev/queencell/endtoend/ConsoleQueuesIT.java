@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.microsoft.playwright.options.AriaRole;
 import dev.queencell.platform.Json;
-import java.net.URI;
-import java.net.http.HttpRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -253,8 +251,7 @@ class ConsoleQueuesIT extends ConsoleFixture {
   void theHistoryOfTheBacklogCountsTheQueuesAskedForAndNoNeighbour() {
     List.of("orders", "orders", "mails").forEach(queue -> cluster.push(queue, "eu", 1));
     cell.newCluster().push("orders", "eu", 1);
-    var refresh = URI.create(cell.processes.brokerUrl() + "/api/v1/stats/refresh");
-    cell.send(HttpRequest.newBuilder(refresh).POST(HttpRequest.BodyPublishers.noBody()));
+    cell.processes.client(cell.processes.brokerUrl()).post("stats/refresh", "");
     Map.of("groupBy=all", 3, "queue=orders", 2)
         .forEach(
             (query, pending) -> {

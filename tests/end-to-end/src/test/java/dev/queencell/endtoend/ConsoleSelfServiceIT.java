@@ -177,9 +177,8 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     strangersSession = page.context().cookies();
     var cookie = cookieOf(strangersSession);
     for (var path : List.of("/api/v1/resources/queues", "/api/console/members", "/api/cp/usage")) {
-      var foreign =
-          cell.request(path).header("Cookie", cookie).header("x-queen-act-cluster", cluster.slug());
-      assertEquals(4, cell.send(foreign).statusCode() / 100, path);
+      var foreign = cell.proxy.with("Cookie", cookie).with("x-queen-act-cluster", cluster.slug());
+      assertEquals(4, foreign.get(path).status() / 100, path);
     }
   }
 
@@ -225,22 +224,22 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     field("New password").fill(SECOND_PASSWORD);
     press("Save password");
     assertThat(row("hello")).isVisible();
-    var ended = cell.request("/auth/me").header("Cookie", cookieOf(former));
-    assertEquals(401, cell.send(ended).statusCode());
+    var ended = cell.proxy.with("Cookie", cookieOf(former));
+    assertEquals(401, ended.get("/auth/me").status());
   }
 
   private void nearTheQuota() throws Exception {
     for (int i = 0; i < 3; i++) {
       push();
     }
-    var overview =
-        cell.request("/api/console/overview")
-            .header("Cookie", cookieOf(page.context().cookies()))
-            .header("x-queen-act-cluster", slug);
+    var signedIn =
+        cell.proxy
+            .with("Cookie", cookieOf(page.context().cookies()))
+            .with("x-queen-act-cluster", slug);
     Await.value(
         "the pushes are metered",
         Duration.ofMinutes(1),
-        () -> cell.send(overview).body(),
+        () -> signedIn.get("/api/console/overview").body(),
         body -> body.contains("\"used\":4"));
     page.reload();
     sees("Messages per month: 4 of 5");

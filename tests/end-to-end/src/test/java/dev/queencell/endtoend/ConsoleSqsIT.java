@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.microsoft.playwright.options.AriaRole;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.ApiResponse;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -60,34 +60,34 @@ class ConsoleSqsIT extends ConsoleFixture {
     var id = cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).get("id").asString();
     cell.control("PUT", "/clusters/" + id + "/overrides", Map.of("max_queues", 1));
 
-    refuses(call(VIEWER, "CreateQueue", "a"), "AccessDenied");
-    refuses(
-        call(ADMIN, "CreateQueue", "a").setHeader("x-queen-act-cluster", "beside"), "AccessDenied");
+    var admin = signedIn(ADMIN, cluster.slug());
+    refuses(call(signedIn(VIEWER, cluster.slug()), "CreateQueue", "a"), "AccessDenied");
+    refuses(call(signedIn(ADMIN, "beside"), "CreateQueue", "a"), "AccessDenied");
     var unsigned = "MissingAuthenticationToken";
-    refuses(call(ADMIN, "CreateQueue", "a").header("Origin", "http://other.example"), unsigned);
-    refuses(call(ADMIN, "CreateQueue", "a").header("Sec-Fetch-Site", "same-site"), unsigned);
-    refuses(call(ADMIN, "GetQueueUrl", "a"), unsigned);
+    refuses(call(admin.with("Origin", "http://other.example"), "CreateQueue", "a"), unsigned);
+    refuses(call(admin.with("Sec-Fetch-Site", "same-site"), "CreateQueue", "a"), unsigned);
+    refuses(call(admin, "GetQueueUrl", "a"), unsigned);
     // A call with a signature is judged by the signature alone.
     refuses(
-        call(ADMIN, "CreateQueue", "a").header("Authorization", "AWS4-HMAC-SHA256 x"),
+        call(admin.with("Authorization", "AWS4-HMAC-SHA256 x"), "CreateQueue", "a"),
         "IncompleteSignature");
     assertEquals(0, cluster.get("/api/v1/resources/queues").get("queues").size());
 
-    assertEquals(200, cell.send(call(ADMIN, "CreateQueue", "first")).statusCode());
-    refuses(call(ADMIN, "CreateQueue", "second"), "OverLimit");
+    assertEquals(200, call(admin, "CreateQueue", "first").status());
+    refuses(call(admin, "CreateQueue", "second"), "OverLimit");
   }
 
-  private HttpRequest.Builder call(String email, String action, String queue) {
-    return cell.request("/")
-        .header("Cookie", "queen_session=" + cell.session(email))
-        .header("x-queen-act-cluster", cluster.slug())
-        .header("Content-Type", "application/x-amz-json-1.0")
-        .header("X-Amz-Target", "AmazonSQS." + action)
-        .POST(BodyPublishers.ofString("{\"QueueName\":\"%s\"}".formatted(queue)));
+  private ApiClient signedIn(String email, String slug) {
+    return cell.proxy
+        .with("Cookie", "queen_session=" + cell.session(email))
+        .with("x-queen-act-cluster", slug);
   }
 
-  private void refuses(HttpRequest.Builder call, String error) {
-    var response = cell.send(call);
-    assertTrue(response.statusCode() / 100 == 4 && response.body().contains(error), response::body);
+  private static ApiResponse call(ApiClient client, String action, String queue) {
+    return client.sqs(action, "{'QueueName':'%s'}".formatted(queue));
+  }
+
+  private static void refuses(ApiResponse response, String error) {
+    assertTrue(response.status() / 100 == 4 && response.body().contains(error), response::body);
   }
 }

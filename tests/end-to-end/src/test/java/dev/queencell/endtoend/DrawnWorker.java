@@ -1,13 +1,8 @@
 package dev.queencell.endtoend;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import dev.queencell.platform.Json;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
+import dev.queencell.testsupport.ApiClient;
+import dev.queencell.testsupport.Message;
 import java.util.List;
 import java.util.Random;
 import tools.jackson.databind.JsonNode;
@@ -33,16 +28,12 @@ final class DrawnWorker {
   final Habit habit;
   final int deathMinute;
   private final String delivery;
-  private final HttpClient http;
-  private final String brokerUrl;
-  private final String tenant;
+  private final ApiClient client;
   private String leaseId;
 
-  DrawnWorker(Habit habit, Random random, HttpClient http, String brokerUrl, String tenant) {
+  DrawnWorker(Habit habit, Random random, ApiClient client) {
     this.habit = habit;
-    this.http = http;
-    this.brokerUrl = brokerUrl;
-    this.tenant = tenant;
+    this.client = client;
     deathMinute = random.nextInt(20, 30);
     delivery =
         List.of("shared", "ordered", "span").get(random.nextInt(habit == Habit.THROTTLED ? 2 : 3));
@@ -55,7 +46,7 @@ final class DrawnWorker {
     if (habit == Habit.THROTTLED) {
       options.put("partitionRate", 1).put("partitionRateSeconds", random.nextInt(60, 600));
     }
-    call("configure", body);
+    client.postOk("configure", body);
     push(
         switch (habit) {
           case CATCHES_UP, MANY_PARTITIONS, POLLS_RARELY, TOO_SLOW -> random.nextInt(200, 300);
@@ -77,7 +68,7 @@ final class DrawnWorker {
       case FAILS -> work(1, "failed");
       case LONG_JOB -> {
         leaseId = leaseId == null ? pop(1).get(0).get("leaseId").asString() : leaseId;
-        call("lease/" + leaseId + "/extend", Json.object().put("seconds", 150));
+        client.postOk("lease/" + leaseId + "/extend", Json.object().put("seconds", 150));
       }
       default -> work(1, "completed");
     }
@@ -89,34 +80,17 @@ final class DrawnWorker {
       var item = body.withArray("items").addObject().put("queue", "jobs").put("payload", i);
       item.put("partition", habit == Habit.MANY_PARTITIONS ? "p" + i : "p");
     }
-    call("push", body);
+    client.postOk("push", body);
   }
 
   void work(int batch, String status) {
     for (var message : pop(batch)) {
-      var ack = Json.object().put("status", status);
-      List.of("transactionId", "partitionId", "leaseId")
-          .forEach(id -> ack.set(id, message.get(id)));
-      call("ack", ack);
+      client.postOk("ack", new Message(message).ack(status));
     }
   }
 
   private JsonNode pop(int batch) {
-    return call("pop/queue/jobs?wait=false&batch=" + batch, null).path("messages");
-  }
-
-  private JsonNode call(String path, JsonNode body) {
-    var request =
-        HttpRequest.newBuilder(URI.create(brokerUrl + "/api/v1/" + path))
-            .header("x-queen-tenant", tenant);
-    if (body != null) {
-      request
-          .header("content-type", "application/json")
-          .POST(BodyPublishers.ofString(body.toString()));
-    }
-    var response = http.sendAsync(request.build(), BodyHandlers.ofString()).join();
-    assertEquals(2, response.statusCode() / 100, response::body);
-    return Json.mapper().readTree(response.body());
+    return client.getOk("pop/queue/jobs?wait=false&batch=" + batch).path("messages");
   }
 
   @Override

@@ -9,10 +9,11 @@ import dev.queencell.platform.sql.DatabaseAddress;
 import dev.queencell.state.control.TransactionRunner;
 import dev.queencell.state.incident.IncidentWatch;
 import dev.queencell.state.store.Database;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SkippingDatabaseClock;
 import dev.queencell.testsupport.TestDatabase;
 import dev.queencell.testsupport.TestSeed;
-import java.net.http.HttpClient;
+import java.net.URI;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,8 +43,7 @@ class IncidentNoticesIT {
   private static final int DAY_MINUTES = 24 * 60;
 
   private final Random random = new Random(TestSeed.get());
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private ApiClient client;
   private SkippingBroker broker;
   private SkippingDatabaseClock clock;
   private Database state;
@@ -58,6 +59,7 @@ class IncidentNoticesIT {
             new DatabaseAddress(DATABASE.jdbcUrl(), DATABASE.user(), DATABASE.password()));
     watch = new IncidentWatch(new TransactionRunner(state, _ -> {}), THRESHOLD_MINUTES * 60);
     broker = new SkippingBroker(DATABASE, spool);
+    client = new ApiClient(URI.create(broker.url())).with("content-type", "application/json");
     broker.stepWallClock(Duration.ofHours(2));
     start = broker.instant();
     DATABASE.rows(
@@ -67,7 +69,7 @@ class IncidentNoticesIT {
 
   @AfterEach
   void close() {
-    http.close();
+    client.close();
     broker.close();
     state.close();
   }
@@ -139,7 +141,7 @@ class IncidentNoticesIT {
       RETURNING broker_tenant_uuid"""
                     .formatted(slug))
             .getFirst();
-    return new DrawnWorker(habit, random, http, broker.url(), tenant);
+    return new DrawnWorker(habit, random, client.as(UUID.fromString(tenant)));
   }
 
   private List<Notice> notices(String slug) {

@@ -6,17 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.store.QueueCount;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.RunsAlone;
 import java.io.IOException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -64,8 +61,7 @@ class MoveIT {
   @BeforeAll
   static void start() throws IOException {
     cell =
-        new CellProcesses(
-            folder, ProxiedTenant.PROXY_SETTINGS, Map.of("QUEEN_PROXY_JWT_SECRET", KEY));
+        new CellProcesses(folder, CellProcesses.SHARED_HOST, Map.of("QUEEN_PROXY_JWT_SECRET", KEY));
     for (var name : PORTS.keySet()) {
       sql("postgres", "CREATE DATABASE \"" + name + '"');
       cell.tenantCommand("cell %s http://127.0.0.1:%d".formatted(name, PORTS.get(name)));
@@ -129,13 +125,12 @@ class MoveIT {
 
   /** The body of a broker's answer to a request that must succeed. */
   private static byte[] ask(String broker, String method, String path, byte[] body) {
-    var request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + PORTS.get(broker) + path))
-            .method(method, BodyPublishers.ofByteArray(body));
-    try (var http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
-      var response = http.sendAsync(request.build(), BodyHandlers.ofByteArray()).join();
-      assertEquals(200, response.statusCode(), () -> new String(response.body(), UTF_8));
-      return response.body();
+    try (var client = new ApiClient(PORTS.get(broker))) {
+      return client
+          .sendRaw(method, path, BodyPublishers.ofByteArray(body))
+          .expect(200)
+          .raw()
+          .body();
     }
   }
 
@@ -157,17 +152,17 @@ class MoveIT {
     return Base64.getEncoder().encodeToString(bytes);
   }
 
-  private static JsonNode pop(ProxiedTenant tenant) {
-    return tenant.get("/api/v1/pop/queue/orders?batch=1").at("/messages/0");
+  private static JsonNode pop(ApiClient tenant) {
+    return tenant.getOk("pop/queue/orders?batch=1").at("/messages/0");
   }
 
-  private static void acknowledge(ProxiedTenant tenant, JsonNode message, String status) {
+  private static void acknowledge(ApiClient tenant, JsonNode message, String status) {
     var body =
         ((ObjectNode) message)
             .deepCopy()
             .retain("transactionId", "partitionId", "leaseId")
             .put("status", status);
-    var response = tenant.post("/api/v1/ack", body.toString());
+    var response = tenant.postOk("ack", body.toString());
     assertTrue(response.findValue("success").asBoolean(), response::toString);
   }
 
@@ -204,26 +199,27 @@ class MoveIT {
 
   @Test
   void leasesKeysDeadLettersAndSealedPayloadsComeAlong() throws IOException {
-    var neighbour = ProxiedTenant.create(cell, "neighbour", "right");
-    neighbour.push("orders", "of the neighbour");
-    neighbour.post("/api/v1/ephemeral/push", "{'queue':'e','messages':[{'payload':7}]}");
-    var acme = ProxiedTenant.create(cell, "acme", "left");
-    acme.post(
-        "/api/v1/configure",
+    var neighbour = cell.newTenant("neighbour", "right");
+    neighbour.push("orders", "p", "of the neighbour");
+    neighbour.postOk("ephemeral/push", "{'queue':'e','messages':[{'payload':7}]}");
+    var acme = cell.newTenant("acme", "left");
+    acme.postOk(
+        "configure",
         "{'queue':'orders','options':{'encryptionEnabled':true,'leaseTime':600,'dedupWindowSeconds':3600,'retentionEnabled':true,'retentionSeconds':3600}}");
-    List.of("done", "dead", "leased", "unread").forEach(text -> acme.push("orders", text));
+    List.of("done", "dead", "leased", "unread").forEach(text -> acme.push("orders", "p", text));
     acknowledge(acme, pop(acme), "completed");
     acknowledge(acme, pop(acme), "dlq");
     var leased = pop(acme);
-    acme.post(
-        "/api/v1/configure",
+    acme.postOk(
+        "configure",
         "{'queue':'jobs','options':{'delivery':'shared','partitionRate':3,'partitionRateSeconds':3600}}");
-    List.of("held", "done", "third", "beyond the rate").forEach(text -> acme.push("jobs", text));
-    var jobs = acme.get("/api/v1/pop/queue/jobs?batch=2").get("messages");
+    List.of("held", "done", "third", "beyond the rate")
+        .forEach(text -> acme.push("jobs", "p", text));
+    var jobs = acme.getOk("pop/queue/jobs?batch=2").get("messages");
     acknowledge(acme, jobs.get(1), "completed");
     var files = Stream.generate(MoveIT::largeText).limit(4).toList();
     for (var text : files) {
-      acme.post("/api/v1/push", "{'items':[{'queue':'files','payload':'%s'}]}".formatted(text));
+      acme.postOk("push", "{'items':[{'queue':'files','payload':'%s'}]}".formatted(text));
     }
 
     var epochs = List.of(sql("left", EPOCH), sql("right", EPOCH));
@@ -237,36 +233,35 @@ class MoveIT {
     assertEquals(files, acme.take("files"));
     assertEquals(List.of("third"), acme.take("jobs"));
     acknowledge(acme, jobs.get(0), "completed");
-    assertEquals("duplicate", acme.push("orders", "done"));
-    assertEquals("queued", acme.push("orders", "new"));
+    assertEquals("duplicate", acme.push("orders", "p", "done").at("/0/status").asString());
+    assertEquals("queued", acme.push("orders", "p", "new").at("/0/status").asString());
     assertEquals(List.of("unread", "new"), acme.take("orders"));
-    assertEquals("dead", acme.get("/api/v1/dlq?queue=orders").at("/messages/0/data").asString());
+    assertEquals("dead", acme.getOk("dlq?queue=orders").at("/messages/0/data").asString());
     assertEquals(List.of("of the neighbour"), neighbour.take("orders"));
-    assertEquals(
-        7, neighbour.get("/api/v1/ephemeral/pop?queue=e").at("/messages/0/payload").asInt());
+    assertEquals(7, neighbour.getOk("ephemeral/pop?queue=e").at("/messages/0/payload").asInt());
   }
 
   @Test
   void aClusterIsServedWhileItsSegmentsAreCopiedAndArrivesAsItIsAfterwards() throws SQLException {
-    var tenant = ProxiedTenant.create(cell, "served", "left");
-    tenant.post("/api/v1/configure", "{'queue':'orders','options':{'dedupWindowSeconds':3600}}");
-    List.of("orders", "purged", "deleted").forEach(queue -> tenant.push(queue, "ahead"));
+    var tenant = cell.newTenant("served", "left");
+    tenant.postOk("configure", "{'queue':'orders','options':{'dedupWindowSeconds':3600}}");
+    List.of("orders", "purged", "deleted").forEach(queue -> tenant.push(queue, "p", "ahead"));
     long highest = sql("right", "SELECT coalesce(max(partition_id), 0) FROM queen.segments");
     try (var session = cell.messages.dataSource("right").getConnection();
         var statement = session.createStatement()) {
       statement.execute("BEGIN; LOCK queen.segments_0 IN SHARE MODE");
       cell.control("POST", "/api/cp/clusters/served/move", "{\"cell\":\"right\"}");
       awaitWaiterFor("right", "segments_0");
-      assertEquals("queued", tenant.push("orders", "meanwhile"));
-      assertEquals("queued", tenant.push("created", "meanwhile"));
-      tenant.post("/api/v1/purge", "{'queue':'purged'}");
-      assertEquals("queued", tenant.push("purged", "meanwhile"));
-      tenant.send("DELETE", "/api/v1/resources/queues/deleted", "");
+      assertEquals("queued", tenant.push("orders", "p", "meanwhile").at("/0/status").asString());
+      assertEquals("queued", tenant.push("created", "p", "meanwhile").at("/0/status").asString());
+      tenant.postOk("purge", "{'queue':'purged'}");
+      assertEquals("queued", tenant.push("purged", "p", "meanwhile").at("/0/status").asString());
+      tenant.send("DELETE", "resources/queues/deleted", "").ok();
     }
     Await.value("the move ends", DEADLINE, () -> stateOfMove("served"), "done"::equals);
 
-    assertEquals("duplicate", tenant.push("orders", "ahead"));
-    assertEquals("duplicate", tenant.push("orders", "meanwhile"));
+    assertEquals("duplicate", tenant.push("orders", "p", "ahead").at("/0/status").asString());
+    assertEquals("duplicate", tenant.push("orders", "p", "meanwhile").at("/0/status").asString());
     assertEquals(List.of("ahead", "meanwhile"), tenant.take("orders"));
     assertEquals(List.of("meanwhile"), tenant.take("created"));
     assertEquals(List.of("meanwhile"), tenant.take("purged"));
@@ -290,18 +285,18 @@ class MoveIT {
             "scratch_p",
             "SELECT p.id AS partition_id FROM queen.partitions p JOIN queen.queues q ON q.id ="
                 + " p.queue_id");
-    var wide = ProxiedTenant.create(cell, "wide", "left");
-    wide.post("/api/v1/configure", "{'queue':'orders','options':{'leaseTime':600}}");
+    var wide = cell.newTenant("wide", "left");
+    wide.postOk("configure", "{'queue':'orders','options':{'leaseTime':600}}");
     var item = "{'queue':'orders','partition':'p%d','transactionId':'t','payload':1}";
-    wide.post(
-        "/api/v1/push",
+    wide.postOk(
+        "push",
         IntStream.range(0, 2_100)
             .mapToObj(item::formatted)
             .collect(Collectors.joining(",", "{'items':[", "]}")));
-    var onLastPage = wide.get("/api/v1/pop/queue/orders/partition/p999").at("/messages/0");
-    wide.send("PUT", "/api/v1/kv/ns/key", "{'value':1,'forever':true}");
-    var beside = ProxiedTenant.create(cell, "beside", "right");
-    beside.push("orders", "kept");
+    var onLastPage = wide.getOk("pop/queue/orders/partition/p999").at("/messages/0");
+    wide.send("PUT", "kv/ns/key", "{'value':1,'forever':true}").ok();
+    var beside = cell.newTenant("beside", "right");
+    beside.push("orders", "p", "kept");
     var create = "CREATE TABLE queen.%s AS %s WHERE tenant = '%s'";
     scratch.forEach(
         (table, rows) -> {
@@ -314,7 +309,7 @@ class MoveIT {
       acknowledge(wide, onLastPage, "completed");
       assertEquals(
           "duplicate",
-          wide.post("/api/v1/push", "{'items':[" + item.formatted(998) + "]}")
+          wide.postOk("push", "{'items':[" + item.formatted(998) + "]}")
               .findValue("status")
               .asString());
       scratch.forEach(
@@ -365,7 +360,7 @@ class MoveIT {
 
   @Test
   void pagedOutPartitionsComeAlongInTheMiddleOfAReplay() throws IOException {
-    var tenant = ProxiedTenant.create(cell, "entities", "left");
+    var tenant = cell.newTenant("entities", "left");
     var items =
         IntStream.range(0, 1_500)
             .mapToObj(
@@ -373,96 +368,94 @@ class MoveIT {
             .toList();
     var pop = "/api/v1/pop/queue/orders?batch=100&partitions=100&autoAck=true";
     for (var some : items.stream().gather(Gatherers.windowFixed(100)).toList()) {
-      tenant.post("/api/v1/push", "{'items':" + some + "}");
-      tenant.get(pop);
+      tenant.postOk("push", "{'items':" + some + "}");
+      tenant.getOk(pop);
     }
     var replay = pop + "&consumerGroup=audit&subscriptionMode=all";
     var replayed =
-        new ArrayList<>(tenant.get(replay).path("messages").findValuesAsString("partition"));
+        new ArrayList<>(tenant.getOk(replay).path("messages").findValuesAsString("partition"));
 
     move("entities", "right");
     assertTrue(sql("right", "SELECT count(paged_epoch) FROM queen.partitions") > 0);
-    Stream.generate(() -> tenant.get(replay).path("messages").findValuesAsString("partition"))
+    Stream.generate(() -> tenant.getOk(replay).path("messages").findValuesAsString("partition"))
         .takeWhile(some -> !some.isEmpty())
         .forEach(replayed::addAll);
     assertEquals(
         List.of(items.size(), items.size()), List.of(replayed.size(), Set.copyOf(replayed).size()));
     assertEquals(
         "duplicate",
-        tenant
-            .post("/api/v1/push", "{'items':[" + items.getFirst() + "]}")
-            .at("/0/status")
-            .asString());
+        tenant.postOk("push", "{'items':[" + items.getFirst() + "]}").at("/0/status").asString());
   }
 
   @Test
   void deferredJobsOfPagedOutPartitionsComeAlong() throws IOException {
     int jobs = 1_300;
-    var tenant = ProxiedTenant.create(cell, "reminders", "left");
+    var tenant = cell.newTenant("reminders", "left");
     var seek = "/api/v1/consumer-groups/mail/queues/later/seek";
     var depth = "/api/v1/resources/queues/later/depth?partitionLimit=1";
     var pagedRows = "SELECT count(paged_deferred_rows) FROM queen.partitions";
-    tenant.post("/api/v1/configure", "{'queue':'later','options':{'delivery':'shared'}}");
+    tenant.postOk("configure", "{'queue':'later','options':{'delivery':'shared'}}");
     var items =
         IntStream.range(0, jobs)
             .mapToObj(
                 "{'queue':'later','partition':'o%d','delaySeconds':3600,'payload':1}"::formatted);
     items
         .gather(Gatherers.windowFixed(100))
-        .forEach(some -> tenant.post("/api/v1/push", "{'items':" + some + "}"));
-    tenant.post(seek, "{'toEnd':true}");
-    tenant.post(seek, "{'timestamp':'2020-01-01T00:00:00Z'}");
-    Await.until("all jobs are deferred", () -> tenant.get(depth).get("ready").intValue() == 0);
+        .forEach(some -> tenant.postOk("push", "{'items':" + some + "}"));
+    tenant.postOk(seek, "{'toEnd':true}");
+    tenant.postOk(seek, "{'timestamp':'2020-01-01T00:00:00Z'}");
+    Await.until("all jobs are deferred", () -> tenant.getOk(depth).get("ready").intValue() == 0);
 
     move("reminders", "right");
     assertTrue(sql("right", pagedRows) > 0);
     // A seek to a time keeps the jobs, and counts them anew from their rows.
-    tenant.post(seek, "{'timestamp':'%s'}".formatted(Instant.now()));
-    assertEquals(jobs, tenant.get("/api/v1/consumer-groups").at("/0/waitingMessages").intValue());
-    tenant.post(seek, "{'toEnd':true}");
-    assertEquals(0, tenant.get(depth).get("pending").intValue());
+    tenant.postOk(seek, "{'timestamp':'%s'}".formatted(Instant.now()));
+    assertEquals(jobs, tenant.getOk("consumer-groups").at("/0/waitingMessages").intValue());
+    tenant.postOk(seek, "{'toEnd':true}");
+    assertEquals(0, tenant.getOk(depth).get("pending").intValue());
     Await.until("the jobs' rows are deleted", () -> sql("right", pagedRows) == 0);
   }
 
   @Test
   void keysTimersAndStreamStateComeAlong() throws IOException {
-    var tenant = ProxiedTenant.create(cell, "stateful", "left");
+    var tenant = cell.newTenant("stateful", "left");
     var firing = "/api/cp/cells/left/broker/system/kv-timers";
     cell.control("POST", firing, "{\"timersFire\":false}");
-    tenant.post(
-        "/api/v1/timers",
+    tenant.postOk(
+        "timers",
         "{'operations':[{'op':'schedule','queue':'due','timerKey':'k','delayMs':1,'txn':'t','payload':'Nw=='}]}");
-    tenant.send("PUT", "/api/v1/kv/ns/key", "{'value':'paid','ttlSeconds':3600}");
-    var value = tenant.get("/api/v1/kv/ns/key");
-    List.of("one", "two").forEach(text -> tenant.push("orders", text));
+    tenant.send("PUT", "kv/ns/key", "{'value':'paid','ttlSeconds':3600}").ok();
+    var value = tenant.getOk("kv/ns/key");
+    List.of("one", "two").forEach(text -> tenant.push("orders", "p", text));
     var query =
         tenant
-            .post("/streams/v1/queries", "{'name':'sum','source_queue':'orders','config_hash':'h'}")
+            .postOk(
+                "/streams/v1/queries", "{'name':'sum','source_queue':'orders','config_hash':'h'}")
             .get("query_id");
     Function<JsonNode, String> address =
         message -> "{'query_id':" + query + ",'partition_id':" + message.get("partitionId");
     var leased = pop(tenant);
-    tenant.post(
+    tenant.postOk(
         "/streams/v1/cycle",
         address.apply(leased) + ",'state_ops':[{'type':'upsert','key':'a','value':1}]}");
-    assertTrue(tenant.get("/api/v1/timers/due/k").get("found").asBoolean());
-    tenant.post(
-        "/api/v1/timers",
+    assertTrue(tenant.getOk("timers/due/k").get("found").asBoolean());
+    tenant.postOk(
+        "timers",
         "[{'op':'schedule','queue':'due','timerKey':'s','cron':'0 0 29 2"
             + " *','jitterSeconds':600,'payload':'Nw=='}]");
-    var schedule = tenant.get("/api/v1/timers/due/s");
+    var schedule = tenant.getOk("timers/due/s");
 
     move("stateful", "right");
 
-    assertEquals(schedule, tenant.get("/api/v1/timers/due/s"));
+    assertEquals(schedule, tenant.getOk("timers/due/s"));
     assertEquals(1, sql("right", "SELECT count(*) FROM queen.entries WHERE kind = 'schedules'"));
-    assertEquals(value, tenant.get("/api/v1/kv/ns/key"));
+    assertEquals(value, tenant.getOk("kv/ns/key"));
     assertEquals(List.of("7"), tenant.take("due"));
-    tenant.post(
+    tenant.postOk(
         "/streams/v1/cycle",
         address.apply(leased) + ",'state_ops':[{'type':'upsert','key':'b','value':2}]}");
     acknowledge(tenant, leased, "completed");
-    var state = tenant.post("/streams/v1/state/get", address.apply(pop(tenant)) + "}");
+    var state = tenant.postOk("/streams/v1/state/get", address.apply(pop(tenant)) + "}");
     assertEquals(List.of("a", "b"), state.findValuesAsString("key"));
     assertEquals(0, sql("left", "SELECT count(*) FROM queen.entries"));
   }
@@ -471,42 +464,41 @@ class MoveIT {
   void theSourceForgetsAClusterAndTakesItBackAsItHasBecome() throws IOException {
     var sums = "entries|entries_bytes|trace_bytes|ephemeral_queues";
     var before = gauges("left", sums);
-    var tenant = ProxiedTenant.create(cell, "returning", "left");
+    var tenant = cell.newTenant("returning", "left");
     var key = "{'value':'%s','ttlSeconds':3600}";
     List.of("changed", "deleted")
-        .forEach(name -> tenant.send("PUT", "/api/v1/kv/ns/" + name, key.formatted("old")));
-    assertFalse(tenant.get("/api/v1/kv/ns/added").get("found").asBoolean());
-    tenant.post("/api/v1/ephemeral/configure", "{'queue':'old','options':{}}");
+        .forEach(name -> tenant.send("PUT", "kv/ns/" + name, key.formatted("old")).ok());
+    assertFalse(tenant.getOk("kv/ns/added").get("found").asBoolean());
+    tenant.postOk("ephemeral/configure", "{'queue':'old','options':{}}");
     pushAndTrace(tenant, "first");
     assertMovesWithItsInventory("returning", "left", "right");
     assertEquals(before, gauges("left", sums));
 
     pushAndTrace(tenant, "second");
-    tenant.send("DELETE", "/api/v1/kv/ns/deleted", "");
+    tenant.send("DELETE", "kv/ns/deleted", "").ok();
     List.of("changed", "added")
-        .forEach(name -> tenant.send("PUT", "/api/v1/kv/ns/" + name, key.formatted("newer")));
-    tenant.send("DELETE", "/api/v1/ephemeral/queue/old", "");
-    tenant.post("/api/v1/ephemeral/configure", "{'queue':'new','options':{}}");
+        .forEach(name -> tenant.send("PUT", "kv/ns/" + name, key.formatted("newer")).ok());
+    tenant.send("DELETE", "ephemeral/queue/old", "").ok();
+    tenant.postOk("ephemeral/configure", "{'queue':'new','options':{}}");
     assertMovesWithItsInventory("returning", "right", "left");
 
-    assertEquals(
-        List.of("new"), tenant.get("/api/v1/ephemeral/queues").findValuesAsString("queue"));
+    assertEquals(List.of("new"), tenant.getOk("ephemeral/queues").findValuesAsString("queue"));
     // A conditional write is decided by the writer, from the keys that it has in memory.
     var ifAbsent = "{'value':1,'ttlSeconds':3600,'expect':0}";
-    assertFalse(tenant.send("PUT", "/api/v1/kv/ns/added", ifAbsent).get("applied").asBoolean());
-    assertTrue(tenant.send("PUT", "/api/v1/kv/ns/deleted", ifAbsent).get("applied").asBoolean());
-    assertEquals("newer", tenant.get("/api/v1/kv/ns/changed").get("value").asString());
+    assertFalse(tenant.send("PUT", "kv/ns/added", ifAbsent).ok().get("applied").asBoolean());
+    assertTrue(tenant.send("PUT", "kv/ns/deleted", ifAbsent).ok().get("applied").asBoolean());
+    assertEquals("newer", tenant.getOk("kv/ns/changed").get("value").asString());
     assertEquals(1, sql("left", "SELECT count(*)" + rowsOf("returning", "entry_spaces")));
     assertEquals(3, sql("left", "SELECT entries" + rowsOf("returning", "entry_spaces")));
   }
 
-  private static void pushAndTrace(ProxiedTenant tenant, String text) {
-    tenant.push("orders", text);
+  private static void pushAndTrace(ApiClient tenant, String text) {
+    tenant.push("orders", "p", text);
     var message = pop(tenant);
     acknowledge(tenant, message, "completed");
     var trace = ((ObjectNode) message).retain("transactionId", "partitionId");
     trace.putObject("data");
-    tenant.post("/api/v1/traces", trace.toString());
+    tenant.postOk("traces", trace.toString());
   }
 
   /** The lines of a broker's metrics page whose names match. */
@@ -535,8 +527,8 @@ class MoveIT {
 
   @Test
   void aClusterThatItsBrokerCannotLoadMovesAway() throws IOException {
-    var tenant = ProxiedTenant.create(cell, "absent", "left");
-    tenant.push("absent", "kept");
+    var tenant = cell.newTenant("absent", "left");
+    tenant.push("absent", "p", "kept");
     var options = "UPDATE queen.queues SET options = '%s' WHERE name = 'absent'";
     sql("left", options.formatted("{\"leaseTime\":[]}"));
     move("absent", "right");
@@ -551,9 +543,9 @@ class MoveIT {
 
   @Test
   void aMoveIsUndoneWhenATermEndsBetweenItsCopies() throws SQLException, IOException {
-    var tenant = ProxiedTenant.create(cell, "between", "left");
+    var tenant = cell.newTenant("between", "left");
     var path = "/api/cp/clusters/between/move";
-    tenant.push("orders", "before");
+    tenant.push("orders", "p", "before");
     try (var session = cell.messages.dataSource("right").getConnection();
         var statement = session.createStatement()) {
       statement.execute("BEGIN; LOCK queen.segments_0 IN SHARE MODE");
@@ -562,7 +554,7 @@ class MoveIT {
       long epoch = sql("left", EPOCH);
       endSessions("left", "queencell-%");
       Await.until("the next term begins", DEADLINE, () -> sql("left", EPOCH) > epoch);
-      tenant.get("/api/v1/pop/queue/other");
+      tenant.getOk("pop/queue/other");
     }
     Await.value("the move ends", DEADLINE, () -> stateOfMove("between"), "undone"::equals);
     var why = cell.control("GET", path, "").get("undone_because").asString();
@@ -583,10 +575,10 @@ class MoveIT {
 
   @Test
   void minutesHoursAndDaysOfHistoryComeAlongOnceAndTheNeighbourKeepsItsOwn() throws SQLException {
-    var tenants = new ArrayList<ProxiedTenant>();
+    var tenants = new ArrayList<ApiClient>();
     for (var name : List.of("historic", "staying")) {
-      var tenant = ProxiedTenant.create(cell, name, "left");
-      tenant.post("/api/v1/configure", "{'queue':'%s'}".formatted(name));
+      var tenant = cell.newTenant(name, "left");
+      tenant.postOk("configure", "{'queue':'%s'}".formatted(name));
       // In different slots, where the rows of both tenants have the same ctids.
       for (var table : List.of("queue_minutes", "queue_hours", "queue_days")) {
         sql(
@@ -607,7 +599,7 @@ class MoveIT {
       statement.execute("BEGIN; LOCK queen.queue_hours IN SHARE MODE");
       cell.control("POST", "/api/cp/clusters/historic/move", "{\"cell\":\"right\"}");
       awaitWaiterFor("right", "queue_hours");
-      assertEquals(1, tenants.getFirst().get("/api/v1/resources/queues").get("queues").size());
+      assertEquals(1, tenants.getFirst().getOk("resources/queues").get("queues").size());
       long move = sql("right", "SELECT move" + rowsOf("historic", "tenant_moves"));
       step = "?part=history&tenant=%s&move=%d".formatted(tenantOf("historic"), move);
       copy = ask("left", "POST", "/internal/api/moves/export" + step, new byte[0]);
@@ -616,15 +608,15 @@ class MoveIT {
     Await.value("the move ends", DEADLINE, () -> stateOfMove("historic"), "done"::equals);
     ask("right", "POST", "/internal/api/moves/import" + step, copy);
     for (var tenant : tenants) {
-      var history = tenant.get("/api/v1/analytics/queue-ops?from=2020-01-01");
+      var history = tenant.getOk("analytics/queue-ops?from=2020-01-01");
       assertEquals(3, history.at("/series/0/pushMessages").asInt(), history::toString);
     }
   }
 
   @Test
   void aMoveThatWouldLoseSomethingIsRefused() throws IOException {
-    var tenant = ProxiedTenant.create(cell, "careful", "left");
-    tenant.push("orders", "stored");
+    var tenant = cell.newTenant("careful", "left");
+    tenant.push("orders", "p", "stored");
     assertStays("careful bench", "lacks an encryption key");
     cell.tenantCommand("cell same http://127.0.0.1:" + PORTS.get("left"));
     assertStays("careful same", "holds data of the cluster already");
@@ -635,11 +627,11 @@ class MoveIT {
 
     var pause = "/api/cp/cells/left/broker/system/maintenance";
     cell.control("POST", pause, "{\"enabled\":true}");
-    assertEquals("buffered", tenant.push("orders", "spooled"));
+    assertEquals("buffered", tenant.push("orders", "p", "spooled").at("/0/status").asString());
     assertStays("careful right", "pushes in its spool");
     // A closed tenant's spooled push can't be stored, and must not hold up another tenant's move.
-    var stuck = ProxiedTenant.create(cell, "stuck", "left");
-    assertEquals("buffered", stuck.push("orders", "deferred"));
+    var stuck = cell.newTenant("stuck", "left");
+    assertEquals("buffered", stuck.push("orders", "p", "deferred").at("/0/status").asString());
     var stepOfStuck = "?move=1&tenant=" + tenantOf("stuck");
     ask("left", "POST", "/internal/api/moves/close" + stepOfStuck, new byte[0]);
     cell.control("POST", pause, "{\"enabled\":false}");
@@ -650,12 +642,11 @@ class MoveIT {
         () -> new String(ask("left", "GET", "/api/v1/status/buffers", new byte[0]), UTF_8),
         spool -> spool.contains(tenantOf("stuck")));
 
-    tenant.post("/api/v1/ephemeral/configure", "{'queue':'e','options':{}}");
+    tenant.postOk("ephemeral/configure", "{'queue':'e','options':{}}");
     assertStays("careful right", "--drop-ephemeral");
     assertEquals(
         "0 careful is on cell right", cell.tenantCommand("move careful right --drop-ephemeral"));
-    assertEquals(
-        "declared", tenant.get("/api/v1/ephemeral/queues").at("/queues/0/tier").asString());
+    assertEquals("declared", tenant.getOk("ephemeral/queues").at("/queues/0/tier").asString());
     assertEquals(List.of("stored", "spooled"), tenant.take("orders"));
     ask("left", "POST", "/internal/api/moves/reopen" + stepOfStuck, new byte[0]);
     Await.value("the replay", DEADLINE, () -> stuck.take("orders"), List.of("deferred")::equals);
@@ -679,21 +670,21 @@ class MoveIT {
             spool,
             "QUEENCELL_DATABASE_MAX_BYTES",
             size));
-    var plain = ProxiedTenant.create(cell, "plain", "keyed");
-    plain.push("orders", "readable");
-    plain.send("PUT", "/api/v1/kv/ns/key", "{'value':1,'ttlSeconds':3600}");
+    var plain = cell.newTenant("plain", "keyed");
+    plain.push("orders", "p", "readable");
+    plain.send("PUT", "kv/ns/key", "{'value':1,'ttlSeconds':3600}").ok();
     assertEquals(1, sql("keyed", "SELECT count(*) FROM queen.entries WHERE value = '1'"));
-    var secretive = ProxiedTenant.create(cell, "secretive", "keyed");
+    var secretive = cell.newTenant("secretive", "keyed");
     var encryption = "{'queue':'orders','options':{'encryptionEnabled':%s}}";
-    secretive.post("/api/v1/configure", encryption.formatted(true));
+    secretive.postOk("configure", encryption.formatted(true));
     assertStays("secretive bench", "lacks an encryption key");
-    secretive.push("orders", "sealed");
-    secretive.post("/api/v1/configure", encryption.formatted(false));
+    secretive.push("orders", "p", "sealed");
+    secretive.postOk("configure", encryption.formatted(false));
     assertStays("secretive bench", "lacks an encryption key");
 
-    secretive.post("/api/v1/configure", encryption.formatted(true));
-    secretive.post(
-        "/api/v1/timers",
+    secretive.postOk("configure", encryption.formatted(true));
+    secretive.postOk(
+        "timers",
         "{'operations':[{'op':'schedule','queue':'orders','timerKey':'t','txn':'t','delayMs':3600000,'payload':'MQ=='}]}");
     var sealedTimers = "SELECT count(*) FROM queen.entries WHERE position('authTag' IN value) > 0";
     assertEquals(1, sql("keyed", sealedTimers));
@@ -716,20 +707,15 @@ class MoveIT {
         "CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat(' ', 500) FROM"
             + " generate_series(1, 8000)");
     Await.until(
-        "the disk is full", () -> new ProxiedTenant(url, "", "none").get("/health").has("disk"));
+        "the disk is full", () -> cell.client(url).withBearer("none").getOk("/health").has("disk"));
     assertEquals(409, signUp());
     assertStays(cluster + " " + full, "its disk is nearly full");
     cell.tenantCommand("cell %s %s --capacity 0".formatted(full, url));
   }
 
-  private static int signUp() throws Exception {
-    var request =
-        HttpRequest.newBuilder(URI.create(cell.proxyUrl() + "/auth/sign-up"))
-            .header("Content-Type", "application/json")
-            .POST(BodyPublishers.ofString("{\"email\":\"new@new.test\"}"));
-    try (var http = HttpClient.newHttpClient()) {
-      return http.send(request.build(), BodyHandlers.discarding()).statusCode();
-    }
+  private static int signUp() {
+    var proxy = cell.client(cell.proxyUrl()).with("Content-Type", "application/json");
+    return proxy.post("/auth/sign-up", "{'email':'new@new.test'}").status();
   }
 
   /**
@@ -745,10 +731,10 @@ class MoveIT {
   @Breadth
   void aMoveThatBreaksOffIsUndoneOrFinished(String locked, String killed, String end)
       throws SQLException, IOException {
-    var tenant = ProxiedTenant.create(cell, killed, "left");
+    var tenant = cell.newTenant(killed, "left");
     var path = "/api/cp/clusters/" + killed + "/move";
     Supplier<String> state = () -> stateOfMove(killed);
-    tenant.push("orders", "before");
+    tenant.push("orders", "p", "before");
     try (var session = cell.messages.dataSource(locked).getConnection();
         var statement = session.createStatement()) {
       statement.execute("BEGIN; LOCK queen.traces IN SHARE MODE");
@@ -770,15 +756,15 @@ class MoveIT {
         "what was copied ahead goes",
         DEADLINE,
         () -> sql("right", "SELECT count(*) FROM queen.partitions WHERE queue_id < 0") == 0);
-    tenant.push("orders", "after");
+    tenant.push("orders", "p", "after");
     move(killed, "right");
     assertEquals(List.of("before", "after"), tenant.take("orders"));
   }
 
   @Test
   void aTargetThatHasLostTheArrivalGivesTheClusterBack() throws IOException {
-    var tenant = ProxiedTenant.create(cell, "lost", "left");
-    tenant.push("orders", "kept");
+    var tenant = cell.newTenant("lost", "left");
+    tenant.push("orders", "p", "kept");
     sql(
         "right",
         """

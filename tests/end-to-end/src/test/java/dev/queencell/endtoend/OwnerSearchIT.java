@@ -14,26 +14,26 @@ import org.junit.jupiter.api.io.TempDir;
 class OwnerSearchIT {
   @Test
   void theProxyFollowsTheOwnerPastASilentAndADeadBroker(@TempDir Path folder) {
-    try (var cell = new CellProcesses(folder, ProxiedTenant.PROXY_SETTINGS)) {
+    try (var cell = new CellProcesses(folder, CellProcesses.SHARED_HOST)) {
       int port = Ports.free();
       var second = cell.startBroker(port, "postgres", Map.of());
       cell.control(
           "POST",
           "/api/cp/cells/bench/brokers",
-          ProxiedTenant.json(
-              "{'url':'http://127.0.0.1:%d','owner_url':'%s'}".formatted(port, cell.brokerUrl())));
-      var acme = ProxiedTenant.create(cell, "acme", "bench");
-      assertEquals("queued", acme.push("orders", "first"));
+          "{\"url\":\"http://127.0.0.1:%d\",\"owner_url\":\"%s\"}"
+              .formatted(port, cell.brokerUrl()));
+      var acme = cell.newTenant("acme", "bench");
+      assertEquals("queued", acme.push("orders", "p", "first").at("/0/status").asString());
 
       cell.broker.pause();
       assertEquals(List.of("first"), acme.take("orders"));
-      assertEquals("queued", acme.push("orders", "second"));
+      assertEquals("queued", acme.push("orders", "p", "second").at("/0/status").asString());
       assertEquals(1, cell.control("GET", "/api/cp/clusters/acme/queues", "").get("queues").size());
 
       cell.broker.resume();
       second.kill9();
       assertEquals(List.of("second"), acme.take("orders"));
-      var health = acme.get("/health").toString();
+      var health = acme.getOk("/health").toString();
       assertFalse(health.contains("127.0.0.1"), health);
     }
   }

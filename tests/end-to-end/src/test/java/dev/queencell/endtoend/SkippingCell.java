@@ -1,7 +1,5 @@
 package dev.queencell.endtoend;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import dev.queencell.broker.store.HistoryTiers;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.platform.Json;
@@ -13,13 +11,11 @@ import dev.queencell.platform.sql.Tx;
 import dev.queencell.state.StateMain;
 import dev.queencell.state.store.Database;
 import dev.queencell.state.usage.RollUp;
+import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.SkippingDatabaseClock;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.URI;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -189,19 +185,14 @@ final class SkippingCell implements AutoCloseable {
 
   /** Posts a body, or gets the path where there is none. */
   private JsonNode call(String path, JsonNode body) {
-    var request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + service.port() + path));
-    if (path.startsWith("/api/edge/")) {
-      request.header("x-queen-edge-token", EDGE_TOKEN);
-    } else {
-      request.header("x-queen-cp-token", ADMIN_TOKEN);
-    }
-    if (body != null) {
-      request.header("content-type", "application/json");
-      request.POST(BodyPublishers.ofString(body.toString()));
-    }
-    var response = http.sendAsync(request.build(), BodyHandlers.ofString()).join();
-    assertEquals(2, response.statusCode() / 100, response::body);
-    return Json.mapper().readTree(response.body());
+    var client = new ApiClient(http, () -> URI.create("http://127.0.0.1:" + service.port()));
+    client =
+        path.startsWith("/api/edge/")
+            ? client.with("x-queen-edge-token", EDGE_TOKEN)
+            : client.with("x-queen-cp-token", ADMIN_TOKEN);
+    return body == null
+        ? client.getOk(path)
+        : client.with("content-type", "application/json").postOk(path, body);
   }
 
   @Override
