@@ -169,14 +169,9 @@ class BrokerProcessIT {
   static JavaProcess.Launch launch(TestDatabase database, int port) {
     return JavaProcess.ofClass(MAIN)
         .env("PORT", Integer.toString(port))
-        .env("PG_HOST", database.host())
-        .env("PG_PORT", Integer.toString(database.port()))
-        .env("PG_USER", database.user())
-        .env("PG_PASSWORD", database.password())
-        .env("PG_DB", database.database())
+        .on(database)
         .env("QUEENCELL_LANES", "1")
-        .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true");
+        .withTenants();
   }
 
   private ApiClient at(URI broker) {

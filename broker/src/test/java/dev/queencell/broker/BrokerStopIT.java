@@ -60,13 +60,8 @@ class BrokerStopIT {
     return JavaProcess.ofClass(MAIN)
         .env("PORT", "0")
         .env("QUEENCELL_BROKER_URL", "http://127.0.0.1:1")
-        .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true")
-        .env("PG_HOST", postgres.host())
-        .env("PG_PORT", Integer.toString(postgres.port()))
-        .env("PG_USER", PostgresServer.USER)
-        .env("PG_PASSWORD", postgres.password())
-        .env("PG_DB", "postgres")
+        .withTenants()
+        .on(postgres, "postgres")
         .env("FILE_BUFFER_DIR", spool.toString())
         .start();
   }

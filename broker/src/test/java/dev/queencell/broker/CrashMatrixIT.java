@@ -189,8 +189,7 @@ class CrashMatrixIT {
             .env("PG_USER", DATABASE.user())
             .env("PG_PASSWORD", DATABASE.password())
             .env("DATABASES", CELLS.stream().map(cell -> cell.database).collect(joining(",")))
-            .env("QUEEN_TENANCY_HEADER", "true")
-            .env("QUEEN_KV_TRUSTED_PROXY", "true")
+            .withTenants()
             .env("FILE_BUFFER_DIR", spool.toString())
             .start();
   }

@@ -39,11 +39,7 @@ class LibraryIT {
         JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
             .env("PORT", Integer.toString(Ports.free()))
             .env("FILE_BUFFER_DIR", folder.resolve("spool").toString())
-            .env("PG_HOST", DATABASE.host())
-            .env("PG_PORT", Integer.toString(DATABASE.port()))
-            .env("PG_USER", DATABASE.user())
-            .env("PG_PASSWORD", DATABASE.password())
-            .env("PG_DB", DATABASE.database());
+            .on(DATABASE);
     broker = launch.start();
     url = broker.awaitReady();
   }

@@ -17,13 +17,8 @@ final class SharedBroker {
         // The port names the spool's folder, which a broker of another module's tests must not
         // share.
         .env("PORT", Integer.toString(Ports.free()))
-        .env("PG_HOST", database.host())
-        .env("PG_PORT", Integer.toString(database.port()))
-        .env("PG_USER", database.user())
-        .env("PG_PASSWORD", database.password())
-        .env("PG_DB", database.database())
-        .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true")
+        .on(database)
+        .withTenants()
         .start();
   }
 }

@@ -58,11 +58,7 @@ class ModesAgainstBrokerIT {
     broker =
         JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
             .env("PORT", "0")
-            .env("PG_HOST", DATABASE.host())
-            .env("PG_PORT", Integer.toString(DATABASE.port()))
-            .env("PG_USER", DATABASE.user())
-            .env("PG_PASSWORD", DATABASE.password())
-            .env("PG_DB", DATABASE.database())
+            .on(DATABASE)
             .env("FILE_BUFFER_DIR", spool.toString())
             .start();
     url = broker.awaitReady();

@@ -68,13 +68,8 @@ final class EdgeBench implements AutoCloseable {
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", "0")
         .env("FILE_BUFFER_DIR", spool.toString())
-        .env("PG_HOST", messages.host())
-        .env("PG_PORT", Integer.toString(messages.port()))
-        .env("PG_USER", messages.user())
-        .env("PG_PASSWORD", messages.password())
-        .env("PG_DB", messages.database())
-        .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true");
+        .on(messages)
+        .withTenants();
   }
 
   static SharedService<JavaProcess> newBroker() {

@@ -148,13 +148,8 @@ class ReplayCrashIT {
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", port)
         .env("FILE_BUFFER_DIR", spools.resolve(port).toString())
-        .env("PG_HOST", DATABASE.host())
-        .env("PG_PORT", Integer.toString(DATABASE.port()))
-        .env("PG_USER", DATABASE.user())
-        .env("PG_PASSWORD", DATABASE.password())
-        .env("PG_DB", DATABASE.database())
-        .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true")
+        .on(DATABASE)
+        .withTenants()
         .start();
   }
 }

@@ -70,13 +70,8 @@ class CloudAgainstBrokerIT {
   private static JavaProcess startBroker(int port) {
     return JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
         .env("PORT", Integer.toString(port))
-        .env("PG_HOST", DATABASE.host())
-        .env("PG_PORT", Integer.toString(DATABASE.port()))
-        .env("PG_USER", DATABASE.user())
-        .env("PG_PASSWORD", DATABASE.password())
-        .env("PG_DB", DATABASE.database())
-        .env("QUEEN_TENANCY_HEADER", "true")
-        .env("QUEEN_KV_TRUSTED_PROXY", "true")
+        .on(DATABASE)
+        .withTenants()
         .env("FILE_BUFFER_DIR", directory.resolve("spool").toString())
         .start();
   }

@@ -32,13 +32,8 @@ final class BrokerProcess implements AutoCloseable {
         JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
             .jvmFlag("-Xmx256m")
             .env("PORT", Integer.toString(port))
-            .env("QUEEN_TENANCY_HEADER", "true")
-            .env("QUEEN_KV_TRUSTED_PROXY", "true")
-            .env("PG_HOST", postgres.host())
-            .env("PG_PORT", Integer.toString(postgres.port()))
-            .env("PG_USER", PostgresServer.USER)
-            .env("PG_PASSWORD", postgres.password())
-            .env("PG_DB", "postgres")
+            .withTenants()
+            .on(postgres, "postgres")
             .start();
     process.awaitReady();
     transport = new QueenTransport(URI.create("http://127.0.0.1:" + port));

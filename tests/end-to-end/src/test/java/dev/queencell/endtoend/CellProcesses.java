@@ -145,13 +145,8 @@ final class CellProcesses implements AutoCloseable {
             JavaProcess.ofClass("dev.queencell.broker.BrokerMain")
                 .jvmFlag("-Xmx256m")
                 .env("PORT", Integer.toString(port))
-                .env("PG_HOST", messages.host())
-                .env("PG_PORT", Integer.toString(messages.port()))
-                .env("PG_USER", PostgresServer.USER)
-                .env("PG_PASSWORD", messages.password())
-                .env("PG_DB", database)
-                .env("QUEEN_TENANCY_HEADER", "true")
-                .env("QUEEN_KV_TRUSTED_PROXY", "true")
+                .on(messages, database)
+                .withTenants()
                 .env(settings)
                 .start());
     started.awaitReady();

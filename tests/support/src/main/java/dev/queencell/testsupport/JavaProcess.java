@@ -111,6 +111,28 @@ public final class JavaProcess implements AutoCloseable {
       return this;
     }
 
+    /** Sets the broker's {@code PG_*} variables to a test database. */
+    public Launch on(TestDatabase database) {
+      return on(database.host(), database.port(), database.user(), database.password())
+          .env("PG_DB", database.database());
+    }
+
+    /** Sets the broker's {@code PG_*} variables to a database of a server. */
+    public Launch on(PostgresServer server, String database) {
+      return on(server.host(), server.port(), PostgresServer.USER, server.password())
+          .env("PG_DB", database);
+    }
+
+    private Launch on(String host, int port, String user, String password) {
+      return env(
+          Map.of("PG_HOST", host, "PG_PORT", "" + port, "PG_USER", user, "PG_PASSWORD", password));
+    }
+
+    /** Lets requests to the broker name their tenant, as they do behind a proxy. */
+    public Launch withTenants() {
+      return env("QUEEN_TENANCY_HEADER", "true").env("QUEEN_KV_TRUSTED_PROXY", "true");
+    }
+
     /** Adds an argument for the program. */
     public Launch argument(String argument) {
       arguments.add(argument);
