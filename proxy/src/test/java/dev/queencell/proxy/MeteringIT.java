@@ -3,6 +3,7 @@ package dev.queencell.proxy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
@@ -13,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,6 +36,11 @@ class MeteringIT {
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();
   @TempDir private Path folder;
 
+  /** The bytes of the request and response bodies that the client has seen, by path. */
+  private final Map<String, Long> bytesIn = new HashMap<>();
+
+  private final Map<String, Long> bytesOut = new HashMap<>();
+
   private EdgeBench bench;
   private TenantState.Tenant tenant;
   private int port;
@@ -50,7 +58,10 @@ class MeteringIT {
 
   private EdgeClient.Response send(String method, String path, String body) {
     var call = new EdgeClient(port).call(method, path).as(tenant);
-    return (body == null ? call : call.body(body)).send();
+    var response = (body == null ? call : call.body(body)).send();
+    bytesIn.merge(path, body == null ? 0L : body.length(), Long::sum);
+    bytesOut.merge(path, (long) response.body().length, Long::sum);
+    return response;
   }
 
   private void respond(int status, String body) {
@@ -64,6 +75,12 @@ class MeteringIT {
         () ->
             bench.metered(tenant, "reqs", opClass) == requests
                 && bench.metered(tenant, "msgs", opClass) == messages);
+  }
+
+  /** Call this once a later request is metered, so that no further bytes are on their way. */
+  private void assertMeteredBytes(String opClass, String path) {
+    assertEquals(bytesIn.get(path), bench.metered(tenant, "bytes_in", opClass), opClass + " in");
+    assertEquals(bytesOut.get(path), bench.metered(tenant, "bytes_out", opClass), opClass + " out");
   }
 
   @Test
@@ -104,8 +121,42 @@ class MeteringIT {
     assertEquals(200, send("GET", "/api/v1/resources/queues", null).status());
     assertEquals(404, send("GET", "/api/v1/nonsense", null).status());
     assertMetered("read", 2, 0);
-    assertTrue(bench.metered(tenant, "bytes_in", "push") >= 2L * push.length());
-    assertTrue(bench.metered(tenant, "bytes_out", "delivery") > 0);
+    assertMeteredBytes("push", "/api/v1/push");
+    assertMeteredBytes("txn", "/api/v1/transaction");
+    assertMeteredBytes("delivery", "/api/v1/pop/queue/q");
+  }
+
+  @Test
+  void theBytesOfARequestAreBilledOnceThoughItsResponseComesInPieces() {
+    port = bench.proxy(QUICK).port();
+    var item = "{\"queue\":\"q\",\"payload\":1}";
+    var results = String.join(",", Collections.nCopies(10_000, "{\"status\":\"queued\"}"));
+    respond(201, "[" + results + "]");
+    assertEquals(201, send("POST", "/api/v1/push", "{\"items\":[" + item + "]}").status());
+    respond(200, "{\"success\":true,\"results\":[" + results + "]}");
+    var transaction = "{\"operations\":[{\"type\":\"push\",\"items\":[" + item + "]}]}";
+    assertEquals(200, send("POST", "/api/v1/transaction", transaction).status());
+
+    assertEquals(200, send("GET", "/api/v1/resources/queues", null).status());
+    assertMetered("read", 1, 0);
+    assertMetered("txn", 1, 1);
+    assertMeteredBytes("push", "/api/v1/push");
+    assertMeteredBytes("txn", "/api/v1/transaction");
+  }
+
+  @Test
+  void theStoredBytesThatASearchHasReadAreBilled() {
+    port = bench.proxy(QUICK).port();
+    bench.broker.respondWith(
+        (ctx, _) -> {
+          ctx.header(InternalHeader.SCANNED_BYTES.field, "70000");
+          RecordingBroker.json(ctx, 200, "{\"messages\":[]}");
+        });
+    assertEquals(200, send("GET", "/api/v1/messages?queue=q", null).status());
+
+    assertMetered("read", 1, 0);
+    var scanned = "SELECT sum(amount) FROM queen_proxy.tally_days WHERE name = 'scanned'";
+    assertEquals(70_000, bench.number(scanned + " AND cluster_id = '" + tenant.clusterId() + "'"));
   }
 
   @Test
