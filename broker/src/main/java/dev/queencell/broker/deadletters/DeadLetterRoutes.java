@@ -173,8 +173,8 @@ public record DeadLetterRoutes(
                 Slice.of(body).text().isBlank()
                     ? Json.object()
                     : ApiRequest.agreed(body, Json.readObject(body)));
-    var queue = half(destination, "queue");
-    var partition = half(destination, "partition");
+    var queue = destinationName(destination, "queue");
+    var partition = destinationName(destination, "partition");
     var text = request.path("id");
     return Optional.ofNullable(Uuids.parse(text))
         .flatMap(id -> deadLetters.replay(tenant, id, queue, partition, request.exchange.caps()))
@@ -182,7 +182,7 @@ public record DeadLetterRoutes(
   }
 
   /** The queue or the partition of a destination, trimmed; null when it is not given. */
-  private static String half(ObjectNode destination, String field) {
+  private static String destinationName(ObjectNode destination, String field) {
     var name = ApiRequest.text(destination, field);
     if (name != null && name.isBlank()) {
       throw HttpProblem.badRequest("bad body: " + field + " is blank");
@@ -195,9 +195,9 @@ public record DeadLetterRoutes(
         .put("transactionId", request.path("transactionId"));
   }
 
-  private static Document notFound(Document asked, String why) {
+  private static Document notFound(Document requested, String why) {
     return Document.failure(404)
-        .putAll(asked)
+        .putAll(requested)
         .put("error", "Message not found")
         .put("message", why);
   }

@@ -41,7 +41,7 @@ public final class DueEntries implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DueEntries.class);
 
   /** The polling interval for a new term, the end of a pause or the end of a failure. */
-  private static final long LOOK_MICROS = 500_000;
+  private static final long POLL_MICROS = 500_000;
 
   /** Expired keys are invisible already; they accumulate for this long, to share a commit. */
   private static final long PRUNE_LATE_MICROS = 2_000_000;
@@ -57,7 +57,7 @@ public final class DueEntries implements AutoCloseable {
   private final WriterCalls calls;
   private final EntryKey.Kind kind;
   private final BooleanSupplier paused;
-  private final Function<List<Entry>, TransactionParticipant> riderOf;
+  private final Function<List<Entry>, TransactionParticipant> participantOf;
   private final Thread thread;
 
   /** For each tenant that a step has not finished, since when its oldest entry is due. */
@@ -74,11 +74,11 @@ public final class DueEntries implements AutoCloseable {
       WriterCalls calls,
       EntryKey.Kind kind,
       BooleanSupplier paused,
-      Function<List<Entry>, TransactionParticipant> riderOf) {
+      Function<List<Entry>, TransactionParticipant> participantOf) {
     this.calls = calls;
     this.kind = kind;
     this.paused = paused;
-    this.riderOf = riderOf;
+    this.participantOf = participantOf;
     thread = Thread.ofVirtual().name("due-" + kind.word()).start(this::run);
   }
 
@@ -108,10 +108,10 @@ public final class DueEntries implements AutoCloseable {
           steppedAtMicros = 0;
         }
         if (term == null) {
-          TimeUnit.MICROSECONDS.sleep(LOOK_MICROS);
+          TimeUnit.MICROSECONDS.sleep(POLL_MICROS);
         } else {
           followWallClock(term);
-          step(term, new EntryCalls(term).awaitDue(kind, STEP_TENANTS, lateMicros(), LOOK_MICROS));
+          step(term, new EntryCalls(term).awaitDue(kind, STEP_TENANTS, lateMicros(), POLL_MICROS));
         }
       }
     } catch (InterruptedException e) {
@@ -143,27 +143,27 @@ public final class DueEntries implements AutoCloseable {
 
     try {
       long beginNanos = System.nanoTime();
-      var resting = paused.getAsBoolean() ? Set.copyOf(tenants) : process(term, tenants);
+      var postponed = paused.getAsBoolean() ? Set.copyOf(tenants) : process(term, tenants);
       long eachNanos = (System.nanoTime() - beginNanos) / tenants.size();
       var found =
           calls.readAtOnce(
               EntryStore.SQL, tx -> tx.list("entries/next_due", Next.class, tenants, kind.word()));
       tenants.forEach(overdue::remove);
-      found.forEach(next -> reschedule(term, next, resting.contains(next.tenant), eachNanos));
+      found.forEach(next -> reschedule(term, next, postponed.contains(next.tenant), eachNanos));
       return;
     } catch (RuntimeException e) {
       logFailure(e);
     }
     for (var tenant : tenants) {
       overdue.putIfAbsent(tenant, term.nowMicros());
-      new EntryCalls(term).schedule(kind, tenant, term.nowMicros() + LOOK_MICROS);
+      new EntryCalls(term).schedule(kind, tenant, term.nowMicros() + POLL_MICROS);
     }
   }
 
   /** When a tenant's earliest timer or expiring key is due. */
   record Next(UUID tenant, long dueAtMicros) {}
 
-  private void reschedule(Term term, Next next, boolean rests, long tookNanos) {
+  private void reschedule(Term term, Next next, boolean isPostponed, long tookNanos) {
     long now = term.nowMicros();
     long atMicros =
         stale.contains(next.tenant) ? Math.min(now, next.dueAtMicros) : next.dueAtMicros;
@@ -174,21 +174,28 @@ public final class DueEntries implements AutoCloseable {
       atMicros = now - lateMicros() + pace.waitNanos(next.tenant) / 1_000;
     }
     new EntryCalls(term)
-        .schedule(kind, next.tenant, rests ? Math.max(atMicros, now + LOOK_MICROS) : atMicros);
+        .schedule(
+            kind, next.tenant, isPostponed ? Math.max(atMicros, now + POLL_MICROS) : atMicros);
   }
 
   /** Some stale schedules of each tenant; a tenant without any is stale no more. */
   private List<Entry> staleSchedules(List<UUID> tenants, int rows, long bytes) {
-    var asked = tenants.stream().filter(stale::contains).toList();
-    if (asked.isEmpty()) {
+    var staleTenants = tenants.stream().filter(stale::contains).toList();
+    if (staleTenants.isEmpty()) {
       return List.of();
     }
     var found =
         calls.readAtOnce(
             EntryStore.SQL,
             tx ->
-                tx.list("entries/stale_schedules", Entry::of, asked, steppedAtMicros, rows, bytes));
-    asked.forEach(stale::remove);
+                tx.list(
+                    "entries/stale_schedules",
+                    Entry::of,
+                    staleTenants,
+                    steppedAtMicros,
+                    rows,
+                    bytes));
+    staleTenants.forEach(stale::remove);
     found.forEach(entry -> stale.add(entry.key().tenant()));
     return found;
   }
@@ -232,7 +239,7 @@ public final class DueEntries implements AutoCloseable {
   /** An entry that can't be read fails its tenant's future, and no other tenant of the step. */
   private CompletableFuture<Boolean> start(Term term, UUID tenant, List<Entry> due) {
     return CompletableFuture.completedFuture(due)
-        .thenCompose(entries -> TransactionCalls.start(term, tenant, riderOf.apply(entries)));
+        .thenCompose(entries -> TransactionCalls.start(term, tenant, participantOf.apply(entries)));
   }
 
   private void logFailure(RuntimeException failure) {

@@ -123,8 +123,9 @@ final class EphemeralQueue {
     long kept = Math.min(length, options.maxLength());
     long keptBytes =
         Math.min(bytes, options.maxBytes()) + nameBytes + sizes.getCount() * nameBytes(partition);
-    long owed = Math.min(deliveries + sizes.getCount() * groups.size(), kept * groups.size());
-    capacity.accept(heapBytes(groups.size(), kept, keptBytes, owed) - heapBytes());
+    long keptDeliveries =
+        Math.min(deliveries + sizes.getCount() * groups.size(), kept * groups.size());
+    capacity.accept(heapBytes(groups.size(), kept, keptBytes, keptDeliveries) - heapBytes());
     usedNanos = now;
     for (var payload : survivors(payloads, sizes.getSum())) {
       var message = new Message(nextNumber++, partition, payload, now);

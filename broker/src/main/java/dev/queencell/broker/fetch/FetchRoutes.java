@@ -70,7 +70,7 @@ public final class FetchRoutes {
     var views = awaitViews(request, tenant, fetch);
     return views.stream().allMatch(LogView::isAtEnd)
         ? write(request, fetch, views)
-        : request.inListingTurn(() -> write(request, fetch, views));
+        : request.withListingPermit(() -> write(request, fetch, views));
   }
 
   /**

@@ -27,9 +27,9 @@ public final class BacklogSeries {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogSeries.class);
   private static final Duration WAIT = Duration.ofMillis(100);
   private static final Duration WAIT_FOR_ALL = Duration.ofSeconds(5);
-  private static final long REST_FACTOR = 50;
-  private static final long REST_NANOS_MIN = 5_000_000_000L;
-  private static final long REST_NANOS_MAX = 60_000_000_000L;
+  private static final long REUSE_FACTOR = 50;
+  private static final long REUSE_NANOS_MIN = 5_000_000_000L;
+  private static final long REUSE_NANOS_MAX = 60_000_000_000L;
 
   private final WriterCalls calls;
   private final Maintenance maintenance;
@@ -104,7 +104,7 @@ public final class BacklogSeries {
       samples = List.of();
     } finally {
       long end = System.nanoTime();
-      nextNanos = end + Math.clamp(REST_FACTOR * (end - begin), REST_NANOS_MIN, REST_NANOS_MAX);
+      nextNanos = end + Math.clamp(REUSE_FACTOR * (end - begin), REUSE_NANOS_MIN, REUSE_NANOS_MAX);
       measuring.set(false);
     }
   }

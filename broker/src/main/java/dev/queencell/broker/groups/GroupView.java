@@ -21,7 +21,7 @@ public final class GroupView {
   private static final long LAGGING_SECONDS = 300;
 
   /** A group without consumer activity for this long counts as having no consumer. */
-  private static final long ABSENT_SECONDS = 30;
+  private static final long NO_CONSUMER_SECONDS = 30;
 
   public final String name;
   public final String queue;
@@ -94,7 +94,7 @@ public final class GroupView {
   }
 
   boolean hasConsumer() {
-    return idleSeconds(Instant.EPOCH) < ABSENT_SECONDS;
+    return idleSeconds(Instant.EPOCH) < NO_CONSUMER_SECONDS;
   }
 
   long secondsSince(Instant then) {

@@ -50,17 +50,17 @@ public final class Analytics implements AutoCloseable {
    * The time range for which a scope's history is exact: the requested one, widened to whole hours
    * or days where the counters have been downsampled to those.
    */
-  Window fitted(Scope scope, Window asked) {
+  Window fitted(Scope scope, Window requested) {
     var minutesFrom = Instant.now().minus(HistoryTiers.MINUTES_KEPT);
-    if (!asked.from().isBefore(minutesFrom) || asked.to().isBefore(asked.from())) {
-      return asked;
+    if (!requested.from().isBefore(minutesFrom) || requested.to().isBefore(requested.from())) {
+      return requested;
     }
     int grainMinutes =
         list(
                 "read_grain",
                 row -> row.getInt(1),
-                asked.fromMinute(),
-                asked.toMinute(),
+                requested.fromMinute(),
+                requested.toMinute(),
                 scope.tenant(),
                 scope.queue(),
                 scope.namespace(),
@@ -68,7 +68,7 @@ public final class Analytics implements AutoCloseable {
             .stream()
             .findFirst()
             .orElse(1);
-    return grainMinutes == 1 ? asked : asked.widened(grainMinutes, minutesFrom);
+    return grainMinutes == 1 ? requested : requested.widened(grainMinutes, minutesFrom);
   }
 
   /** The counts of a scope, oldest first, by key. */

@@ -106,11 +106,12 @@ public record OverviewRoutes(Engine engine, Analytics analytics) {
   private Document pushes(ApiRequest request) {
     var query = request.query();
     var scope = query.scope(request.tenant());
-    var asked = Window.of(query, Duration.ofDays(1));
+    var requested = Window.of(query, Duration.ofDays(1));
     var word = query.text("interval");
     var unit = word != null && UNIT_MINUTES.containsKey(word) ? word : "hour";
     var window =
-        analytics.fitted(scope, new Window(asked.from(), asked.to(), UNIT_MINUTES.get(unit)));
+        analytics.fitted(
+            scope, new Window(requested.from(), requested.to(), UNIT_MINUTES.get(unit)));
     return new Document()
         .rows("dataPoints", analytics.intervals(scope, window, GroupBy.ALL), Interval::pushes)
         .put("interval", unit)

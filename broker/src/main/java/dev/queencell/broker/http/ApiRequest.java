@@ -40,7 +40,7 @@ public final class ApiRequest {
    */
   final UUID payer;
 
-  private long pieceBytes;
+  private long chunkBytes;
   private final ApiRoutes api;
   private final List<AutoCloseable> held = new ArrayList<>();
   private UUID tenant;
@@ -108,12 +108,12 @@ public final class ApiRequest {
   }
 
   /** Runs a task that assembles stored items, while holding one of the permits for lists. */
-  public <T> T inListingTurn(Supplier<T> work) {
-    var turn = api.engine().shares().listings.take(payer, ApiRoutes.LISTING_WAIT_MS_MAX);
+  public <T> T withListingPermit(Supplier<T> task) {
+    var permit = api.engine().shares().listings.take(payer, ApiRoutes.LISTING_WAIT_MS_MAX);
     try {
-      return work.get();
+      return task.get();
     } finally {
-      turn.end(0);
+      permit.end(0);
     }
   }
 
@@ -132,17 +132,17 @@ public final class ApiRequest {
             : LIST_BYTES_MAX;
     var responses = api.engine().shares().responses;
     // A small list must not fail because other tenants have used the budget up.
-    pieceBytes = Math.min(bytesMax, responses.allowance(payer));
-    if (pieceBytes == 0) {
-      pieceBytes = reserve(TenantShares.SMALL_BYTES, bytesMax).bytes();
+    chunkBytes = Math.min(bytesMax, responses.allowance(payer));
+    if (chunkBytes == 0) {
+      chunkBytes = reserve(TenantShares.SMALL_BYTES, bytesMax).bytes();
     } else {
-      hold(responses.open(payer)).resize(pieceBytes);
+      hold(responses.open(payer)).resize(chunkBytes);
     }
   }
 
   /** The size after which a chunk of a {@link StoredPage} ends. */
-  long pieceBytes() {
-    return pieceBytes;
+  long chunkBytes() {
+    return chunkBytes;
   }
 
   /** The payload bytes after which a page ends, according to the route table. */

@@ -115,21 +115,21 @@ public record ApiRoutes(
   /** Sends a handler's response, or the first chunk of a page; returns the page if more follow. */
   private StoredPage sendFirst(ApiRequest request, Function<ApiRequest, ?> handler, Share share)
       throws IOException {
-    Supplier<Written> work = () -> write(request, handler.apply(request), share);
+    Supplier<Written> task = () -> write(request, handler.apply(request), share);
     Written written;
     if (!request.isListing()) {
-      written = Payer.as(request.payer, work);
+      written = Payer.as(request.payer, task);
     } else if (request.ctx.method().equals(HandlerType.POST)) {
       // A slow upload must not hold a permit. The handler reserves the page that the body requests.
       var _ = request.body();
-      written = list(request, work);
+      written = list(request, task);
     } else {
       written =
           list(
               request,
               () -> {
                 request.reservePage();
-                return work.get();
+                return task.get();
               });
     }
     written = withIgnored(request, written);
@@ -138,7 +138,7 @@ public record ApiRoutes(
       Responses.send(
           request.ctx, written.status, written.contentType, written.body, written.length);
     } else {
-      Responses.inPieces(request.ctx).write(written.body, 0, written.length);
+      Responses.chunked(request.ctx).write(written.body, 0, written.length);
     }
     return written.rest;
   }
@@ -165,8 +165,8 @@ public record ApiRoutes(
   private void sendRest(ApiRequest request, StoredPage page, Share share) {
     try {
       while (page.hasMore()) {
-        var piece = list(request, () -> write(request, page, share));
-        request.ctx.res().getOutputStream().write(piece.body, 0, piece.length);
+        var chunk = list(request, () -> write(request, page, share));
+        request.ctx.res().getOutputStream().write(chunk.body, 0, chunk.length);
       }
     } catch (IOException | HttpProblem | EngineUnavailableException e) {
       LOG.debug("a page of a list was truncated: {}", e.toString());
@@ -181,15 +181,15 @@ public record ApiRoutes(
    * Builds a list, or a chunk of one, under a list permit. Database reads are charged by their own
    * permits, so this one is charged the estimated cost of sending the bytes.
    */
-  private Written list(ApiRequest request, Supplier<Written> work) {
-    var turn = engine.shares().listings.take(request.payer, LISTING_WAIT_MS_MAX);
+  private Written list(ApiRequest request, Supplier<Written> task) {
+    var permit = engine.shares().listings.take(request.payer, LISTING_WAIT_MS_MAX);
     long costNanos = 0;
     try {
-      var written = Payer.as(request.payer, work);
+      var written = Payer.as(request.payer, task);
       costNanos = written.length * RESPONSE_BYTE_NANOS;
       return written;
     } finally {
-      turn.end(costNanos);
+      permit.end(costNanos);
     }
   }
 
@@ -203,9 +203,9 @@ public record ApiRoutes(
             yield new Written(200, text.contentType, bytes, bytes.length, null, false);
           }
           case StoredPage page -> {
-            var piece = page.nextPiece(request.pieceBytes());
+            var chunk = page.nextChunk(request.chunkBytes());
             yield new Written(
-                200, piece.buffer(), piece.size(), page.hasMore() ? page : null, true);
+                200, chunk.buffer(), chunk.size(), page.hasMore() ? page : null, true);
           }
           default -> {
             var json = Document.bytes(response);
@@ -216,7 +216,7 @@ public record ApiRoutes(
     if (written.rest == null) {
       share.resize(written.length > TenantShares.SMALL_BYTES ? written.body.length : 0);
     } else {
-      share.resize(Math.max(written.body.length, request.pieceBytes()) + written.rest.heldBytes());
+      share.resize(Math.max(written.body.length, request.chunkBytes()) + written.rest.heldBytes());
     }
     request.releaseReserved();
     return written;

@@ -39,14 +39,14 @@ public final class MissingFeatures {
   }
 
   private static void refuse(Query query, String name) {
-    if (asksForSomething(query.text(name))) {
+    if (hasEffect(query.text(name))) {
       throw refusal(name);
     }
   }
 
   public static void refuse(Fields fields) {
     for (var name : NAMES) {
-      if (fields.has(name) && asksForSomething(fields.raw(name).text())) {
+      if (fields.has(name) && hasEffect(fields.raw(name).text())) {
         throw refusal(fields.place(name));
       }
     }
@@ -54,13 +54,13 @@ public final class MissingFeatures {
 
   public static void refuse(JsonNode object) {
     for (var name : NAMES) {
-      if (object.has(name) && asksForSomething(object.get(name).toString())) {
+      if (object.has(name) && hasEffect(object.get(name).toString())) {
         throw refusal(name);
       }
     }
   }
 
-  private static boolean asksForSomething(String value) {
+  private static boolean hasEffect(String value) {
     return value != null && !NOTHING.matcher(value).matches();
   }
 

@@ -129,7 +129,7 @@ public record OwnerForward(
           request.giveUp();
           return;
         }
-        var response = request.ask(engine.ownerUrl());
+        var response = request.attempt(engine.ownerUrl());
         if (response != null) {
           relay(ctx, response);
           return;
@@ -148,14 +148,15 @@ public record OwnerForward(
     }
   }
 
-  private static void relay(Context ctx, HttpResponse<InputStream> answer) throws IOException {
+  private static void relay(Context ctx, HttpResponse<InputStream> ownerResponse)
+      throws IOException {
     var response = ctx.res();
-    response.setStatus(answer.statusCode());
+    response.setStatus(ownerResponse.statusCode());
     for (var name : RESPONSE_HEADERS) {
-      answer.headers().firstValue(name).ifPresent(value -> response.setHeader(name, value));
+      ownerResponse.headers().firstValue(name).ifPresent(value -> response.setHeader(name, value));
     }
     // Closing the stream early signals to the owner that the client did not get the rest.
-    try (var in = answer.body()) {
+    try (var in = ownerResponse.body()) {
       in.transferTo(response.getOutputStream());
     } catch (IOException e) {
       // A chunked response that is ended normally would look complete.
@@ -180,7 +181,7 @@ public record OwnerForward(
     /** The lease id of every attempt of a pop, so that a lost response blocks no messages. */
     private final String leaseId;
 
-    private boolean isAsked;
+    private boolean isAttempted;
 
     /** Whether an owner may have executed an earlier attempt. */
     private boolean inDoubt;
@@ -208,7 +209,7 @@ public record OwnerForward(
 
     /** True after the deadline, but not before the first attempt: a timeout of 0 still gets one. */
     boolean isLate() {
-      return isAsked && leftMs() <= 0;
+      return isAttempted && leftMs() <= 0;
     }
 
     /** Sends an empty response to a long poll, and 503 to any other request. */
@@ -223,7 +224,7 @@ public record OwnerForward(
     void respondWithoutMessages() throws IOException {
       if (route.acksAndPops()) {
         // An empty response would look like a confirmation of the acknowledgements.
-        var done = isAsked ? Done.UNKNOWN : Done.NO;
+        var done = isAttempted ? Done.UNKNOWN : Done.NO;
         throw HttpProblem.unavailable("the active broker did not respond", "standby", done);
       }
       if (route.is(Operation.EPHEMERAL_POP)) {
@@ -236,20 +237,20 @@ public record OwnerForward(
     }
 
     /** Makes one attempt. Returns the response, or null if the request may be retried. */
-    HttpResponse<InputStream> ask(String ownerUrl) throws IOException {
-      isAsked = true;
+    HttpResponse<InputStream> attempt(String ownerUrl) throws IOException {
+      isAttempted = true;
       if (ownerUrl == null) {
         return null;
       }
-      var asked = client.apply(request(ownerUrl));
+      var call = client.apply(request(ownerUrl));
       try (var _ =
           ClientWatch.open(
               ctx,
               () -> {
                 isGone = true;
-                asked.cancel(true);
+                call.cancel(true);
               })) {
-        var response = asked.get();
+        var response = call.get();
         boolean again =
             response.statusCode() == 503
                 && response.headers().firstValue(HttpProblem.DONE_HEADER).orElse("").equals("no");

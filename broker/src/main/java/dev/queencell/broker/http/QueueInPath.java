@@ -17,7 +17,7 @@ public final class QueueInPath {
 
   /** The resolved name, whether the queue exists or not. */
   public static String of(Context ctx, Engine engine, UUID tenant) {
-    return meant(ctx.pathParam(PARAMETER), engine, tenant);
+    return resolve(ctx.pathParam(PARAMETER), engine, tenant);
   }
 
   /**
@@ -32,7 +32,7 @@ public final class QueueInPath {
         : Names.checked(name, PARAMETER);
   }
 
-  private static String meant(String name, Engine engine, UUID tenant) {
+  private static String resolve(String name, Engine engine, UUID tenant) {
     if (name.indexOf('/') < 0 || Names.textProblemOf(name) != null || engine.isUsed(tenant, name)) {
       return name;
     }

@@ -37,7 +37,7 @@ public final class Responses {
   }
 
   /** Starts a 200 response of unknown length, and returns the stream for its chunks. */
-  static OutputStream inPieces(Context ctx) throws IOException {
+  static OutputStream chunked(Context ctx) throws IOException {
     StalledResponse.watch(ctx, Shares.STALL_MS_MAX);
     var response = ctx.res();
     response.setStatus(200);

@@ -33,7 +33,7 @@ public final class StoredPage {
   private static final long MADE_AHEAD_BYTES = 1024 * 1024;
 
   /** Null for a page of {@link Rows}. */
-  private final JsonPieces made;
+  private final JsonChunks made;
 
   private final String field;
   private final Rows rows;
@@ -50,7 +50,7 @@ public final class StoredPage {
     this(null, field, rows, ending);
   }
 
-  private StoredPage(JsonPieces made, String field, Rows rows, Ending ending) {
+  private StoredPage(JsonChunks made, String field, Rows rows, Ending ending) {
     this.made = made;
     this.field = field;
     this.rows = rows;
@@ -59,12 +59,12 @@ public final class StoredPage {
 
   /** A response that is an array, whose elements are produced lazily. */
   public static StoredPage array(Stream<Document> elements) {
-    return new StoredPage(JsonPieces.array(elements), null, null, null);
+    return new StoredPage(JsonChunks.array(elements), null, null, null);
   }
 
   /** A response that is one object with the fields of all parts, which are produced lazily. */
   public static StoredPage object(Stream<Document> parts) {
-    return new StoredPage(JsonPieces.object(parts), null, null, null);
+    return new StoredPage(JsonChunks.object(parts), null, null, null);
   }
 
   /** Whether another chunk follows. */
@@ -77,19 +77,19 @@ public final class StoredPage {
   }
 
   /** Reads and serialises the next chunk; a small page has only one. */
-  JsonOut nextPiece(long bytesMax) {
+  JsonOut nextChunk(long bytesMax) {
     if (made != null) {
       return made.next(bytesMax);
     }
-    List<Document> piece = rows.hasMore() ? rows.next(bytesMax) : List.of();
-    var end = hasMore() ? null : ending.of(rowsWritten + piece.size(), rows.isComplete());
+    List<Document> chunk = rows.hasMore() ? rows.next(bytesMax) : List.of();
+    var end = hasMore() ? null : ending.of(rowsWritten + chunk.size(), rows.isComplete());
     var out =
-        new JsonOut(Math.toIntExact(Document.expectedBytes(piece) + Document.expectedBytes(end)));
+        new JsonOut(Math.toIntExact(Document.expectedBytes(chunk) + Document.expectedBytes(end)));
     if (!begun) {
       begun = true;
       out.raw('{').field(field).raw('[');
     }
-    for (var row : piece) {
+    for (var row : chunk) {
       if (rowsWritten++ > 0) {
         out.raw(',');
       }

@@ -21,12 +21,12 @@ final class Uploads {
   /** The least progress between two checks; a bad mobile network transfers this in a second. */
   private static final long BYTES_MIN = 16 * 1024;
 
-  private final BooleanSupplier somebodyWaits;
+  private final BooleanSupplier hasWaiters;
   private final Set<Upload> underWay = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean watched = new AtomicBoolean();
 
-  Uploads(BooleanSupplier somebodyWaits) {
-    this.somebodyWaits = somebodyWaits;
+  Uploads(BooleanSupplier hasWaiters) {
+    this.hasWaiters = hasWaiters;
   }
 
   /** Opens and tracks the body of a request; its only reader closes it. */
@@ -48,13 +48,13 @@ final class Uploads {
       do {
         Thread.sleep(CHECK_INTERVAL_MS);
         underWay.forEach(Upload::checkProgress);
-      } while (somebodyWaits.getAsBoolean());
+      } while (hasWaiters.getAsBoolean());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     underWay.forEach(Upload::forget);
     watched.set(false);
-    if (somebodyWaits.getAsBoolean()) {
+    if (hasWaiters.getAsBoolean()) {
       awaited();
     }
   }

@@ -24,29 +24,29 @@ final class SegmentCopy {
   private static final int ROW_BYTES = 2 + 7 * 4 + 8 + 8 + 4 + 2 + 2 + 8;
 
   /** Rows are sent in chunks of this size, so that neither side holds a large commit twice. */
-  private static final int PIECE_BYTES = 64 * 1024;
+  private static final int CHUNK_BYTES = 64 * 1024;
 
   private SegmentCopy() {}
 
   static void write(Connection connection, String sql, List<SegmentRow> rows) throws SQLException {
     var copy = connection.unwrap(PGConnection.class).getCopyAPI().copyIn(sql);
     try {
-      var piece = ByteBuffer.allocate(pieceBytes(rows));
-      piece.put(SIGNATURE).putInt(0).putInt(0);
+      var chunk = ByteBuffer.allocate(chunkBytes(rows));
+      chunk.put(SIGNATURE).putInt(0).putInt(0);
       for (var row : rows) {
-        makeRoom(copy, piece, ROW_BYTES);
-        piece.putShort((short) 7);
-        piece.putInt(8).putLong(row.partitionId());
-        piece.putInt(8).putLong(row.base());
-        piece.putInt(4).putInt(row.count());
-        piece.putInt(2).putShort(row.codec());
-        piece.putInt(2).putShort(row.slot());
-        piece.putInt(8).putLong(row.createdAtMicros());
-        piece.putInt(row.frames().length);
-        put(copy, piece, row.frames());
+        ensureCapacity(copy, chunk, ROW_BYTES);
+        chunk.putShort((short) 7);
+        chunk.putInt(8).putLong(row.partitionId());
+        chunk.putInt(8).putLong(row.base());
+        chunk.putInt(4).putInt(row.count());
+        chunk.putInt(2).putShort(row.codec());
+        chunk.putInt(2).putShort(row.slot());
+        chunk.putInt(8).putLong(row.createdAtMicros());
+        chunk.putInt(row.frames().length);
+        put(copy, chunk, row.frames());
       }
-      makeRoom(copy, piece, TRAILER_BYTES);
-      send(copy, piece.putShort((short) -1));
+      ensureCapacity(copy, chunk, TRAILER_BYTES);
+      send(copy, chunk.putShort((short) -1));
       copy.endCopy();
     } finally {
       if (copy.isActive()) {
@@ -55,32 +55,32 @@ final class SegmentCopy {
     }
   }
 
-  private static int pieceBytes(List<SegmentRow> rows) {
+  private static int chunkBytes(List<SegmentRow> rows) {
     long size = (long) HEADER_BYTES + TRAILER_BYTES;
     for (var row : rows) {
       size += ROW_BYTES + row.frames().length;
     }
-    return (int) Math.min(size, PIECE_BYTES);
+    return (int) Math.min(size, CHUNK_BYTES);
   }
 
-  private static void put(CopyIn copy, ByteBuffer piece, byte[] bytes) throws SQLException {
+  private static void put(CopyIn copy, ByteBuffer chunk, byte[] bytes) throws SQLException {
     int at = 0;
     while (at < bytes.length) {
-      makeRoom(copy, piece, 1);
-      int length = Math.min(piece.remaining(), bytes.length - at);
-      piece.put(bytes, at, length);
+      ensureCapacity(copy, chunk, 1);
+      int length = Math.min(chunk.remaining(), bytes.length - at);
+      chunk.put(bytes, at, length);
       at += length;
     }
   }
 
-  private static void makeRoom(CopyIn copy, ByteBuffer piece, int bytes) throws SQLException {
-    if (piece.remaining() < bytes) {
-      send(copy, piece);
+  private static void ensureCapacity(CopyIn copy, ByteBuffer chunk, int bytes) throws SQLException {
+    if (chunk.remaining() < bytes) {
+      send(copy, chunk);
     }
   }
 
-  private static void send(CopyIn copy, ByteBuffer piece) throws SQLException {
-    copy.writeToCopy(piece.array(), piece.arrayOffset(), piece.position());
-    piece.clear();
+  private static void send(CopyIn copy, ByteBuffer chunk) throws SQLException {
+    copy.writeToCopy(chunk.array(), chunk.arrayOffset(), chunk.position());
+    chunk.clear();
   }
 }

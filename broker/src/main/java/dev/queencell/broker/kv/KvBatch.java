@@ -34,7 +34,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class KvBatch implements TransactionParticipant, AutoCloseable {
   public static final int OPERATIONS_MAX = 256;
-  public static final int RIDER_OPERATIONS_MAX = 64;
+  public static final int TRANSACTION_OPERATIONS_MAX = 64;
 
   private final EntryStore store;
   private final List<KvOperation> operations;
@@ -133,12 +133,12 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
         }
       }
     }
-    refusal = operations.isEmpty() ? null : makeRoom();
+    refusal = operations.isEmpty() ? null : reserveResults();
     return refusal == null;
   }
 
   /** Reserves heap for the stored values in the results; returns the refusal when there is none. */
-  private Refusal makeRoom() {
+  private Refusal reserveResults() {
     int bytes =
         IntStream.range(0, entries.length)
             .filter(i -> entries[i] != null && verdicts[i].value() == null)

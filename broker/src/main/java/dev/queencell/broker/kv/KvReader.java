@@ -29,7 +29,7 @@ final class KvReader {
   static final int KEY_BYTES_MAX = 512;
   private static final int VALUE_BYTES_MAX = 64 * 1024;
   private static final int KEYS_MAX = 1_024;
-  private static final int RIDER_KEYS_MAX = 256;
+  private static final int TRANSACTION_KEYS_MAX = 256;
   static final long TTL_SECONDS_MAX = 1_000L * 365 * 86_400;
   private static final Pattern NAMESPACE = Pattern.compile("[a-z0-9][a-z0-9._-]{0,63}");
 
@@ -150,7 +150,7 @@ final class KvReader {
 
   private void count(int keys) {
     keyCount += keys;
-    int keysMax = inTransaction ? RIDER_KEYS_MAX : KEYS_MAX;
+    int keysMax = inTransaction ? TRANSACTION_KEYS_MAX : KEYS_MAX;
     if (keyCount > keysMax) {
       throw HttpProblem.badRequest("the request has more than " + keysMax + " keys");
     }

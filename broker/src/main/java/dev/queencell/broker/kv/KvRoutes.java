@@ -218,16 +218,16 @@ public final class KvRoutes {
           .with("key", key);
     }
 
-    void run(List<Fields> asked, Function<List<ObjectNode>, ObjectNode> documentOf) {
+    void run(List<Fields> requested, Function<List<ObjectNode>, ObjectNode> documentOf) {
       var tenant = tenancy.of(exchange);
-      var batch = new KvBatch(store, tenant, asked, false);
+      var batch = new KvBatch(store, tenant, requested, false);
       Function<Boolean, Written> write =
           applied -> {
             var document =
                 applied
                     ? documentOf.apply(EntryStore.afterChanges(batch::results))
                     : batch.lostPrecondition(0);
-            operations.add(asked.size());
+            operations.add(requested.size());
             boolean found = document.path("found").asBoolean(false);
             return new Written(
                 new JsonOut(Document.bytes(document)), found ? document.get("version") : null);
@@ -250,21 +250,24 @@ public final class KvRoutes {
     }
 
     /** Locks take a thread, since any renewal or release may have to search the stored permits. */
-    void runLocks(List<Fields> asked) {
+    void runLocks(List<Fields> requested) {
       var tenant = tenancy.of(exchange);
       exchange.compute(
-          true, () -> Payer.as(tenant, () -> awaitLocks(tenant, asked)), this::send, this::refuse);
+          true,
+          () -> Payer.as(tenant, () -> awaitLocks(tenant, requested)),
+          this::send,
+          this::refuse);
     }
 
-    private Written awaitLocks(UUID tenant, List<Fields> asked) {
-      var batch = new LockBatch(store, tenant, asked);
+    private Written awaitLocks(UUID tenant, List<Fields> requested) {
+      var batch = new LockBatch(store, tenant, requested);
       hold(store.share(tenant, batch.readsHolders()));
       while (!store.ride(tenant, batch, exchange.caps())) {
         try (var search = store.share(tenant, true)) {
           batch.searchSlots(search.bytes());
         }
       }
-      operations.add(asked.size());
+      operations.add(requested.size());
       var results = EntryStore.afterChanges(() -> batch.results(share.bytes()));
       return new Written(new JsonOut(Document.bytes(Document.of("results", results))), null);
     }

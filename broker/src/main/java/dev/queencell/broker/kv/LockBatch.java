@@ -46,10 +46,10 @@ final class LockBatch implements TransactionParticipant {
     }
   }
 
-  LockBatch(EntryStore store, UUID tenant, List<Fields> asked) {
+  LockBatch(EntryStore store, UUID tenant, List<Fields> requested) {
     this.store = store;
     this.tenant = tenant;
-    this.operations = asked.stream().map(LockOperation::read).toList();
+    this.operations = requested.stream().map(LockOperation::read).toList();
     if (operations.stream().map(LockOperation::name).distinct().count() < operations.size()) {
       throw HttpProblem.badRequest("a request may use each lock only once");
     }

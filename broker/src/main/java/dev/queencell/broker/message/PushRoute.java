@@ -49,14 +49,14 @@ public record PushRoute(Engine engine, Pushes pushes) {
     if (uncovered.isEmpty()) {
       exchange.then(
           pushes.start(tenant, items, exchange.caps()),
-          result -> respondInTurn(exchange, tenant, items, result));
+          result -> respondOrHold(exchange, tenant, items, result));
     } else {
       respond(exchange, items, repeat(tenant, items, uncovered, exchange.caps()));
     }
   }
 
   /** Responds at once, or delays the response if the push added to a throttled queue. */
-  private void respondInTurn(
+  private void respondOrHold(
       BrokerExchange exchange, UUID tenant, List<PushItem> items, Pushes.Result result) {
     var held = HeldPush.of(engine.shares().pushHolds, tenant, items, result);
     if (held == null) {

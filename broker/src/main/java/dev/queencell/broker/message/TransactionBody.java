@@ -74,7 +74,7 @@ record TransactionBody(
           }
           case "requiredLeases" -> readLeases();
           case "kv" ->
-              kv = Fields.of(field, scan.raw()).objects(field, KvBatch.RIDER_OPERATIONS_MAX);
+              kv = Fields.of(field, scan.raw()).objects(field, KvBatch.TRANSACTION_OPERATIONS_MAX);
           case "timers" ->
               timers = Fields.of(field, scan.raw()).objects(field, TimerBatch.OPERATIONS_MAX);
           default -> reader.skipUnknown();

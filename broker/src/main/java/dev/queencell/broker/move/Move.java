@@ -133,12 +133,12 @@ final class Move implements AutoCloseable {
     var inPage = SQL.named("keys/stored_in_page").formatted(SQL.named("tables/new_segments"));
     Predicate<Slice> opens =
         payload -> {
-          pace.rest();
+          pace.throttle();
           return keys.opens(payload);
         };
     boolean found =
         StoredPayloads.first(session, SQL.named("keys/stored"), opens, _ -> true).isPresent();
-    for (var pages = new PartitionPages(session); !found && pages.next(); pace.rest()) {
+    for (var pages = new PartitionPages(session); !found && pages.next(); pace.throttle()) {
       found = StoredPayloads.first(session, inPage, opens, _ -> true).isPresent();
     }
     return found;
@@ -170,7 +170,7 @@ final class Move implements AutoCloseable {
   void export(Part part, Mark after, OutputStream out) throws SQLException, IOException {
     require(part == Part.HISTORY || (part == Part.AHEAD ? isUntouched() : is(LEAVING)));
     allowTime();
-    new TenantCopy(writer, session, part, pace::rest).write(after, out);
+    new TenantCopy(writer, session, part, pace::throttle).write(after, out);
   }
 
   /** Stores a part. The writer sees it once the tenant is admitted. */
@@ -188,7 +188,7 @@ final class Move implements AutoCloseable {
     if (head.part().pauses()) {
       awaitClock(head.clockMicros() + shift);
     }
-    var rows = read(head, in, shift, this::restUnlessFull);
+    var rows = read(head, in, shift, this::throttleUnlessFull);
     if (head.part() == Part.AHEAD) {
       commit();
       return new Stored(rows, new Mark(head.epoch(), term.epoch, head.untilMicros()));
@@ -219,15 +219,15 @@ final class Move implements AutoCloseable {
       in.transferTo(OutputStream.nullOutputStream());
       return Map.of();
     }
-    var rows = read(head, in, shiftMicros(head), pace::rest);
+    var rows = read(head, in, shiftMicros(head), pace::throttle);
     require(tx.change("moves/history_arrived", tenant, id) == 1);
     commit();
     return rows;
   }
 
-  private void restUnlessFull(long storedBytes) {
+  private void throttleUnlessFull(long storedBytes) {
     requireDisk();
-    pace.rest(storedBytes);
+    pace.throttle(storedBytes);
   }
 
   void requireDisk() {
@@ -294,10 +294,11 @@ final class Move implements AutoCloseable {
     onMoved.accept(tenant);
   }
 
-  private Map<String, Long> read(CopyHead head, DataInputStream in, long shift, LongConsumer rest)
+  private Map<String, Long> read(
+      CopyHead head, DataInputStream in, long shift, LongConsumer throttle)
       throws SQLException, IOException {
     allowTime();
-    return new TenantImport(writer, session, head, in, id, shift, rest).read();
+    return new TenantImport(writer, session, head, in, id, shift, throttle).read();
   }
 
   private void allowTime() throws SQLException {

@@ -28,12 +28,12 @@ final class MovePace {
   }
 
   /** Charges the time since the last pause, and pauses if the cell's other tenants need that. */
-  void rest() {
-    rest(0);
+  void throttle() {
+    throttle(0);
   }
 
-  /** Like {@link #rest()}, and also charges the bytes that were stored. */
-  void rest(long storedBytes) {
+  /** Like {@link #throttle()}, and also charges the bytes that were stored. */
+  void throttle(long storedBytes) {
     // The step counts as if it had begun that much earlier.
     sinceNanos -= storedBytes * STORED_BYTE_NANOS;
     long tookNanos = System.nanoTime() - sinceNanos;

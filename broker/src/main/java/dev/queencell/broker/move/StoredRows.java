@@ -41,7 +41,7 @@ record StoredRows(Connection session, MovePace pace) {
               && !MovedTable.NUMBERED.contains(table.name())
               && (table.owner() == Owner.TENANT || table.owner() == Owner.QUEUE);
       while (goesNow && on(table).change("tables/delete_rows") > 0) {
-        pace.rest();
+        pace.throttle();
         if (isTimeUp.getAsBoolean()) {
           return false;
         }

@@ -54,21 +54,22 @@ final class TenantCopy {
   private final Tx tx;
   private final CopyManager copies;
   private final Part part;
-  private final Runnable rest;
+  private final Runnable throttle;
   private final List<MovedTable> tables;
   private int pages;
 
   /**
    * @param session has the tenant in its settings
-   * @param rest throttles the copy
+   * @param throttle throttles the copy
    */
-  TenantCopy(MoveCalls writer, Connection session, Part part, Runnable rest) throws SQLException {
+  TenantCopy(MoveCalls writer, Connection session, Part part, Runnable throttle)
+      throws SQLException {
     this.writer = writer;
     this.session = session;
     this.tx = new Tx(session, SQL);
     this.copies = session.unwrap(PGConnection.class).getCopyAPI();
     this.part = part;
-    this.rest = rest;
+    this.throttle = throttle;
     this.tables = MovedTable.all(session).stream().filter(table -> table.isIn(part)).toList();
   }
 
@@ -115,7 +116,7 @@ final class TenantCopy {
         out.writeInt(row.length);
         out.write(row);
         if (!part.pauses() || pages >= UNPACED_PAGES) {
-          rest.run();
+          throttle.run();
         }
       }
       out.writeInt(0);

@@ -68,7 +68,7 @@ final class TenantImport {
   private final long move;
   private final DataInputStream in;
   private final byte[] buffer = new byte[BUFFER_BYTES];
-  private final LongConsumer rest;
+  private final LongConsumer throttle;
   private final List<MovedTable> tables;
   private final Map<String, Long> rows = new TreeMap<>();
 
@@ -83,7 +83,7 @@ final class TenantImport {
   /**
    * @param session has the tenant in its settings
    * @param in is positioned after the header
-   * @param rest throttles the copy, and receives the bytes stored since its last call
+   * @param throttle throttles the copy, and receives the bytes stored since its last call
    */
   TenantImport(
       MoveCalls writer,
@@ -92,7 +92,7 @@ final class TenantImport {
       DataInputStream in,
       long move,
       long shiftMicros,
-      LongConsumer rest)
+      LongConsumer throttle)
       throws SQLException {
     this.writer = writer;
     this.session = session;
@@ -103,7 +103,7 @@ final class TenantImport {
     this.in = in;
     this.move = move;
     this.shiftMicros = shiftMicros;
-    this.rest = rest;
+    this.throttle = throttle;
     this.tables = MovedTable.all(session).stream().filter(table -> table.isIn(part)).toList();
   }
 
@@ -207,7 +207,7 @@ final class TenantImport {
         insert(table);
       }
       if (!part.pauses() || pages >= TenantCopy.UNPACED_PAGES) {
-        rest.accept(bytes);
+        throttle.accept(bytes);
       }
     }
     if (staysStaged) {
@@ -219,8 +219,8 @@ final class TenantImport {
   private void pass(TenantTable table, boolean isLog, int length, CopyIn copy)
       throws SQLException, IOException {
     for (int left = length; left > 0; left -= BUFFER_BYTES) {
-      int piece = Math.min(left, BUFFER_BYTES);
-      in.readFully(buffer, 0, piece);
+      int chunk = Math.min(left, BUFFER_BYTES);
+      in.readFully(buffer, 0, chunk);
       // The trailer of a COPY is too short to hold a number.
       if (isLog && left == length && length > ROW_HEADER_BYTES) {
         var row = ByteBuffer.wrap(buffer);
@@ -228,7 +228,7 @@ final class TenantImport {
         int at = valueAt(row, table.columns().indexOf("created_at_micros"));
         row.putLong(at, Math.max(1, row.getLong(at) + shiftMicros));
       }
-      copy.writeToCopy(buffer, 0, piece);
+      copy.writeToCopy(buffer, 0, chunk);
     }
   }
 
@@ -315,7 +315,7 @@ final class TenantImport {
       tx.onTables(table.name()).change("copy/index_history");
       for (long queue : queues) {
         addHistory(table, List.of(queue), 0, open);
-        rest.accept(0);
+        throttle.accept(0);
       }
     }
     tx.change("copy/give_way");

@@ -29,21 +29,21 @@ public final class DiskWatch implements AutoCloseable {
   private static final long INTERVAL_MS = 1_000;
 
   /** An attempt to fill the reserve may take the disk's last block for a moment. */
-  private static final int LOOKS_BETWEEN_FILLS = 10;
+  private static final int CHECKS_BETWEEN_FILLS = 10;
 
   /**
    * Unless the disk is between the watermarks, tenants' bytes are read once in this many checks.
    */
-  private static final int LOOKS_BETWEEN_FITS = 300;
+  private static final int CHECKS_BETWEEN_FITS = 300;
 
   private final OwnerEngine engine;
   private final Extent extent;
   private final Disk disk;
   private final CountDownLatch closing = new CountDownLatch(1);
-  private int looksUntilFill;
-  private int looksUntilFit;
-  private int marksTold;
-  private String failureTold;
+  private int checksUntilFill;
+  private int checksUntilFit;
+  private int loggedMarks;
+  private String loggedFailure;
 
   /**
    * Settings for measuring the database's free disk space. With neither folder nor size, the disk
@@ -89,12 +89,12 @@ public final class DiskWatch implements AutoCloseable {
         disk.saveUsage();
       }
     } catch (SQLException e) {
-      if (!disk.notice(e) && !e.toString().equals(failureTold)) {
-        failureTold = e.toString();
+      if (!disk.notice(e) && !e.toString().equals(loggedFailure)) {
+        loggedFailure = e.toString();
         LOG.warn("can't watch the database's disk now: {}", e.getMessage());
       }
     }
-    tell();
+    logLevelChange();
   }
 
   private void measure() throws SQLException {
@@ -116,8 +116,8 @@ public final class DiskWatch implements AutoCloseable {
             passed == 1 ? refused(marks, available) : Set.of()));
     if (passed == 2) {
       disk.reserve.release();
-    } else if (--looksUntilFit < 0 && uses().isPresent()) {
-      looksUntilFit = LOOKS_BETWEEN_FITS;
+    } else if (--checksUntilFit < 0 && uses().isPresent()) {
+      checksUntilFit = CHECKS_BETWEEN_FITS;
       disk.usage.fitInto(disk.databaseBytes() - disk.reserve.heldBytes(), marks.firstBytes());
     }
   }
@@ -142,16 +142,16 @@ public final class DiskWatch implements AutoCloseable {
   private void tendReserve() throws SQLException {
     if (disk.reserve.heldBytes() > 0) {
       disk.reserve.tend();
-    } else if (--looksUntilFill < 0 && disk.level().marksPassed() < 2) {
-      looksUntilFill = LOOKS_BETWEEN_FILLS;
+    } else if (--checksUntilFill < 0 && disk.level().marksPassed() < 2) {
+      checksUntilFill = CHECKS_BETWEEN_FILLS;
       disk.fillReserve();
     }
   }
 
-  private void tell() {
+  private void logLevelChange() {
     int marks = disk.marksPassed();
-    if (marks != marksTold) {
-      marksTold = marks;
+    if (marks != loggedMarks) {
+      loggedMarks = marks;
       switch (marks) {
         case 0 -> LOG.info("the database's disk has free space again");
         case 1 -> LOG.warn("the database's disk is nearly full: the largest tenants can't grow");

@@ -32,7 +32,7 @@ public record QueueRemovals(
 
   public void register(ApiRoutes routes) {
     routes.post("/api/v1/purge", this::purgeByBody);
-    routes.delete(ONE, request -> delete(request.tenant(), meant(request)));
+    routes.delete(ONE, request -> delete(request.tenant(), resolveQueue(request)));
     // Older versions accepted the empty name.
     routes.delete("/api/v1/resources/queues/", request -> delete(request.tenant(), ""));
     routes.delete(ONE + PURGE_SUFFIX, this::purgeByPath);
@@ -63,7 +63,7 @@ public record QueueRemovals(
 
   private Document purgeByPath(ApiRequest request) {
     var tenant = request.tenant();
-    var queue = meant(request);
+    var queue = resolveQueue(request);
     var query = request.query();
     // An empty name, as from an unset variable, must not mean all partitions.
     var partition = query.textOrEmpty("partition");
@@ -96,7 +96,7 @@ public record QueueRemovals(
   }
 
   /** The queue that the path means: the name as it is written, or the one with backslashes. */
-  private String meant(ApiRequest request) {
+  private String resolveQueue(ApiRequest request) {
     var written = request.path("queue");
     var found = request.queueName();
     return found.equals(written) || existsOrExisted(request.tenant(), written) ? written : found;

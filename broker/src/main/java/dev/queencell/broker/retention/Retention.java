@@ -236,7 +236,7 @@ public final class Retention implements Runnable {
     try {
       int headsMax = Math.max(2, config.batchSize() / due.size());
       var starts = writer.expire(store.heads(due, headsMax));
-      rest(beginNanos);
+      pauseAfterStep(beginNanos);
       boolean more = !starts.isEmpty();
       while (more) {
         more = inSteps(() -> store.sweep(starts, config.batchSize()) == config.batchSize());
@@ -268,7 +268,7 @@ public final class Retention implements Runnable {
    * Pauses for as long as a step took, so that requests come first; false when the term is over. A
    * pause lasts a second at most, even after a jump of the clock.
    */
-  private boolean rest(long stepBeginNanos) throws InterruptedException {
+  private boolean pauseAfterStep(long stepBeginNanos) throws InterruptedException {
     long tookNanos = term.clock.nanoTime() - stepBeginNanos;
     return !term.awaitEnd(Math.min(tookNanos, RECLAIM_NANOS) / 1_000_000);
   }
@@ -279,7 +279,7 @@ public final class Retention implements Runnable {
     long begin = clock.nanoTime();
     for (long start = begin; start - begin < RECLAIM_NANOS; start = clock.nanoTime()) {
       disk.limitWal();
-      if (!step.take() || !rest(start)) {
+      if (!step.take() || !pauseAfterStep(start)) {
         return false;
       }
     }

@@ -17,8 +17,8 @@ public final class Payer {
   private Payer() {}
 
   /** Runs a task on behalf of a tenant. */
-  public static <T> T as(UUID tenant, Supplier<T> work) {
-    return ScopedValue.where(TENANT, tenant).call(work::get);
+  public static <T> T as(UUID tenant, Supplier<T> task) {
+    return ScopedValue.where(TENANT, tenant).call(task::get);
   }
 
   public static UUID tenant() {

@@ -23,10 +23,10 @@ import java.util.function.Consumer;
  * holds one permit at a time, and never gets the last free one of several. Thread-safe.
  */
 public final class Permits {
-  private final int placesOfOneMax;
+  private final int permitsPerTenantMax;
   private final WorkPace pace;
-  private final Budget<UUID> places;
-  private final FairQueue<UUID, TurnRequest> waiting = new FairQueue<>(TurnRequest::tenant);
+  private final Budget<UUID> permits;
+  private final FairQueue<UUID, PermitRequest> waiting = new FairQueue<>(PermitRequest::tenant);
   private boolean isRetryScheduled;
   private long turns;
   private long refusals;
@@ -34,14 +34,14 @@ public final class Permits {
   /** When the throttle admits the next heavy request; empty if none is waiting for it. */
   private OptionalLong heavyDueNanos = OptionalLong.empty();
 
-  private record TurnRequest(UUID tenant, Consumer<Permit> then) {}
+  private record PermitRequest(UUID tenant, Consumer<Permit> then) {}
 
   /**
-   * @param placesOfOneMax the most permits that one tenant holds at a time
+   * @param permitsPerTenantMax the most permits that one tenant holds at a time
    */
-  public Permits(int places, int placesOfOneMax, WorkPace pace) {
-    this.places = new Budget<>(places);
-    this.placesOfOneMax = placesOfOneMax;
+  public Permits(int permits, int permitsPerTenantMax, WorkPace pace) {
+    this.permits = new Budget<>(permits);
+    this.permitsPerTenantMax = permitsPerTenantMax;
     this.pace = pace;
   }
 
@@ -68,7 +68,7 @@ public final class Permits {
     public void end(long costNanos) {
       pace.charge(tenant, costNanos);
       synchronized (Permits.this) {
-        places.giveBack(tenant, 1);
+        permits.giveBack(tenant, 1);
         dispatch();
       }
     }
@@ -82,7 +82,7 @@ public final class Permits {
   public synchronized void ask(UUID tenant, Consumer<Permit> then) {
     pace.active(tenant);
     heavyDueNanos = waiting.isEmpty() ? OptionalLong.empty() : heavyDueNanos;
-    waiting.add(new TurnRequest(tenant, then));
+    waiting.add(new PermitRequest(tenant, then));
     dispatch();
   }
 
@@ -101,14 +101,14 @@ public final class Permits {
     var given = new ArrayDeque<Permit>(1);
     var came = new CountDownLatch(1);
     Consumer<Permit> then =
-        turn -> {
-          given.add(turn);
+        permit -> {
+          given.add(permit);
           came.countDown();
         };
     ask(tenant, then);
     Interrupts.await(() -> came.await(waitMsMax, TimeUnit.MILLISECONDS));
     synchronized (this) {
-      if (waiting.remove(new TurnRequest(tenant, then))) {
+      if (waiting.remove(new PermitRequest(tenant, then))) {
         refusals++;
       }
       return Optional.ofNullable(given.poll());
@@ -116,30 +116,30 @@ public final class Permits {
   }
 
   private void dispatch() {
-    while (places.free() > 0 && !waiting.isEmpty()) {
+    while (permits.free() > 0 && !waiting.isEmpty()) {
       var light = waiting.poll(waiter -> mayBeginAsLight(waiter.tenant));
       var next = light == null ? pollHeavy() : light;
       if (next == null) {
         return;
       }
-      places.take(next.tenant, 1);
+      permits.take(next.tenant, 1);
       turns++;
       next.then.accept(new Permit(next.tenant));
     }
   }
 
   private boolean mayBeginAsLight(UUID tenant) {
-    return places.held(tenant) < placesOfOneMax && pace.heavyLoad(tenant) == 0;
+    return permits.held(tenant) < permitsPerTenantMax && pace.heavyLoad(tenant) == 0;
   }
 
   /** The request of the least loaded heavy tenant; null when no heavy tenant may begin now. */
-  private TurnRequest pollHeavy() {
-    if (places.free() == 1 && places.capacity() > 1) {
+  private PermitRequest pollHeavy() {
+    if (permits.free() == 1 && permits.capacity() > 1) {
       return null;
     }
     var lightest =
         waiting.heads().stream()
-            .filter(waiter -> places.held(waiter.tenant) == 0)
+            .filter(waiter -> permits.held(waiter.tenant) == 0)
             .min(Comparator.comparingDouble(waiter -> pace.heavyLoad(waiter.tenant)));
     long waitNanos = lightest.map(waiter -> heavyWaitNanos(waiter.tenant)).orElse(0L);
     if (waitNanos > 0 && !isRetryScheduled) {
@@ -169,11 +169,11 @@ public final class Permits {
 
   /** The tenants that hold a permit now. */
   public synchronized List<UUID> holders() {
-    return places.holders();
+    return permits.holders();
   }
 
   public BudgetUse use() {
-    return places.use();
+    return permits.use();
   }
 
   /** The number of requests that wait for a permit. */

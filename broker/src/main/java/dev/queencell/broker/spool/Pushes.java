@@ -62,7 +62,7 @@ public final class Pushes implements AutoCloseable {
           "spool_full",
           "the spool holds messages for as many queues or partitions as the plan allows");
   private static final Executor OWN_THREAD =
-      work -> Thread.ofVirtual().name("spooling").start(work);
+      task -> Thread.ofVirtual().name("spooling").start(task);
 
   private final Engine engine;
   private final Spool spool;

@@ -151,19 +151,19 @@ record MessageAttributes(SortedMap<String, Value> byName) {
   }
 
   /** The attributes that a receive requests: by name, by {@code prefix.*}, or all of them. */
-  MessageAttributes only(List<String> asked) {
-    if (byName.isEmpty() || asked.contains("All") || asked.contains("*")) {
+  MessageAttributes only(List<String> requested) {
+    if (byName.isEmpty() || requested.contains("All") || requested.contains("*")) {
       return this;
     }
     var some = new TreeMap<>(byName);
-    some.keySet().removeIf(name -> asked.stream().noneMatch(wish -> matches(wish, name)));
+    some.keySet().removeIf(name -> requested.stream().noneMatch(pattern -> matches(pattern, name)));
     return new MessageAttributes(some);
   }
 
-  private static boolean matches(String wish, String name) {
-    return wish.endsWith(".*")
-        ? name.regionMatches(0, wish, 0, wish.length() - 2)
-        : wish.equals(name);
+  private static boolean matches(String pattern, String name) {
+    return pattern.endsWith(".*")
+        ? name.regionMatches(0, pattern, 0, pattern.length() - 2)
+        : pattern.equals(name);
   }
 
   /** The digest that SDKs check; null without attributes. */

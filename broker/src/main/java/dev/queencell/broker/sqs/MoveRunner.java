@@ -56,9 +56,9 @@ final class MoveRunner implements AutoCloseable {
     final Throttle pace;
 
     /** The task skips its steps until then. */
-    long restsUntilNanos = System.nanoTime();
+    long backoffUntilNanos = System.nanoTime();
 
-    long lastMessageNanos = restsUntilNanos;
+    long lastMessageNanos = backoffUntilNanos;
 
     Run(MoveTask task) {
       int perSecond = task.perSecond() == 0 ? MoveTasks.PER_SECOND_MAX : task.perSecond();
@@ -90,7 +90,7 @@ final class MoveRunner implements AutoCloseable {
       var task = source.sqs().runningMove();
       var run = runs.containsKey(task.id()) ? runs.get(task.id()) : new Run(task);
       running.put(task.id(), run);
-      if (System.nanoTime() - run.restsUntilNanos >= 0) {
+      if (System.nanoTime() - run.backoffUntilNanos >= 0) {
         pacedStep(source, task, run);
       }
     }
@@ -111,7 +111,7 @@ final class MoveRunner implements AutoCloseable {
     }
     var pace = engine.shares().pace;
     pace.charge(source.tenant(), System.nanoTime() - beginNanos);
-    run.restsUntilNanos =
+    run.backoffUntilNanos =
         System.nanoTime() + Math.max(goesOn ? 0 : BACK_OFF_NANOS, pace.waitNanos(source.tenant()));
   }
 

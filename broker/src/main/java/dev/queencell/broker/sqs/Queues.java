@@ -116,8 +116,8 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
   /** One page of queues, by name. The page token is the last name of the previous page. */
   private Result page(
       ActionCall call, Parameters parameters, Plural name, Predicate<SqsQueue> wanted) {
-    int asked = parameters.number("MaxResults", 1, PAGE_MAX, 0);
-    int size = asked == 0 ? PAGE_MAX : asked;
+    int requested = parameters.number("MaxResults", 1, PAGE_MAX, 0);
+    int size = requested == 0 ? PAGE_MAX : requested;
     var after = nameIn(Objects.requireNonNullElse(parameters.text("NextToken"), ""));
     var names =
         calls.list(call.tenant).stream()
@@ -130,7 +130,7 @@ record Queues(SqsCalls calls, QueueAttributes attributes, Schedules schedules) {
     if (!names.isEmpty() || name.equals(SOURCE_URLS)) {
       result.texts(name, names.stream().limit(size).map(call::url).toList());
     }
-    if (asked > 0 && names.size() > size) {
+    if (requested > 0 && names.size() > size) {
       var last = names.get(size - 1).getBytes(StandardCharsets.UTF_8);
       result.text("NextToken", Base64.getUrlEncoder().withoutPadding().encodeToString(last));
     }

@@ -86,15 +86,15 @@ public final class Database {
   /**
    * Opens a session.
    *
-   * @param duty its purpose, shown in {@code pg_stat_activity}
+   * @param purpose its purpose, shown in {@code pg_stat_activity}
    */
-  public Connection open(String duty) throws SQLException {
-    return open(duty, SOCKET_TIMEOUT_SECONDS);
+  public Connection open(String purpose) throws SQLException {
+    return open(purpose, SOCKET_TIMEOUT_SECONDS);
   }
 
   /** Opens a session with the given socket timeout, or with {@link Primary#NO_TIMEOUT}. */
-  public Connection open(String duty, int socketTimeoutSeconds) throws SQLException {
-    return primary.open(duty, socketTimeoutSeconds);
+  public Connection open(String purpose, int socketTimeoutSeconds) throws SQLException {
+    return primary.open(purpose, socketTimeoutSeconds);
   }
 
   /**

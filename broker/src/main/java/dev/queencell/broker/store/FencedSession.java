@@ -32,14 +32,15 @@ public final class FencedSession {
    *
    * @throws OwnershipLostException when another epoch has begun
    */
-  public static Connection enter(Database database, String duty, long epoch) throws SQLException {
-    return enter(database, duty, epoch, Database.SOCKET_TIMEOUT_SECONDS);
+  public static Connection enter(Database database, String purpose, long epoch)
+      throws SQLException {
+    return enter(database, purpose, epoch, Database.SOCKET_TIMEOUT_SECONDS);
   }
 
   /** Opens a session that may write in this epoch, with the given socket timeout. */
-  public static Connection enter(Database database, String duty, long epoch, int timeoutSeconds)
+  public static Connection enter(Database database, String purpose, long epoch, int timeoutSeconds)
       throws SQLException {
-    var connection = database.open(duty, timeoutSeconds);
+    var connection = database.open(purpose, timeoutSeconds);
     try {
       database.requirePrimaryOfTakeOver();
       new Tx(connection, SQL).change("fence_enter", FENCE_KEY);

@@ -12,14 +12,14 @@ import java.sql.SQLException;
  */
 public final class KeptSession {
   private final Primary primary;
-  private final String duty;
+  private final String purpose;
   private final int timeoutSeconds;
   private final Statements statements;
   private Connection session;
 
-  public KeptSession(Primary primary, String duty, int timeoutSeconds, Statements statements) {
+  public KeptSession(Primary primary, String purpose, int timeoutSeconds, Statements statements) {
     this.primary = primary;
-    this.duty = duty;
+    this.purpose = purpose;
     this.timeoutSeconds = timeoutSeconds;
     this.statements = statements;
   }
@@ -27,7 +27,7 @@ public final class KeptSession {
   public synchronized <T> T call(SqlFunction<Tx, T> call) throws SQLException {
     try {
       if (session == null) {
-        session = primary.open(duty, timeoutSeconds);
+        session = primary.open(purpose, timeoutSeconds);
       }
       return call.apply(new Tx(session, statements));
     } catch (SQLException e) {

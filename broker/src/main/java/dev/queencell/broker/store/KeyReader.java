@@ -89,8 +89,8 @@ public final class KeyReader implements StoredKeys {
 
   @Override
   public void probe(long sinceMicros, List<byte[]> keys, Visitor visitor) throws SQLException {
-    var asked = keys.toArray(byte[][]::new);
-    tx.visit("probe_keys", row -> visit(row, visitor), asked, id, slotMax, sinceMicros);
+    var requested = keys.toArray(byte[][]::new);
+    tx.visit("probe_keys", row -> visit(row, visitor), requested, id, slotMax, sinceMicros);
   }
 
   /** Reads keys of consecutive offsets, 16 bytes each; zero stands for a message without a key. */

@@ -32,11 +32,11 @@ public final class ReadAhead<T> {
   }
 
   /** Runs a database read under a permit of the calling tenant, so that reads are shared fairly. */
-  public interface Turns {
+  public interface FairReads {
     <R> R read(SqlFunction<SegmentReader, R> reading);
   }
 
-  private final Turns turns;
+  private final FairReads reads;
   private final List<Address> addresses;
   private final Function<Segment, T> digest;
   private final Map<Address, Optional<T>> kept = new HashMap<>();
@@ -47,21 +47,21 @@ public final class ReadAhead<T> {
   /**
    * @param digest runs under the read's permit, so that the tenant is charged for its time
    */
-  public ReadAhead(Turns turns, List<Address> addresses, Function<Segment, T> digest) {
-    this.turns = turns;
+  public ReadAhead(FairReads reads, List<Address> addresses, Function<Segment, T> digest) {
+    this.reads = reads;
     this.addresses = addresses.stream().distinct().toList();
     this.digest = digest;
   }
 
   /** Creates an instance that caches whole segments. */
-  public static ReadAhead<Segment> of(Turns turns, List<Address> addresses) {
-    return new ReadAhead<>(turns, addresses, Function.identity());
+  public static ReadAhead<Segment> of(FairReads reads, List<Address> addresses) {
+    return new ReadAhead<>(reads, addresses, Function.identity());
   }
 
   /** The segment of a listed message; empty when it has been deleted. */
   public Optional<T> at(Address address) {
     if (!kept.containsKey(address)) {
-      int count = turns.read(reader -> readFrom(reader, addresses.indexOf(address)));
+      int count = reads.read(reader -> readFrom(reader, addresses.indexOf(address)));
       segmentsPerRead = Math.min(2 * count, SEGMENTS_MAX);
     }
     return kept.get(address);

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class ReadSessions implements AutoCloseable {
 
   /** How long a read may wait for its permit. */
-  private static final long TURN_MS_MAX = 10_000;
+  private static final long PERMIT_WAIT_MS_MAX = 10_000;
 
   /** Slightly above the statement timeout. */
   private static final int SILENCE_SECONDS_MAX = 15;
@@ -54,11 +54,11 @@ public final class ReadSessions implements AutoCloseable {
    * @throws HttpProblem 429 when no permit is granted in time
    */
   public <T> T read(SqlFunction<Connection, T> reading) throws SQLException {
-    var turn = shares.sessions.take(Payer.tenant(), TURN_MS_MAX);
+    var permit = shares.sessions.take(Payer.tenant(), PERMIT_WAIT_MS_MAX);
     try {
       return readAtOnce(reading);
     } finally {
-      turn.end();
+      permit.end();
     }
   }
 
@@ -85,16 +85,16 @@ public final class ReadSessions implements AutoCloseable {
   }
 
   private <T> T read(Connection session, SqlFunction<Connection, T> reading) throws SQLException {
-    boolean sound = false;
+    boolean isUsable = false;
     try {
       var found = reading.apply(session);
-      sound = true;
+      isUsable = true;
       return found;
     } catch (SQLException e) {
-      sound = !Database.sessionLost(e);
+      isUsable = !Database.sessionLost(e);
       throw e;
     } finally {
-      if (!sound || !keep(session)) {
+      if (!isUsable || !keep(session)) {
         session.close();
       }
     }

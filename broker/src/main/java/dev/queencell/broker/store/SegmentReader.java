@@ -63,7 +63,7 @@ public final class SegmentReader implements StoredSegments {
           next,
           to,
           found.segmentsLeft(),
-          found.askPacked());
+          found.nextPackedBytes());
       next = found.segments.isEmpty() ? to : found.segments.getLast().end();
     }
     return found.segments;
@@ -85,7 +85,7 @@ public final class SegmentReader implements StoredSegments {
           below,
           notBeforeMicros,
           found.segmentsLeft(),
-          found.askPacked());
+          found.nextPackedBytes());
       below = found.segments.isEmpty() ? first : found.segments.getLast().base();
     }
     return found.segments;
@@ -125,11 +125,11 @@ public final class SegmentReader implements StoredSegments {
       return segmentsMax - segments.size();
     }
 
-    long askPacked() {
+    long nextPackedBytes() {
       double ratio = packed == 0 ? FIRST_RATIO : Math.max(1, (double) unpacked / packed);
-      long asked = Math.clamp((long) ((bytesMax - unpacked) / ratio), 1, Integer.MAX_VALUE);
-      packedEnd = packed + asked;
-      return asked;
+      long requested = Math.clamp((long) ((bytesMax - unpacked) / ratio), 1, Integer.MAX_VALUE);
+      packedEnd = packed + requested;
+      return requested;
     }
 
     @Override

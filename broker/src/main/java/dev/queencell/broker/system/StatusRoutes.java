@@ -65,11 +65,11 @@ public record StatusRoutes(
     if (tenant == null) {
       return engine.databaseResponds();
     }
-    var turn = engine.shares().listings.take(tenant, ApiRoutes.LISTING_WAIT_MS_MAX);
+    var permit = engine.shares().listings.take(tenant, ApiRoutes.LISTING_WAIT_MS_MAX);
     try {
       return engine.databaseResponds();
     } finally {
-      turn.end();
+      permit.end();
     }
   }
 

@@ -58,21 +58,21 @@ public final class TimerBatch implements TransactionParticipant {
    * @param producer the authenticated producer; null for none
    * @param schedulesMax how many schedules the tenant may have
    */
-  public TimerBatch(UUID tenant, Slice producer, int schedulesMax, List<Fields> asked) {
+  public TimerBatch(UUID tenant, Slice producer, int schedulesMax, List<Fields> requested) {
     this.tenant = tenant;
     this.schedulesMax = schedulesMax;
     this.producer = producer == null ? null : producer.text();
     var named = new HashSet<EntryKey>();
-    for (var fields : asked) {
+    for (var fields : requested) {
       operations.add(TimerOperation.read(tenant, fields));
       ignored.add(IgnoredFields.shown(fields.unread()));
       if (!named.add(operations.getLast().key())) {
         throw fields.wrong("timerKey", "appears twice; a request may use each timer only once");
       }
     }
-    before = new PendingTimer[asked.size()];
-    schedules = new Schedule[asked.size()];
-    after = new PendingTimer[asked.size()];
+    before = new PendingTimer[requested.size()];
+    schedules = new Schedule[requested.size()];
+    after = new PendingTimer[requested.size()];
   }
 
   /** Whether any operation sets a timer. */

@@ -16,7 +16,7 @@ class StoredPageTest {
   private static List<String> pieces(StoredPage page) {
     var pieces = new ArrayList<String>();
     do {
-      var piece = page.nextPiece(1);
+      var piece = page.nextChunk(1);
       pieces.add(new String(piece.buffer(), 0, piece.size(), UTF_8));
     } while (page.hasMore());
     return pieces;

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
  * Serialises a large JSON array or object incrementally, one chunk per call. A {@link Stream} in a
  * {@link Document} becomes an array whose elements are produced lazily. Used by one thread.
  */
-final class JsonPieces {
+final class JsonChunks {
   private static final int FIRST_BYTES = 4_096;
 
   /** The open arrays and objects, innermost first. */
@@ -30,17 +30,17 @@ final class JsonPieces {
     }
   }
 
-  private JsonPieces(Container root) {
+  private JsonChunks(Container root) {
     open.push(root);
   }
 
-  static JsonPieces array(Stream<?> elements) {
-    return new JsonPieces(new Container("[]", elements));
+  static JsonChunks array(Stream<?> elements) {
+    return new JsonChunks(new Container("[]", elements));
   }
 
   /** One object with the fields of all parts. */
-  static JsonPieces object(Stream<Document> parts) {
-    return new JsonPieces(new Container("{}", parts.flatMap(Document::entries)));
+  static JsonChunks object(Stream<Document> parts) {
+    return new JsonChunks(new Container("{}", parts.flatMap(Document::entries)));
   }
 
   boolean hasMore() {
