@@ -21,7 +21,7 @@ JOIN queen.dead_letters d ON d.queue_id = q.id
 WHERE %s OR q.options ->> 'encryptionEnabled' = 'true';
 
 -- name: stragglers
--- The copy of a frame is a segment that is not packed.
+-- The copy of a frame is an uncompressed segment.
 SELECT 'an open message of the queue ' || q.name AS place, 0 AS codec, o.frame AS bytes
 FROM queen.queues q
 JOIN queen.partitions p ON p.queue_id = q.id

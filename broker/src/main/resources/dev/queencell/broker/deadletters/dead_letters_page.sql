@@ -1,6 +1,6 @@
 -- The ids and sizes of a tenant's dead letters, newest first: the heads of its queues' ranges of dead_letters_queue,
--- merged. Stops behind the row whose payload passes a number of bytes; sizes are known without reading. "found" counts
--- the rows of the page without that stop. The times are cut to the years that a timestamp can hold.
+-- merged. Stops after the row whose payload exceeds a number of bytes; sizes need no read of the payload. "found"
+-- counts the rows of the page without that stop. The times are clamped to a timestamp's range.
 SELECT id, bytes, found
 FROM (
   SELECT id, failed_at, bytes, count(*) OVER () AS found,

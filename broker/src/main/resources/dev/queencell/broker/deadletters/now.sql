@@ -1,2 +1,2 @@
--- PostgreSQL's time, by which dead letters are filed.
+-- PostgreSQL's time, with which dead letters are stamped.
 SELECT now()

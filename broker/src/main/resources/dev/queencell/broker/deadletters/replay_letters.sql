@@ -1,5 +1,5 @@
--- The next dead letters of a replay job, oldest first (dead_letters_queue). Stops behind the row that passes a
--- number of bytes; sizes are known without reading. Siblings are the later letters of the same message that the job
+-- The next dead letters of a replay job, oldest first (dead_letters_queue). Stops after the row that exceeds a number
+-- of bytes; sizes need no read of the payload. Siblings are the later dead letters of the same message that the job
 -- covers (dead_letters_message).
 SELECT d.id, d.failed_at, d.partition_id, p.name AS partition_name, d.payload, d.trace_id, d.producer, d.headers,
   d.bytes AS stored_bytes,

@@ -1,6 +1,6 @@
 -- name: page
--- A range of the primary key, or some of its keys. Values end at the first budget, and rows behind the one that passes
--- the second. The arrays correct the expiry of a key, as Entry.on does.
+-- A range of the primary key, or some of its keys. Values end at the first byte limit, and rows after the one that
+-- exceeds the second. The arrays correct the expiry of a key, as Entry.on does.
 SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
        spent, CASE WHEN with_values AND spent <= ? THEN value END AS value
 FROM (
@@ -36,8 +36,8 @@ ORDER BY space, key
 LIMIT ?
 
 -- name: due
--- For each of some tenants the head of its range of entries_due, up to a number of rows and behind the row that passes
--- a number of bytes. A timer needs its value to fire.
+-- For each of some tenants the head of its range of entries_due, up to a number of rows and to the row that exceeds a
+-- number of bytes. A timer needs its value to fire.
 SELECT tenant, kind, space, key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
   CASE WHEN kind = 'timer' THEN value END AS value
 FROM (

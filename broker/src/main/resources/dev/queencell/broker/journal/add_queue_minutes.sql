@@ -1,5 +1,5 @@
--- Adds counts to queue_minutes: a flat array of a queue, a minute and its counts, again and again. A row is
--- there already after a restart within its minute. A slot holds six hours (HistoryTiers).
+-- Adds counts to queue_minutes, from a flat array that repeats a queue, a minute and its counts. The row exists already
+-- after a restart within its minute. A slot holds six hours (HistoryTiers).
 INSERT INTO queen.queue_minutes AS m
 SELECT v[i], v[i + 1], v[i + 2], v[i + 3], v[i + 4], v[i + 5], v[i + 6], v[i + 7], v[i + 8], v[i + 9],
   v[i + 10], v[i + 11], v[i + 12], v[i + 13], v[i + 14], v[i + 15], v[i + 16], v[i + 17], v[i + 18],

@@ -1,5 +1,5 @@
--- Reads the primary key backwards to each row's newest version; only the journal updates these rows.
--- All of a row belongs to one instant: what it says is true of the segments below next_offset.
+-- Reads the primary key backwards to each row's newest version; only the journal updates these rows. All columns of a
+-- row are as of one instant, and describe the segments below next_offset.
 UPDATE queen.partitions p
 SET first_offset = n.first_offset, next_offset = n.next_offset, segment_count = n.segment_count,
   retained_bytes = n.retained_bytes, oldest_at_micros = n.oldest_at_micros, newest_at_micros = n.newest_at_micros,

@@ -2,7 +2,7 @@
 INSERT INTO queen.cursor_log (stamp, cursors) VALUES (?, ?)
 
 -- name: delete
--- A range of the primary key, which passes over the rows of earlier checkpoints that an old snapshot keeps.
+-- A range of the primary key, which skips the rows of earlier checkpoints that an old snapshot keeps.
 DELETE FROM queen.cursor_log WHERE stamp >= ?
 
 -- name: read

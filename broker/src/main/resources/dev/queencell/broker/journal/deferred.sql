@@ -1,5 +1,5 @@
 -- name: by_time
--- Two ranges of open_messages_deferred_due: the rows that are due behind a place, and the first row that is not due.
+-- Two ranges of open_messages_deferred_due: the rows that are due after a position, and the first row that is not due.
 SELECT * FROM (
   (SELECT partition_id, group_id, message_offset, key_high, key_low, created_at_micros, opened_at_micros, lease_high,
      lease_low, leased, leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros,
@@ -58,7 +58,7 @@ LATERAL (
 ORDER BY found.message_offset
 
 -- name: by_keys_in
--- A range of the primary key for each run of shelved messages, whose keys have no index.
+-- A range of the primary key for each run of offloaded messages, whose keys have no index.
 SELECT * FROM (
   SELECT DISTINCT ON (key_high, key_low) ranged.* FROM unnest(?5::bigint[], ?6::bigint[]) AS run (first, last),
   LATERAL (

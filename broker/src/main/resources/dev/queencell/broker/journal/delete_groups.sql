@@ -1,3 +1,3 @@
--- By primary key. A group's cursors go in the background.
+-- By primary key. Retention deletes the group's cursors later.
 WITH gone AS (DELETE FROM queen.groups WHERE id = ANY (?) RETURNING id, queue_id)
 INSERT INTO queen.group_reclaims (group_id, queue_id) SELECT id, queue_id FROM gone

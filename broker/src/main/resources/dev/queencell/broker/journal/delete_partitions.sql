@@ -1,4 +1,4 @@
--- Reads the primary key backwards to each row's newest version. What else there is of a partition goes in the background.
+-- Reads the primary key backwards to each row's newest version. Retention deletes the partition's other rows later.
 WITH gone AS (
   DELETE FROM queen.partitions p
   USING unnest(?::bigint[]) AS n (id)

@@ -1,3 +1,3 @@
--- By primary key. All under a queue is nobody's from here on, and goes in the background.
+-- By primary key. The queue's other rows become unreachable, and retention deletes them later.
 WITH gone AS (DELETE FROM queen.queues WHERE id = ANY (?) RETURNING id)
 INSERT INTO queen.queue_reclaims (queue_id) SELECT id FROM gone

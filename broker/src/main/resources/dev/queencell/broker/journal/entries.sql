@@ -1,6 +1,6 @@
 -- name: read
--- One step of the primary key for each address. Only the key-value state needs its values to decide. The smallest
--- values come first, up to a number of bytes; a large value that is left out is not fetched from its TOAST table.
+-- One step of the primary key for each key. Only key-value operations need the values. The smallest values come first,
+-- up to a number of bytes; a large value that is left out is not fetched from its TOAST table.
 SELECT e.tenant, e.kind, e.space, e.key, version, created_at_micros, updated_at_micros, due_at_micros, bytes, attributes,
        CASE WHEN e.kind = 'kv' AND sum(bytes) FILTER (WHERE e.kind = 'kv') OVER (ORDER BY bytes ROWS UNBOUNDED PRECEDING) - bytes < ?::bigint
          THEN value END AS value

@@ -1,4 +1,4 @@
--- A cursor that exists already lends its generation, so that the primary key refuses the second row.
+-- Takes the generation of an existing row for the cursor, so that the primary key rejects the duplicate.
 INSERT INTO queen.cursors (partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,
   lease_until, attempts, attempt_base, retries, generation)
 SELECT partition_id, group_id, revision, committed, lease_high, lease_low, lease_end,

@@ -1,4 +1,4 @@
--- A partition that has the name already lends its generation, so that the unique index refuses the second row.
+-- Takes the generation of an existing partition with the name, so that the unique index rejects the duplicate.
 INSERT INTO queen.partitions (id, queue_id, name, created_at_micros, generation)
 SELECT n.*, coalesce((
   SELECT generation FROM queen.partitions WHERE queue_id = n.queue_id AND name = n.name

@@ -1,4 +1,4 @@
--- The tenant's sum is found by its generation and not by its place, since the deletion of traces updates it too. A new
+-- The tenant's sum is found by its generation and not by its ctid, since the deletion of traces updates it too. A new
 -- sum starts above the generations of a deleted one.
 WITH t AS (
   INSERT INTO queen.traces

@@ -1,5 +1,5 @@
 -- name: ids
--- The highest ids in use; the owner counts on from here.
+-- The highest ids in use; the owner allocates new ones above them.
 SELECT greatest((SELECT coalesce(max(id), 0) FROM queen.queues),
     (SELECT coalesce(max(queue_id), 0) FROM queen.queue_reclaims)) AS queue_id,
   greatest((SELECT coalesce(max(id), 0) FROM queen.partitions),
@@ -8,7 +8,7 @@ SELECT greatest((SELECT coalesce(max(id), 0) FROM queen.queues),
     (SELECT coalesce(max(group_id), 0) FROM queen.group_reclaims)) AS group_id;
 
 -- name: time
--- The newest time given out is that of a segment, a checkpoint, a safe time or an entry.
+-- The newest timestamp issued is that of a segment, a checkpoint, a safe time or an entry.
 SELECT boot_id, base_micros, base_nanos, periods, version_lead,
   greatest(
     told_micros,

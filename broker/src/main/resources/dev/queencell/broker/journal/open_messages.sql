@@ -1,11 +1,12 @@
 -- name: delete
--- By primary key, like all statements here. ANY keeps the planner from passing over a table that it believes to be tiny.
+-- By primary key, like all statements here. ANY keeps the planner from a sequential scan of a table that it believes to
+-- be tiny.
 DELETE FROM queen.open_messages o
 USING (SELECT unnest(?::bigint[]), unnest(?::bigint[]), unnest(?::bigint[])) AS n (partition_id, group_id, message_offset)
 WHERE o.partition_id = ANY (ARRAY[n.partition_id]) AND o.group_id = n.group_id AND o.message_offset = n.message_offset
 
 -- name: insert
--- Spares each delivery a look-up, so the primary key refuses a second row only beside one of the first generation.
+-- Saves each delivery a lookup, so the primary key rejects a duplicate only of a row in its first generation.
 INSERT INTO queen.open_messages (partition_id, group_id, message_offset, lease_high, lease_low, leased,
   leased_at_micros, due_at_micros, deliveries, failures, first_delivered_micros, deferred_until_micros,
   unanswered, lease_size, alone, key_high, key_low, created_at_micros, opened_at_micros)

@@ -1,4 +1,4 @@
--- Deletes the ended replay jobs of a tenant but for the newest (replay_jobs_queue).
+-- Deletes the ended replay jobs of a tenant, except the newest (replay_jobs_queue).
 DELETE FROM queen.replay_jobs
 WHERE id = ANY (ARRAY(
   SELECT j.id

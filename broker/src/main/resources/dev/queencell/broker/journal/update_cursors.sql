@@ -1,7 +1,7 @@
 -- Compare and set by revision (2 follows the highest), in the order of the arrays (sorted). Reads the primary key
--- backwards to each row's newest version. The whole transaction fails if fewer rows than the last parameter
--- are what the owner remembers: all of them, or none for cursors that are restored from the log.
--- In FROM, unnest would first copy each array into a store of its own.
+-- backwards to each row's newest version. The whole transaction fails if fewer rows than the last parameter have the
+-- expected revision: all must, or none for cursors that are restored from the log. In FROM, unnest would first copy
+-- each array into a store of its own.
 WITH changed AS (
   UPDATE queen.cursors c
   SET revision = n.revision, committed = n.committed, lease_high = n.lease_high, lease_low = n.lease_low,

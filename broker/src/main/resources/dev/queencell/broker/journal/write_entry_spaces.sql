@@ -1,4 +1,4 @@
--- The sums of spaces. Reads the primary key backwards, down to the generation that the journal remembers: see
+-- The totals of spaces. Reads the primary key backwards, down to the generation that the journal has cached: see
 -- SpaceGenerations.
 MERGE INTO queen.entry_spaces s
 USING unnest(?::uuid[], ?::text[], ?::text[], ?::bigint[], ?::bigint[], ?::bigint[])

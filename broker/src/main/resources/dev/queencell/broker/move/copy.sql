@@ -27,8 +27,8 @@ SELECT count(*) FROM in_partitions i
 WHERE NOT EXISTS (SELECT FROM queen.partitions WHERE queue_id = -?::bigint AND name = i.id::text OFFSET 0);
 
 -- name: place
--- Numbers the staged partitions; those without a placeholder get one. The same index. The ids on the wire are made as
--- in PartitionId, and are null in a copy without queues.
+-- Assigns ids to the staged partitions; those without a placeholder get one. The same index. The ids on the wire are
+-- made as in PartitionId, and are null in a copy without queues.
 WITH known AS MATERIALIZED (
   SELECT i.id AS former, queue_id AS former_queue, (SELECT id FROM new_queues WHERE former = i.queue_id) AS queue,
          (SELECT id FROM queen.partitions WHERE queue_id = -?1::bigint AND name = i.id::text) AS placed
@@ -50,7 +50,7 @@ RETURNING former, id;
 DELETE FROM queen.partitions WHERE id = ANY (?::bigint[]);
 
 -- name: number
--- The numbers of queues or groups in this cell.
+-- The ids of queues or groups in this cell.
 INSERT INTO new_%1$s SELECT id, ? + row_number() OVER (ORDER BY id) FROM in_%1$s;
 
 -- name: new_number
@@ -84,8 +84,9 @@ UPDATE in_queues SET options = options || jsonb_build_object('timeShift', jsonb_
 WHERE ?1::bigint <> 0;
 
 -- name: fit_entries
--- This cell's outages did not concern the entries, so what Entry.dueOn will add for them is taken off. A schedule is
--- due by this cell's wall clock. If the source's wall clock disagrees, it is due at once, and the writer plans it again.
+-- This cell's outages did not affect the entries, so what Entry.dueOn will add for them is subtracted. A schedule is
+-- due by this cell's wall clock. If the source's wall clock disagrees, it is due at once, and the writer plans it
+-- again.
 UPDATE in_entries
 SET due_at_micros = CASE WHEN kind = 'timer' AND strpos(attributes, '"schedule":{') > 0 THEN (
     SELECT CASE WHEN abs(wall + ?2 - due_at_micros) <= ?3 THEN wall + ?2 ELSE least(due_at_micros, ?1) END
@@ -98,8 +99,8 @@ WHERE kind IN ('kv', 'timer', 'sqs') AND due_at_micros IS NOT NULL;
 UPDATE queen.safe_time SET told_micros = greatest(told_micros, ?), version_lead = greatest(version_lead, ?);
 
 -- name: find_queues
--- The numbers that the staged queues have got in this cell. A queue that was deleted and made anew is another one.
--- The unique index on tenant and name.
+-- The ids that the staged queues have in this cell. A queue that was deleted and recreated is another one. The unique
+-- index on tenant and name.
 INSERT INTO new_queues
 SELECT i.id, q.id FROM in_queues i JOIN queen.queues q USING (tenant, name, created_at)
 WHERE q.tenant = current_setting('queen.tenant')::uuid;
@@ -126,8 +127,8 @@ SET LOCAL lock_timeout = '100ms';
 SELECT count(*) FROM (SELECT FROM queen.queues WHERE id = ANY (ARRAY(SELECT id FROM new_queues)) FOR KEY SHARE) held;
 
 -- name: begin
--- The numbers of queues, groups and partitions in this cell, with the partitions' ids on the wire; and the partitions
--- that have a lease or an open message.
+-- The ids of queues, groups and partitions in this cell, with the partitions' ids on the wire; and the partitions that
+-- have a lease or an open message.
 CREATE TEMPORARY TABLE new_queues (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
 CREATE TEMPORARY TABLE new_groups (former bigint PRIMARY KEY, id bigint NOT NULL) ON COMMIT DROP;
 CREATE TEMPORARY TABLE new_partitions (former bigint PRIMARY KEY, id bigint NOT NULL, former_uuid uuid, uuid uuid) ON COMMIT DROP;
@@ -141,7 +142,7 @@ TRUNCATE in_%s;
 INSERT INTO queen.queue_reclaims (queue_id) VALUES (-?::bigint) ON CONFLICT DO NOTHING;
 
 -- name: adjust_partitions
--- This cell's checkpoint mark says nothing of the segments that come: their partitions must count all of them.
+-- This cell's checkpoint does not cover the arriving segments, so their partitions' rows must count all of them.
 -- Segments that were copied ahead may have expired since. Primary keys.
 UPDATE in_partitions p
 SET (next_offset, segment_count, retained_bytes, newest_at_micros, oldest_at_micros) = (
@@ -155,8 +156,8 @@ SET (next_offset, segment_count, retained_bytes, newest_at_micros, oldest_at_mic
       WHERE partition_id = (SELECT id FROM new_partitions WHERE former = p.id) AND base_offset < p.first_offset);
 
 -- name: keep_former_ids
--- Notes the busy ones of the staged partitions, and keeps the former ids of all, or of those that are not paged out.
--- Primary keys.
+-- Records the staged partitions with a lease or an open message, and keeps the former ids of all, or of those that are
+-- not paged out. Primary keys.
 WITH page AS (
   SELECT n.*, EXISTS (SELECT FROM queen.cursors WHERE partition_id = n.id AND lease_until IS NOT NULL OFFSET 0)
               OR EXISTS (SELECT FROM queen.open_messages WHERE partition_id = n.id OFFSET 0) AS busy
@@ -173,7 +174,7 @@ WHERE ? OR former IN (SELECT id FROM in_partitions WHERE paged_epoch IS NULL);
 DELETE FROM in_%s t WHERE group_id IS NOT NULL AND NOT EXISTS (SELECT FROM new_groups WHERE former = t.group_id OFFSET 0);
 
 -- name: adjust_streams
--- The space of stream state is the number of its partition; a deleted partition leaves its state for a while.
+-- The space of stream state is the id of its partition; a deleted partition leaves its state for a while.
 UPDATE in_%1$s e SET space = (SELECT id::text FROM new_partitions WHERE former = e.space::bigint) WHERE kind = 'stream';
 DELETE FROM in_%1$s WHERE space IS NULL;
 

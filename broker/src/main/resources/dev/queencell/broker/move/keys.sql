@@ -3,14 +3,14 @@
 SELECT EXISTS (SELECT FROM queen.queues WHERE tenant = ? AND options ->> 'encryptionEnabled' = 'true');
 
 -- name: stored
--- The tenant's single values that can be sealed, by the indexes that its copy uses.
+-- The tenant's single values that can be encrypted, by the indexes that its copy uses.
 SELECT NULL::smallint AS codec, payload AS bytes FROM queen.dead_letters
 WHERE queue_id IN (SELECT id FROM queen.queues WHERE tenant = current_setting('queen.tenant')::uuid)
 UNION ALL
 SELECT NULL, value FROM queen.entries WHERE tenant = current_setting('queen.tenant')::uuid;
 
 -- name: stored_in_page
--- The same for the frames of the session's page of partitions. The argument gives the segments.
+-- The frames of the session's page of partitions, which can be encrypted too. The argument gives the segments.
 SELECT s.codec, s.frames AS bytes FROM (%s) s
 UNION ALL
 SELECT 0, frame FROM queen.open_messages

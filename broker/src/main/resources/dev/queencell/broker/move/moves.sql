@@ -14,7 +14,7 @@ ON CONFLICT (tenant) DO UPDATE SET move = excluded.move, state = excluded.state,
   shift_micros = CASE WHEN excluded.state <> 'expected' OR excluded.move = tenant_moves.move THEN tenant_moves.shift_micros END;
 
 -- name: shift
--- The first copy of a move settles what is added to the tenant's times. Primary key.
+-- The first copy of a move fixes the offset that is added to the tenant's times. Primary key.
 UPDATE queen.tenant_moves SET shift_micros = coalesce(shift_micros, ?) WHERE tenant = ? RETURNING shift_micros;
 
 -- name: arrive

@@ -19,7 +19,7 @@ CROSS JOIN LATERAL (
 WHERE p.id = ANY ((SELECT current_setting('queen.partitions')::bigint[])::bigint[])
 
 -- name: new_transaction_hashes
--- The same for the transaction keys, which outlive their segments.
+-- Like new_segments, for the deduplication keys, which outlive their segments.
 SELECT t.*
 FROM queen.partitions p
 CROSS JOIN LATERAL (
@@ -51,7 +51,7 @@ ARRAY(SELECT %s FROM unnest(%s) WITH ORDINALITY AS one (micros, place) ORDER BY 
 CASE WHEN %1$s > 'epoch' THEN %1$s + %2$s * interval '1 microsecond' ELSE %1$s END
 
 -- name: shifted_json
--- The same for a number in JSON. No user's text can match: its quotes are escaped.
+-- Shifts a number in JSON. No user's text can match: its quotes are escaped.
 coalesce((
   SELECT replace(%1$s::text, found[1] || micros, found[1] || (micros + %2$s))::%4$s
   FROM regexp_match(%1$s::text, '([{, ]"%3$s": ?)([1-9][0-9]{0,17})') found, CAST(found[2] AS bigint) micros), %1$s)

@@ -1,4 +1,4 @@
--- Counts the journal's session while it works or has just worked. The fence allows one such session. Locks nothing.
+-- Counts the journal's session while it is active or has just been. The fence allows one such session. Locks nothing.
 SELECT count(*)
 FROM pg_stat_activity
 WHERE datname = current_database() AND application_name = 'queencell-journal'

@@ -6,5 +6,5 @@ WHERE (SELECT count(*) FROM queen.deleted_queue_names d WHERE d.tenant = asked.t
 ON CONFLICT (tenant, name) DO UPDATE SET deleted_at = now();
 
 -- name: may_hold
--- Reads the tenant's rows by the primary key. A full list may have turned any name away.
+-- Reads the tenant's rows by the primary key. A full list may lack any name.
 SELECT count(*) FILTER (WHERE name = ?) > 0 OR count(*) >= ? FROM queen.deleted_queue_names WHERE tenant = ?;

@@ -1,5 +1,5 @@
 -- name: tables
--- The tables of tenants' data that are large enough to give something back, the largest first.
+-- The tables of tenants' data that are large enough to free some space, the largest first.
 SELECT c.relname AS name, a.attname AS content,
   CASE WHEN a.attstorage = 'e' THEN 8000 ELSE 1900 END AS inline_bytes_max,
   (SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute
@@ -36,8 +36,8 @@ SET LOCAL lock_timeout = '200ms';
 LOCK queen.%1$s IN EXCLUSIVE MODE;
 
 -- name: move
--- Writes the last rows of a range of pages anew, up to a number of bytes; PostgreSQL puts them into the first free
--- space. Rows from the given transaction on have been moved already. A scan of the range of tuple ids.
+-- Rewrites the last rows of a range of pages, up to a number of bytes; PostgreSQL puts them into the first free space.
+-- Rows from the given transaction on have been moved already. A scan of the range of tuple ids.
 WITH sized AS (
   SELECT ctid, coalesce(pg_column_size(%2$s), 0) AS bytes
   FROM queen.%1$s

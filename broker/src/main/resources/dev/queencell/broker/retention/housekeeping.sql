@@ -1,6 +1,6 @@
 -- name: fold_dead_letters
 -- Moves a bounded number of changes into the sums, by the primary keys; yields how many. Only this session writes the
--- sums, and a sum of no letters has no row. Each change also counts for partition -1, its queue's total.
+-- sums, and a sum of zero has no row. Each change also counts for partition -1, its queue's total.
 WITH taken AS (
   DELETE FROM queen.dead_letter_changes
   WHERE id = ANY (ARRAY(SELECT id FROM queen.dead_letter_changes ORDER BY id LIMIT ?))

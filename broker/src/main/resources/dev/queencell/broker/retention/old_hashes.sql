@@ -21,8 +21,8 @@ LEFT JOIN LATERAL (
 ORDER BY partition_id;
 
 -- name: delete
--- Deletes the first rows of a partition as far as they are old, up to a number of rows and behind the row that
--- passes a number of bytes; yields how many. Their keys go from the index too, unless they came again. Primary keys.
+-- Deletes the first rows of a partition as far as they are old, up to a number of rows and to the row that exceeds a
+-- number of bytes; yields how many. Their keys leave the index too, unless they came again. Primary keys.
 WITH gone AS (
   DELETE FROM queen.transaction_hashes_0
   WHERE ctid = ANY (ARRAY(

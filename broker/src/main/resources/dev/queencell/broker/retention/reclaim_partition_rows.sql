@@ -1,4 +1,4 @@
--- Deletes rows of partitions that are gone from a table that has an index by partition; a bounded number.
+-- Deletes a bounded number of rows of deleted partitions, from a table that has an index by partition.
 DELETE FROM ONLY queen.%1$s
 WHERE ctid = ANY (ARRAY(
   SELECT t.ctid

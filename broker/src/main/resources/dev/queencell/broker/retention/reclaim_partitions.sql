@@ -1,3 +1,3 @@
--- Deletes partitions of a queue that is gone, by primary key. What is under them goes next.
+-- Deletes partitions of a deleted queue, by primary key. Their other rows are deleted next.
 WITH gone AS (DELETE FROM queen.partitions WHERE id = ANY (?) RETURNING id)
 INSERT INTO queen.reclaims (partition_id) SELECT id FROM gone

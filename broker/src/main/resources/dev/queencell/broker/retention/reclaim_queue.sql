@@ -1,2 +1,2 @@
--- A queue that is gone, if there is one whose rows may not be.
+-- A deleted queue that may still have rows.
 SELECT queue_id FROM queen.queue_reclaims ORDER BY queue_id LIMIT 1

@@ -1,5 +1,5 @@
--- The oldest segments of some partitions, without what is in them: enough to tell where keeping begins. By
--- primary key, no more than a number for each, in no bucket that their queues have never written.
+-- The oldest segments of some partitions without their frames, to find where the retained messages begin. By primary
+-- key, a bounded number for each, and only in buckets that their queues have written.
 SELECT p.id, s.base_offset + s.message_count AS end_offset, s.created_at_micros, s.bytes
 FROM unnest(?::bigint[], ?::bigint[], ?::smallint[]) AS p (id, first_offset, bucket_max)
 CROSS JOIN LATERAL (

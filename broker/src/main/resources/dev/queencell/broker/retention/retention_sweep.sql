@@ -1,6 +1,6 @@
--- Deletes rows of a slot below the first offsets of their partitions; a bounded number, by primary key. Nobody
--- reads them any more, so that it matters to nobody when it happens, or whether twice. Deleting a value can write its
--- size in WAL, so the statement ends behind 2 MiB. Returns the rows, or the bound if the bytes have ended it.
+-- Deletes rows of a slot below the first offsets of their partitions; a bounded number, by primary key. These rows are
+-- never read again, so the deletion may be late or repeated. Deleting a value can write its size in WAL, so the
+-- statement ends after 2 MiB. Returns the rows, or the bound if the bytes have ended it.
 WITH dead AS (
   SELECT s.ctid, sum(s.bytes) OVER (ROWS UNBOUNDED PRECEDING) - s.bytes < 2097152 AS goes
   FROM unnest(?::bigint[], ?::bigint[]) AS p (id, first_offset)

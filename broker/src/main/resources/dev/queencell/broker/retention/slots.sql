@@ -60,7 +60,7 @@ SELECT EXISTS (
     AND age(backend_xmin) > age(?::bigint::text::xid8::xid));
 
 -- name: truncate
--- Both statements are one transaction.
--- Takes the slot away from readers, not the tables from writers: its locks are on the children alone.
+-- Both statements are one transaction. Locks only the child tables, so it blocks readers of the slot, but no writer of
+-- the parent tables.
 TRUNCATE %s;
 DELETE FROM queen.buckets WHERE kind = ? AND bucket = ?;

@@ -3,9 +3,9 @@
 SELECT tenant FROM queen.traces WHERE kept_since < now() - make_interval(days => ?) ORDER BY kept_since LIMIT 1;
 
 -- name: remove
--- Deletes a tenant's traces at the head of traces_kept_since, up to the one that passes a number of bytes, with
--- their names (primary keys); returns their stored bytes. Locks the tenant's row of trace_sums, at its very end. That is
--- one row, so that it can't deadlock with the writer.
+-- Deletes a tenant's traces at the head of traces_kept_since, up to the one that exceeds a number of bytes, with their
+-- names (primary keys); returns their stored bytes. Locks the tenant's row of trace_sums, at its very end. That is one
+-- row, so that it can't deadlock with the writer.
 WITH gone AS (
   DELETE FROM queen.traces
   WHERE id = ANY (ARRAY(

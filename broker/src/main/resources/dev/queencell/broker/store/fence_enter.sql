@@ -1,2 +1,2 @@
--- Held as long as the session lives. Taken BEFORE the epoch is read: no old session slips in behind a take-over.
+-- Held as long as the session lives. Taken BEFORE the epoch is read, so that no old session enters after a take-over.
 SELECT pg_advisory_lock_shared(?)

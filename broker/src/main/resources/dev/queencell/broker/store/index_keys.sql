@@ -1,6 +1,6 @@
--- Puts the next keys of a partition one by one, and says up to where. By primary key range from an offset on; stops
--- at a number of rows and behind the one that passes a number of bytes. Locks what it writes, which nobody else
--- does. Zero stands for no key; where a key came twice into one bucket, the newer counts.
+-- Indexes the next keys of a partition, one row each, and records how far it got. By primary key range from an offset
+-- on; stops at a number of rows and after the one that exceeds a number of bytes. Locks what it writes, which no other
+-- session does. Zero means no key; if a key occurs twice in one bucket, the newer counts.
 WITH step AS MATERIALIZED (
   SELECT base_offset, bucket, created_at_micros, hashes
   FROM (

@@ -1,5 +1,5 @@
--- Becomes the owner when nobody is, when the owner's deadline has passed or its session is gone, or when it was
--- us: this process, or one before it that served where we serve and of which no session is left inside the fence.
+-- Acquires the ownership if there is no owner, if the owner's deadline has passed or its session is gone, or if the
+-- owner is this process, or an earlier one at the same URL that has no session left inside the fence.
 UPDATE queen.owner o
 SET epoch = epoch + 1, holder = ?, url = ?
 WHERE holder IS NULL

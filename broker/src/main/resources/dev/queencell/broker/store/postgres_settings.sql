@@ -1,4 +1,4 @@
--- What decides how PostgreSQL performs, and whatever else was set on purpose.
+-- The settings that decide how PostgreSQL performs, and others that the cell sets.
 SELECT name, current_setting(name) AS value
 FROM pg_settings
 WHERE name IN ('shared_buffers', 'work_mem', 'maintenance_work_mem', 'effective_cache_size', 'wal_buffers',

@@ -1,5 +1,5 @@
--- Which of some keys a partition got since an instant, as far as they stand one by one; a probe of the primary key
--- for each, and bucket.
+-- Which of some keys a partition got since an instant, among those that are indexed; a probe of the primary key for
+-- each key and bucket.
 SELECT f.message_offset, f.created_at_micros, k.key
 FROM unnest(?::bytea[]) AS k (key)
 CROSS JOIN LATERAL (

@@ -1,6 +1,6 @@
 -- For each of some messages the segment that holds it, or with a group that group's copy; a probe of a primary key
 -- each. One likely bucket is tried first, which spares the probes of all others. frames is null where neither is left.
--- Stops behind the row that passes a number of bytes (sizes are known without reading).
+-- Stops after the row that exceeds a number of bytes (sizes need no read of the frames).
 SELECT base_offset, message_count, codec, created_at_micros, frames, bucket
 FROM (
   SELECT n.place, s.*,

@@ -1,6 +1,6 @@
--- Segments that hold offsets from ? on, in order, by primary key range; the first may begin before. Stops at
--- a number of rows and behind the segment that passes a number of bytes (sizes are known without reading).
--- Looks into no bucket that its queue has never written.
+-- Segments that hold the offsets from a given one on, in order, by primary key range; the first may begin before. Stops
+-- at a number of rows and after the segment that exceeds a number of bytes (sizes need no read of the frames). Reads
+-- only buckets that its queue has written.
 SELECT base_offset, message_count, codec, created_at_micros, frames
 FROM (
   SELECT base_offset, message_count, codec, created_at_micros, frames,

@@ -1,6 +1,6 @@
 -- Segments in a range of offsets, newest first, no older than an instant; by primary key range. Stops at a number of
--- rows and behind the segment that passes a number of bytes (sizes are known without reading). Looks into no bucket
--- that its queue has never written.
+-- rows and after the segment that exceeds a number of bytes (sizes need no read of the frames). Reads only buckets that
+-- its queue has written.
 SELECT base_offset, message_count, codec, created_at_micros, frames
 FROM (
   SELECT base_offset, message_count, codec, created_at_micros, frames,

@@ -1,7 +1,7 @@
--- Where a group starts that wants messages from an instant on: one answer for each given partition that has such
--- a message. Time grows with the offset, so each partition gets a binary search in the segments' primary key.
--- Each step visits the index of every slot, so the last 16 offsets are one step. A paged-out partition's row has its end.
--- Small paged-out partitions without expired rows need no search, and share one visit of each index.
+-- Where a group starts that wants messages from an instant on: one row for each given partition that has such a
+-- message. Time grows with the offset, so each partition gets a binary search in the segments' primary key. Each step
+-- visits the index of every slot, so the last 16 offsets are one step. A paged-out partition's row has its end. Small
+-- paged-out partitions without expired rows need no search, and share one visit of each index.
 WITH RECURSIVE given AS (
   SELECT id, first_offset, next_offset, paged_epoch,
     paged_epoch IS NOT NULL AND first_offset = 0 AND next_offset <= 16 AS is_small
