@@ -82,7 +82,6 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private final QueueCaps caps;
   private final List<Destination> destinations = new ArrayList<>(0);
   private final List<EntryKey> entryKeys;
-  private final long bytes;
 
   private Outcome refusal;
 
@@ -100,7 +99,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
 
   public TransactionCommand(
       Request request, List<TransactionParticipant> participants, RepeatedPushes repeats) {
-    super(request.tenant());
+    super(request.tenant(), request.operations().isEmpty() ? CommandKind.MAINT : CommandKind.PUSH);
     this.repeats = repeats;
     this.participants = participants;
     this.entryKeys =
@@ -129,24 +128,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       destinations.addAll(Destination.of(pushes().toList()));
       participants.forEach(participant -> destinations.addAll(participant.destinations()));
     }
+    this.messages = operations.size();
     this.bytes =
         pushes().mapToLong(PushCommand::bytesOf).sum()
             + participants.stream().mapToLong(TransactionParticipant::bytes).sum();
-  }
-
-  @Override
-  public CommandKind kind() {
-    return operations.isEmpty() ? CommandKind.MAINT : CommandKind.PUSH;
-  }
-
-  @Override
-  public long bytes() {
-    return bytes;
-  }
-
-  @Override
-  public int messages() {
-    return operations.size();
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.share.Payer.HOUSE;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import java.sql.SQLException;
@@ -31,7 +32,7 @@ public final class WriterTask<T> extends WriterCommand<T> {
   }
 
   public WriterTask(UUID tenant, Steps<T> steps) {
-    super(tenant == null ? HOUSE : tenant);
+    super(tenant == null ? HOUSE : tenant, CommandKind.MAINT);
     this.steps = steps;
   }
 

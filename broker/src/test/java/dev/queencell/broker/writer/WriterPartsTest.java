@@ -195,26 +195,14 @@ class WriterPartsTest {
   private static final class Item extends Command {
     final String name;
 
-    private final long bytes;
-
     Item(UUID tenant, String name) {
       this(tenant, name, 0);
     }
 
     Item(UUID tenant, String name, long bytes) {
-      super(tenant);
+      super(tenant, name.startsWith("pop") ? CommandKind.POP : CommandKind.MAINT);
       this.name = name;
       this.bytes = bytes;
-    }
-
-    @Override
-    public CommandKind kind() {
-      return name.startsWith("pop") ? CommandKind.POP : CommandKind.MAINT;
-    }
-
-    @Override
-    public long bytes() {
-      return bytes;
     }
 
     @Override

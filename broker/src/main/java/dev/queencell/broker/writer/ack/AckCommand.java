@@ -26,38 +26,29 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
       PartitionId partitionId,
       List<AckItem> items,
       FailedBatches failed) {
-    super(tenant);
+    super(tenant, CommandKind.ACK);
+    messages = items.size();
 
     batch = new AckBatch(partitionId, groupName, LeaseRule.NONE, items, failed);
   }
 
   @Override
-  public CommandKind kind() {
-    return CommandKind.ACK;
-  }
-
-  @Override
-  public int messages() {
-    return batch.items.size();
-  }
-
-  @Override
   public void fail() {
-    future.complete(refused(messages(), AckOutcome.FLUSH_FAILED));
+    future.complete(refused(AckOutcome.FLUSH_FAILED));
   }
 
   public void process(Acknowledgements acks, FormerIds formerIds) {
     batch.partitionId = formerIds.present(tenant, batch.partitionId);
     var step = acks.prepare(batch, this);
     if (step != Step.READING) {
-      var outcomes = step == Step.READY ? batch.acks.apply() : refused(messages(), batch.refusal);
+      var outcomes = step == Step.READY ? batch.acks.apply() : refused(batch.refusal);
       acks.count(tenant, batch, outcomes);
       finish(outcomes);
     }
   }
 
-  public static AckOutcome[] refused(int items, String error) {
-    var all = new AckOutcome[items];
+  private AckOutcome[] refused(String error) {
+    var all = new AckOutcome[messages];
     Arrays.fill(all, AckOutcome.refused(error));
     return all;
   }

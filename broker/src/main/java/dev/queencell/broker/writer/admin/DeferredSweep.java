@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.admin;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -46,7 +47,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   public record Swept(long below, long copies) {}
 
   public DeferredSweep(UUID tenant, Target target, Seek seek, long below) {
-    super(tenant);
+    super(tenant, CommandKind.MAINT);
     this.target = target;
     this.seek = seek;
     this.below = below;

@@ -185,8 +185,7 @@ public record SqsCalls(WriterCalls calls) {
 
   /** Deletes received messages; one outcome for each, in order. */
   public CompletableFuture<List<HandleOutcome>> complete(SqsQueue queue, List<Handle> handles) {
-    return calls.submit(
-        queue.tenant(), () -> new HandleCommand.Completion(queue.tenant(), queue.name(), handles));
+    return calls.submit(queue.tenant(), () -> new HandleCommand.Completion(queue, handles));
   }
 
   /**
@@ -197,8 +196,7 @@ public record SqsCalls(WriterCalls calls) {
   public CompletableFuture<List<HandleOutcome>> hide(
       SqsQueue queue, List<VisibilityChange> changes, int secondsMax) {
     return calls.submit(
-        queue.tenant(),
-        () -> new HandleCommand.DeadlineChange(queue.tenant(), queue.name(), changes, secondsMax));
+        queue.tenant(), () -> new HandleCommand.DeadlineChange(queue, changes, secondsMax));
   }
 
   /**
@@ -209,10 +207,7 @@ public record SqsCalls(WriterCalls calls) {
   public CompletableFuture<Repeated> repeat(
       SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {
     return calls.submit(
-        queue.tenant(),
-        () ->
-            new PopRepeat(
-                queue.tenant(), queue.name(), leaseId, leaseSeconds, withinSeconds, share));
+        queue.tenant(), () -> new PopRepeat(queue, leaseId, leaseSeconds, withinSeconds, share));
   }
 
   /** Does a step of a move task; false when some of the messages are left in the source. */

@@ -27,23 +27,28 @@ public abstract class Command {
   /** When the work entered the inbox. */
   long arrivedNanos;
 
-  public Command(UUID tenant) {
+  private final CommandKind kind;
+  protected int messages;
+  protected long bytes;
+
+  public Command(UUID tenant, CommandKind kind) {
     this.tenant = tenant;
+    this.kind = kind;
   }
 
   /** The kind under which the metrics count the work. */
-  public CommandKind kind() {
-    return CommandKind.MAINT;
+  public final CommandKind kind() {
+    return kind;
   }
 
   /** The messages that the work stores, delivers or acknowledges; valid once it is decided. */
-  public int messages() {
-    return 0;
+  public final int messages() {
+    return messages;
   }
 
   /** The bytes that the waiting work holds; they decide how much one commit gathers. */
-  public long bytes() {
-    return 0;
+  public final long bytes() {
+    return bytes;
   }
 
   /**

@@ -29,8 +29,8 @@ public abstract class WriterCommand<T> extends Command {
     void abandon(WriterCommand<?> command);
   }
 
-  public WriterCommand(UUID tenant) {
-    super(tenant);
+  public WriterCommand(UUID tenant, CommandKind kind) {
+    super(tenant, kind);
   }
 
   public final void begin(Processor writer) {

@@ -43,7 +43,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   /** For each item: the offset of its original in the deduplication window, or negative. */
   private long[] originalOffsets;
 
-  private final long bytes;
   private int unreadOriginals;
   private boolean committed;
 
@@ -69,20 +68,19 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   private record OwnKey(long partitionId, TransactionKey key) {}
 
   public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Tries repeats) {
-    super(tenant);
+    super(tenant, CommandKind.PUSH);
     this.caps = caps;
     this.repeats = repeats;
     this.items = items;
     this.outcomes = new PushOutcome[items.size()];
     this.keys = new TransactionKey[items.size()];
 
-    long sum = 0;
+    this.messages = items.size();
     for (int i = 0; i < keys.length; i++) {
       var item = items.get(i);
-      sum += bytesOf(item);
+      bytes += bytesOf(item);
       keys[i] = key(item);
     }
-    this.bytes = sum;
   }
 
   /** What a message adds to the {@link #bytes} of a work. */
@@ -96,21 +94,6 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       return TransactionKey.of(item.transactionId());
     }
     return item.id() == null ? null : TransactionKey.of(item.id());
-  }
-
-  @Override
-  public long bytes() {
-    return bytes;
-  }
-
-  @Override
-  public CommandKind kind() {
-    return CommandKind.PUSH;
-  }
-
-  @Override
-  public int messages() {
-    return items.size();
   }
 
   /** Spooled items were accepted earlier, and wait only at the second mark. */

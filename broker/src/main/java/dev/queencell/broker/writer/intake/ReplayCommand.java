@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.intake;
 
+import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.DeadLetterCommands.Letter;
 import dev.queencell.broker.engine.DeadLetterCommands.Row;
 import dev.queencell.broker.engine.DeadLetterCommands.Step;
@@ -31,16 +32,12 @@ public final class ReplayCommand extends WriterCommand<Step> {
   private String waitsFor;
 
   public ReplayCommand(ReplayJob job, List<Letter> letters, QueueCaps caps) {
-    super(job.tenant());
+    super(job.tenant(), CommandKind.MAINT);
     this.caps = caps;
     this.job = job;
     this.letters = letters;
     this.keys = letters.stream().map(Letter::item).map(Appends::key).toArray(TransactionKey[]::new);
-  }
-
-  @Override
-  public long bytes() {
-    return letters.stream().mapToLong(letter -> letter.item().contentBytes()).sum();
+    this.bytes = letters.stream().mapToLong(letter -> letter.item().contentBytes()).sum();
   }
 
   public void process(

@@ -84,13 +84,12 @@ public final class PopCommand extends Command implements PopTicket {
 
   volatile PopResult.Policy policy = PopResult.Policy.PLAIN;
   private PopResult served;
-  private int messages;
 
   /** The messages' share of the tenant's heap budget; null until the pop is served. */
   private volatile Share share;
 
   public PopCommand(PopRequest request, boolean waits, Calls calls) {
-    super(request.tenant());
+    super(request.tenant(), CommandKind.POP);
     this.request = request;
     this.calls = calls;
     this.cameNanos = calls.clock().nanoTime();
@@ -158,16 +157,6 @@ public final class PopCommand extends Command implements PopTicket {
   /** Notes that the commit which served the pop is in doubt. */
   public void markInDoubt() {
     inDoubt = true;
-  }
-
-  @Override
-  public CommandKind kind() {
-    return CommandKind.POP;
-  }
-
-  @Override
-  public int messages() {
-    return messages;
   }
 
   /** The bound of open messages has kept messages from the pop. */

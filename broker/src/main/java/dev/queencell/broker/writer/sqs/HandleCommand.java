@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received.Handle;
 import dev.queencell.broker.engine.Received.VisibilityChange;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.writer.delivery.MessageCursor;
 import dev.queencell.broker.writer.delivery.OpenMessage;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
@@ -15,7 +16,6 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * Completes or hides delivered messages by their {@link Handle}, in queue mode, with one outcome
@@ -26,25 +26,16 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   private final String queueName;
   private final List<Handle> handles;
 
-  HandleCommand(UUID tenant, String queueName, List<Handle> handles) {
-    super(tenant);
-    this.queueName = queueName;
+  HandleCommand(SqsQueue queue, List<Handle> handles) {
+    super(queue.tenant(), CommandKind.ACK);
+    this.queueName = queue.name();
+    this.messages = handles.size();
     this.handles = handles;
   }
 
   /** Acts on one message; cursor and message are null for a message that is gone. */
   abstract HandleOutcome act(
       QueueMinutes history, int index, MessageCursor cursor, OpenMessage message);
-
-  @Override
-  public final CommandKind kind() {
-    return CommandKind.ACK;
-  }
-
-  @Override
-  public final int messages() {
-    return handles.size();
-  }
 
   @Override
   public final void namePartitions(PartitionNames names) {
@@ -103,8 +94,8 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
 
   /** Completes messages. A message that is gone counts as completed. */
   public static final class Completion extends HandleCommand {
-    public Completion(UUID tenant, String queueName, List<Handle> handles) {
-      super(tenant, queueName, handles);
+    public Completion(SqsQueue queue, List<Handle> handles) {
+      super(queue, handles);
     }
 
     @Override
@@ -129,9 +120,8 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     private final List<VisibilityChange> changes;
     private final long sinceDeliveryMicrosMax;
 
-    public DeadlineChange(
-        UUID tenant, String queueName, List<VisibilityChange> changes, int secondsMax) {
-      super(tenant, queueName, changes.stream().map(VisibilityChange::handle).toList());
+    public DeadlineChange(SqsQueue queue, List<VisibilityChange> changes, int secondsMax) {
+      super(queue, changes.stream().map(VisibilityChange::handle).toList());
       this.changes = changes;
       this.sinceDeliveryMicrosMax = secondsMax * MessageCursor.MICROS;
     }

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Repeated;
 import dev.queencell.broker.engine.PopResult.Run;
+import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Segment;
@@ -49,24 +50,13 @@ public final class PopRepeat extends WriterCommand<Repeated> {
   /**
    * @param share takes the messages' bytes; the caller closes it
    */
-  public PopRepeat(
-      UUID tenant,
-      String queueName,
-      UUID leaseId,
-      int leaseSeconds,
-      int withinSeconds,
-      Share share) {
-    super(tenant);
-    this.queueName = queueName;
+  public PopRepeat(SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {
+    super(queue.tenant(), CommandKind.POP);
+    this.queueName = queue.name();
     this.leaseId = leaseId;
     this.leaseSeconds = leaseSeconds;
     this.withinSeconds = withinSeconds;
     this.share = share;
-  }
-
-  @Override
-  public CommandKind kind() {
-    return CommandKind.POP;
   }
 
   public void process(OpenCommit commit, Leases leases, ColdReader reader, TenantShares responses) {

@@ -30,22 +30,11 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
   private final List<Move> moves;
 
   public SqsMoveCommand(SqsQueue source, UUID taskId, List<Move> moves) {
-    super(source.tenant());
+    super(source.tenant(), CommandKind.PUSH);
     this.addressed = source;
     this.taskId = taskId;
     this.moves = moves;
-  }
-
-  @Override
-  public CommandKind kind() {
-    return CommandKind.PUSH;
-  }
-
-  @Override
-  public long bytes() {
-    return moves.stream()
-        .mapToLong(one -> one.item() == null ? 0 : one.item().contentBytes())
-        .sum();
+    moves.forEach(move -> bytes += move.item() == null ? 0 : move.item().contentBytes());
   }
 
   public void process(Appends appends, QueueDirectory directory, GrowthLimits growth) {

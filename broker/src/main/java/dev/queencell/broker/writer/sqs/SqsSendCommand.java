@@ -17,6 +17,7 @@ import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
+import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.intake.PushCommand.Tries;
 import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Queue;
@@ -39,7 +40,6 @@ import java.util.UUID;
  * change of {@code DeduplicationScope} forgets no id.
  */
 public final class SqsSendCommand extends WriterCommand<List<Sent>> {
-  private static final int MESSAGE_OVERHEAD_BYTES = 128;
   private static final byte[] NO_VALUE = {};
 
   private final SqsQueue addressed;
@@ -49,7 +49,6 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private final Tries repeats;
   private final Map<Long, UUID> stored;
   private final List<EntryKey> keys = new ArrayList<>(0);
-  private long bytes;
 
   /** The first message with a deduplication id, which its entry's attributes hold as a list. */
   private record Original(UUID id, long offset, boolean byGroup) {
@@ -80,15 +79,16 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       QueueCaps caps,
       Tries repeats,
       Map<Long, UUID> stored) {
-    super(queue.tenant());
+    super(queue.tenant(), CommandKind.PUSH);
     this.addressed = queue;
     this.sends = sends;
     this.groupsMax = groupsMax;
     this.caps = caps;
     this.repeats = repeats;
     this.stored = stored;
+    this.messages = sends.size();
     for (var send : sends) {
-      bytes += send.item().contentBytes() + MESSAGE_OVERHEAD_BYTES;
+      bytes += PushCommand.bytesOf(send.item());
       if (send.deduplicationId() != null) {
         keys.add(keyOf(send.deduplicationId()));
       }
@@ -105,21 +105,6 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
 
   private EntryKey keyOf(String name) {
     return new EntryKey(tenant, EntryKey.Kind.SQS, addressed.name(), name);
-  }
-
-  @Override
-  public long bytes() {
-    return bytes;
-  }
-
-  @Override
-  public CommandKind kind() {
-    return CommandKind.PUSH;
-  }
-
-  @Override
-  public int messages() {
-    return sends.size();
   }
 
   @Override

@@ -141,11 +141,7 @@ class CommitPaceTest {
   }
 
   private static Command command(UUID tenant, CommandKind kind) {
-    return new Command(tenant) {
-      @Override
-      public CommandKind kind() {
-        return kind;
-      }
+    return new Command(tenant, kind) {
 
       @Override
       public void respond() {}
