@@ -118,8 +118,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
   private void dispatch(WriterCommand<?> command) throws SQLException {
     switch (command) {
       case PushCommand push ->
-          push.process(
-              parts.capCheck(), parts.appends, parts.directory, parts.growth, parts.reader);
+          push.process(parts.capCheck, parts.appends, parts.directory, parts.growth, parts.reader);
       case AckCommand ack -> ack.process(parts.acks, parts.directory.formerIds);
       case SqsSendCommand send ->
           send.process(
@@ -130,33 +129,13 @@ final class CommandDispatcher implements WriterCommand.Processor {
               parts.commit.nowMicros());
       case HandleCommand byHandles -> byHandles.process(parts.directory, parts.history);
       case WriterTask<?> task -> task.process(parts);
-      case TransactionCommand transaction -> {
-        var context =
-            new ParticipantContext(
-                command,
-                parts.commit,
-                parts.encryption,
-                parts.directory,
-                parts.growth,
-                parts.entries,
-                parts.appends,
-                parts.streamAcks,
-                parts.tenants);
-        transaction.process(
-            parts.capCheck(),
-            context,
-            parts.appends,
-            parts.directory,
-            parts.acks,
-            parts.history,
-            parts.responses);
-      }
+      case TransactionCommand transaction -> transaction.process(parts);
       case PopRepeat repeat ->
           repeat.process(parts.commit, parts.leases, parts.reader, parts.responses);
       case SqsMoveCommand move -> move.process(parts.appends, parts.directory, parts.growth);
       case ReplayCommand replay ->
           replay.process(
-              parts.capCheck(), parts.appends, parts.directory, parts.growth, parts.commit);
+              parts.capCheck, parts.appends, parts.directory, parts.growth, parts.commit);
       case DeferredSweep sweep -> sweep.process(parts.directory, parts.cursors);
       default ->
           throw new IllegalArgumentException("no handler for the command " + command.getClass());

@@ -11,17 +11,10 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.Timeline;
-import dev.queencell.broker.writer.ack.AckByCount;
-import dev.queencell.broker.writer.entries.Entries;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
-import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GrowthLimits;
-import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Queue;
-import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -36,60 +29,37 @@ public final class ParticipantContext {
   /** A group without a lease counts as idle so long after its last pop or acknowledgement. */
   private static final long IDLE_MICROS = 300_000_000;
 
-  private final OpenCommit commit;
-  private final Encryption encryption;
-  private final QueueDirectory directory;
-  private final GrowthLimits growth;
-  private final Entries entries;
-  private final Appends appends;
-  private final AckByCount streamAcks;
-  private final Tenants tenants;
+  private final WriterParts parts;
   private final WriterCommand<?> command;
   private final UUID tenant;
 
   /** What the transaction's riders and pushes have asked of the ledger so far. */
   private long requiredBytes;
 
-  ParticipantContext(
-      WriterCommand<?> command,
-      OpenCommit commit,
-      Encryption encryption,
-      QueueDirectory directory,
-      GrowthLimits growth,
-      Entries entries,
-      Appends appends,
-      AckByCount streamAcks,
-      Tenants tenants) {
+  ParticipantContext(WriterParts parts, WriterCommand<?> command) {
     this.command = command;
     this.tenant = command.tenant;
-    this.commit = commit;
-    this.encryption = encryption;
-    this.directory = directory;
-    this.growth = growth;
-    this.entries = entries;
-    this.appends = appends;
-    this.streamAcks = streamAcks;
-    this.tenants = tenants;
+    this.parts = parts;
   }
 
   /** The time of the transaction's commit, in broker time. */
   public long nowMicros() {
-    return commit.nowMicros();
+    return parts.commit.nowMicros();
   }
 
   /** The same by the wall clock. */
   public long wallMicros() {
-    return commit.wallMicros();
+    return parts.commit.wallMicros();
   }
 
   /** How broker time relates to the wall clock. */
   public Timeline timeline() {
-    return commit.timeline();
+    return parts.commit.timeline();
   }
 
   /** A new message id. */
   public UUID mintId() {
-    return commit.mint();
+    return parts.commit.mint();
   }
 
   /**
@@ -97,56 +67,56 @@ public final class ParticipantContext {
    * the key-value state comes with its value.
    */
   public Entry entry(EntryKey key) {
-    return entries.get(key);
+    return parts.entries.get(key);
   }
 
   /** Whether an entry that was read outside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
-    return entries.isCurrent(read);
+    return parts.entries.isCurrent(read);
   }
 
   /** The number of the tenant's entries of a kind. */
   public long entryCount(EntryKey.Kind kind) {
-    return entries.sum(tenant, kind).entries();
+    return parts.entries.sum(tenant, kind).entries();
   }
 
   /** Makes or replaces an entry. */
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     if (key.kind() == EntryKey.Kind.TIMER) {
       // Stores the default for the queue that the timer may make.
-      var _ = directory.defaultRetentionSeconds(tenant);
+      var _ = parts.directory.defaultRetentionSeconds(tenant);
     }
-    return entries.put(key, dueAtMicros, attributes, value);
+    return parts.entries.put(key, dueAtMicros, attributes, value);
   }
 
   /** Gives an entry of the key-value state another expiry, and keeps its version. */
   public Entry prolong(Entry before, long dueAtMicros) {
-    return entries.prolong(before, dueAtMicros);
+    return parts.entries.prolong(before, dueAtMicros);
   }
 
   /** Removes the entry of a key, if it has one. */
   public void remove(EntryKey key) {
-    entries.remove(key);
+    parts.entries.remove(key);
   }
 
   /** A value that belongs to no queue, as it is stored: encrypted if there is a general key. */
   public byte[] stored(Slice value) {
-    return encryption.storedWithoutQueue(value);
+    return parts.encryption.storedWithoutQueue(value);
   }
 
   /** A value of an encrypted queue, as it is stored: encrypted whenever this broker has a key. */
   public byte[] sealed(Slice value) {
-    return encryption.sealedIfPossible(value);
+    return parts.encryption.sealedIfPossible(value);
   }
 
   /** A stored value as its client sent it. */
   public Slice opened(Slice stored) {
-    return encryption.opened(stored);
+    return parts.encryption.opened(stored);
   }
 
   /** The name of a partition's queue; null when the tenant has no such partition. */
   public String queueOf(PartitionId id) {
-    var partition = directory.find(tenant, id);
+    var partition = parts.directory.find(tenant, id);
     return partition == null ? null : partition.queue.key.name();
   }
 
@@ -163,34 +133,34 @@ public final class ParticipantContext {
 
   /** Whether the offsets of an acknowledgement's lease are known; if not, they are read first. */
   public boolean isReady(StreamAck ack) {
-    return streamAcks.isReady(ack, command);
+    return parts.streamAcks.isReady(ack, command);
   }
 
   /** Why an acknowledgement can't be done, for people; null when it can. */
   public String refusal(StreamAck ack) {
-    return streamAcks.refusal(tenant, ack);
+    return parts.streamAcks.refusal(tenant, ack);
   }
 
   /** Does an acknowledgement that has no refusal. */
   public StreamAck.Done acknowledge(StreamAck ack) {
-    return streamAcks.apply(tenant, ack);
+    return parts.streamAcks.apply(tenant, ack);
   }
 
   /** Whether deduplication knows all keys; if not, the transaction waits for a read. */
   public boolean areKnown(List<PushItem> items) {
     var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
-    return appends.originals(command, items, keys) != null;
+    return parts.appends.originals(command, items, keys) != null;
   }
 
   /** The offset of the message that has the item's transaction id; negative when there is none. */
   public long originalOffset(PushItem item) {
-    return appends.originalOffset(tenant, item);
+    return parts.appends.originalOffset(tenant, item);
   }
 
   /** Why a queue takes no message; null when it does. */
   public String refusal(String queueName) {
     var queue = queue(queueName);
-    return queue == null ? null : appends.refusal(queue);
+    return queue == null ? null : parts.appends.refusal(queue);
   }
 
   /** Whether a queue takes only messages that were promised before. */
@@ -205,17 +175,17 @@ public final class ParticipantContext {
 
   /** Whether a queue that exists has reached its {@code maxSize}. */
   public boolean isFull(String queueName) {
-    return appends.isFull(queue(queueName));
+    return parts.appends.isFull(queue(queueName));
   }
 
   /** Whether the disk has no room for more of the tenant's data. */
   public boolean isDiskFull() {
-    return appends.isDiskFull(tenant);
+    return parts.appends.isDiskFull(tenant);
   }
 
   /** Whether the tenant has used up its storage quota. */
   public boolean isStorageFull() {
-    return appends.quota().isFull(tenant);
+    return parts.appends.quota().isFull(tenant);
   }
 
   /**
@@ -224,20 +194,20 @@ public final class ParticipantContext {
    */
   public void requireCapacity(List<String> queueNames, List<PushItem> items) {
     for (var name : queueNames) {
-      requiredBytes += growth.bytesToMake(tenant, name);
+      requiredBytes += parts.growth.bytesToMake(tenant, name);
     }
-    requiredBytes += growth.bytesToAppend(tenant, items);
-    growth.requireCapacity(tenant, requiredBytes);
+    requiredBytes += parts.growth.bytesToAppend(tenant, items);
+    parts.growth.requireCapacity(tenant, requiredBytes);
   }
 
   /** Whether an item's partition exists, or the ledger has room for it. */
   public boolean hasCapacityFor(PushItem item) {
-    return growth.admits(tenant, item);
+    return parts.growth.admits(tenant, item);
   }
 
   /** Whether a tenant moves or has moved; a rider in the broker's own turn leaves its entries. */
   public boolean isMoving(UUID other) {
-    return tenants.moveRefusal(other) != null;
+    return parts.tenants.moveRefusal(other) != null;
   }
 
   /**
@@ -265,7 +235,7 @@ public final class ParticipantContext {
       }
     }
     if (isCompleted) {
-      long sinceMicros = Math.max(appendedAtMicros, commit.nowMicros() - IDLE_MICROS);
+      long sinceMicros = Math.max(appendedAtMicros, parts.commit.nowMicros() - IDLE_MICROS);
       awaited.removeIf(group -> !group.isActive(partition, sinceMicros));
     }
     return awaited.isEmpty() && (isCompleted || !isStored)
@@ -275,12 +245,12 @@ public final class ParticipantContext {
 
   /** Creates a queue as a push would, unless it exists. */
   public void createQueue(String queueName) {
-    directory.queue(tenant, queueName);
+    parts.directory.queue(tenant, queueName);
   }
 
   /** Creates a queue with {@code encryptionEnabled}, unless it exists. */
   public void createEncrypted(String queueName) {
-    directory.queueForEncrypted(tenant, queueName);
+    parts.directory.queueForEncrypted(tenant, queueName);
   }
 
   /**
@@ -288,28 +258,28 @@ public final class ParticipantContext {
    * stays encrypted, also in a queue that does not ask for it.
    */
   public PushItem keptEncrypted(PushItem opened) {
-    return appends.keptEncrypted(tenant, opened);
+    return parts.appends.keptEncrypted(tenant, opened);
   }
 
   /** Appends a message, also a duplicate; returns its offset. */
   public long append(PushItem item) {
-    var partition = directory.partition(tenant, item, null);
+    var partition = parts.directory.partition(tenant, item, null);
     long offset = partition.nextOffset;
     boolean newKey = item.transactionId() != null && originalOffset(item) < 0;
-    appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
-    appends.count(partition.queue, 1);
+    parts.appends.append(partition, item.id(), item, null, newKey ? Appends.key(item) : null);
+    parts.appends.count(partition.queue, 1);
     return offset;
   }
 
   /** Files a timer's message, which never had an offset, as a dead letter of its queue. */
   public void deadLetter(PushItem item, String cause, int failures) {
-    var partition = directory.partition(tenant, item, null);
+    var partition = parts.directory.partition(tenant, item, null);
 
-    var payload = encryption.moved(item.payload(), partition.queue.options);
-    directory.file(
+    var payload = parts.encryption.moved(item.payload(), partition.queue.options);
+    parts.directory.file(
         partition,
         new DeadLetterRow(
-            commit.mint(),
+            parts.commit.mint(),
             partition.queue.id,
             partition.id,
             DeadLetterCommands.TIMER_GROUP,
@@ -319,19 +289,19 @@ public final class ParticipantContext {
             payload.toBytes(),
             cause,
             failures,
-            commit.nowMicros(),
+            parts.commit.nowMicros(),
             null,
             item.producer() == null ? null : item.producer().toBytes(),
-            encryption.movedHeaders(item.headers(), partition.queue.options)));
+            parts.encryption.movedHeaders(item.headers(), partition.queue.options)));
   }
 
   /** A queue of the tenant, or null. */
   Queue queue(String name) {
-    return directory.find(tenant, name);
+    return parts.directory.find(tenant, name);
   }
 
   /** Whether the entries of all keys are cached; if not, the transaction waits for a read. */
   boolean knows(List<EntryKey> keys) {
-    return entries.knows(keys, command);
+    return parts.entries.knows(keys, command);
   }
 }

@@ -4,65 +4,35 @@ import dev.queencell.broker.store.Rows.HashRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.SegmentCodec;
-import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.intake.AppendWatch;
-import dev.queencell.broker.writer.intake.Overload;
 import dev.queencell.broker.writer.intake.SegmentPacker;
-import dev.queencell.broker.writer.pop.PopDiscovery;
-import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.retention.TableSlots;
-import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.TailCache;
 import java.util.Arrays;
 
 /** Seals and packs the open segments of a commit, and tells all parts that follow new messages. */
 final class SegmentSealer implements AutoCloseable {
-  private final OpenCommit commit;
-  private final TableSlots slots;
-  private final TailCache cache;
-  private final RetentionSchedule retention;
-  private final Overload overload;
-  private final Cursors cursors;
-  private final PopDiscovery discovery;
-  private final AppendWatch appendWatch;
+  private final WriterParts parts;
 
   private final SegmentPacker packer =
       new SegmentPacker(Runtime.getRuntime().availableProcessors());
 
-  SegmentSealer(
-      OpenCommit commit,
-      TableSlots slots,
-      TailCache cache,
-      RetentionSchedule retention,
-      Overload overload,
-      Cursors cursors,
-      PopDiscovery discovery,
-      AppendWatch appendWatch) {
-    this.commit = commit;
-    this.slots = slots;
-    this.cache = cache;
-    this.retention = retention;
-    this.overload = overload;
-    this.cursors = cursors;
-    this.discovery = discovery;
-    this.appendWatch = appendWatch;
+  SegmentSealer(WriterParts parts) {
+    this.parts = parts;
   }
 
   void seal() {
-    for (var partition : commit.created) {
+    for (var partition : parts.commit.created) {
       if (partition.open == null) {
         // Its messages were refused, so no segment will schedule its cleanup.
-        retention.leave(partition);
+        parts.retention.leave(partition);
       }
     }
-    commit.created.clear();
-    var opened = commit.opened;
+    parts.commit.created.clear();
+    var opened = parts.commit.opened;
     if (opened.isEmpty()) {
       return;
     }
     var segments = new Segment[opened.size()];
-    Arrays.setAll(segments, i -> opened.get(i).open.seal(commit.nowMicros()));
+    Arrays.setAll(segments, i -> opened.get(i).open.seal(parts.commit.nowMicros()));
     var packed = packer.pack(segments);
     for (int i = 0; i < segments.length; i++) {
       addSealed(opened.get(i), segments[i], packed[i]);
@@ -74,32 +44,32 @@ final class SegmentSealer implements AutoCloseable {
     var open = partition.open;
     partition.open = null;
     long createdAt = segment.createdAtMicros();
-    commit
-        .rows()
-        .segment(
-            new SegmentRow(
-                partition.id,
-                segment.base(),
-                segment.count(),
-                packed.codec(),
-                slots.slot(partition.queue.segmentRing),
-                createdAt,
-                packed.bytes()));
-    commit.countRow(partition.queue.key.tenant(), packed.bytes().length);
+    var rows = parts.commit.rows();
+    var row =
+        new SegmentRow(
+            partition.id,
+            segment.base(),
+            segment.count(),
+            packed.codec(),
+            parts.slots.slot(partition.queue.segmentRing),
+            createdAt,
+            packed.bytes());
+    rows.segment(row);
+    parts.commit.countRow(partition.queue.key.tenant(), packed.bytes().length);
     var keys = open.keyBytes();
     if (keys != null) {
-      short slot = slots.slot(partition.queue.hashRing);
-      commit.rows().hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
-      commit.countRow(partition.queue.key.tenant(), keys.length);
+      short slot = parts.slots.slot(partition.queue.hashRing);
+      rows.hashes.add(new HashRow(partition.id, segment.base(), slot, createdAt, keys));
+      parts.commit.countRow(partition.queue.key.tenant(), keys.length);
     }
-    cache.add(partition, segment);
+    parts.cache.add(partition, segment);
     partition.sealed(createdAt, packed.bytes().length);
-    commit.checkpointDue(partition);
-    retention.watch(partition);
-    overload.appended(partition.queue, segment);
-    cursors.appended(partition, segment.base() == 0);
-    discovery.mark(partition.queue);
-    appendWatch.appended(partition);
+    parts.commit.checkpointDue(partition);
+    parts.retention.watch(partition);
+    parts.overload.appended(partition.queue, segment);
+    parts.cursors.appended(partition, segment.base() == 0);
+    parts.discovery.mark(partition.queue);
+    parts.appendWatch.appended(partition);
   }
 
   @Override

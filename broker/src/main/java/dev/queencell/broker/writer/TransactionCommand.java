@@ -34,7 +34,6 @@ import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.intake.PushCommand.Tries;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
-import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
@@ -141,30 +140,25 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
             || participants.stream().anyMatch(TransactionParticipant::grows));
   }
 
-  void process(
-      CapCheck capCheck,
-      ParticipantContext context,
-      Appends appends,
-      QueueDirectory directory,
-      Acknowledgements acks,
-      QueueMinutes history,
-      TenantShares responses) {
+  void process(WriterParts parts) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
       refuse(Tries.superseded());
       abandon();
       return;
     }
-    requireStorage(appends.quota());
-    var step = capCheck.admit(this, caps, destinations) ? prepareRiders(context) : Step.READING;
+    requireStorage(parts.appends.quota());
+    var context = new ParticipantContext(parts, this);
+    var step =
+        parts.capCheck.admit(this, caps, destinations) ? prepareRiders(context) : Step.READING;
     if (step == Step.READY) {
-      step = preparePushes(context, appends);
+      step = preparePushes(context, parts.appends);
     }
     long letterBytes = 0;
     for (var each = batches.keySet().iterator(); step == Step.READY && each.hasNext(); ) {
       var batch = each.next();
-      step = prepareAcks(acks, batch);
+      step = prepareAcks(parts.acks, batch);
       if (step == Step.READY && batch.acks.deadLetterBytes() > 0) {
-        step = holdDeadLetter(responses, batch, letterBytes);
+        step = holdDeadLetter(parts.responses, batch, letterBytes);
         letterBytes += batch.acks.deadLetterBytes();
       }
     }
@@ -174,9 +168,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
       participants.forEach(participant -> participant.apply(context));
       var results = new Result[items.length];
       Set<Queue> touched = new HashSet<>();
-      applyPushes(appends, directory, results, touched);
-      applyAcks(acks, results, touched);
-      touched.forEach(queue -> history.add(queue, QueueCount.TRANSACTIONS, 1));
+      applyPushes(parts.appends, parts.directory, results, touched);
+      applyAcks(parts.acks, results, touched);
+      touched.forEach(queue -> parts.history.add(queue, QueueCount.TRANSACTIONS, 1));
       finish(Outcome.done(List.of(results)));
     }
   }

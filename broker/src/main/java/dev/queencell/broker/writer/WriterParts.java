@@ -108,6 +108,7 @@ public final class WriterParts {
   public final QueueMinutes history;
   public final QueueDirectory directory;
   public final GrowthLimits growth;
+  public final CapCheck capCheck;
   public final ColdReader reader;
   public final Entries entries;
   public final AppendWatch appendWatch = new AppendWatch();
@@ -130,7 +131,7 @@ public final class WriterParts {
   final Lookups lookups;
   final Pager pager;
   final TenantUnloader unloader;
-  final SegmentSealer sealer;
+  final SegmentSealer sealer = new SegmentSealer(this);
   public final Committer committer = new Committer(this);
   final CommandDispatcher dispatcher = new CommandDispatcher(this);
   public final Removals removals = new Removals(this);
@@ -213,17 +214,13 @@ public final class WriterParts {
     groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
     backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
     backlogSamples = new BacklogSamples(commit, directory, tenants);
-    sealer = newSealer();
+    capCheck = new CapCheck(directory, growth, entries);
     lookups = new Lookups(directory, reader, newPageIn());
     pager = newPager();
     unloader = newUnloader();
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
     boolean atOnce = host.unloadsAtOnce() || term.isScratch();
     eviction = new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
-  }
-
-  public CapCheck capCheck() {
-    return new CapCheck(directory, growth, entries);
   }
 
   public Requeue newRequeue(Runnable then) {
@@ -329,11 +326,6 @@ public final class WriterParts {
   private TailCache newCache(long bytes) {
     return new TailCache(
         bytes, shares.budget(Part.TAIL_CACHE, bytes), shares.pushHolds.unread::waiting);
-  }
-
-  private SegmentSealer newSealer() {
-    return new SegmentSealer(
-        commit, slots, cache, retention, overload, cursors, discovery, appendWatch);
   }
 
   private TenantUnloader newUnloader() {

@@ -135,7 +135,7 @@ public abstract class EngineCalls implements Engine {
       UUID tenant, List<Destination> destinations, QueueCaps caps) {
     WriterTask.Steps<Void> check =
         (writer, command) -> {
-          if (writer.capCheck().admit(command, caps, destinations)) {
+          if (writer.capCheck.admit(command, caps, destinations)) {
             command.finish(null);
           }
         };
@@ -320,7 +320,7 @@ public abstract class EngineCalls implements Engine {
     var resizes = new AtomicBoolean();
     WriterTask.Steps<QueueView> steps =
         (writer, command) -> {
-          if (writer.capCheck().admit(command, caps, List.of(new Destination(queue, null)))) {
+          if (writer.capCheck.admit(command, caps, List.of(new Destination(queue, null)))) {
             var found = writer.directory.find(tenant, queue);
             var size = found == null ? null : found.storedSize();
             var view =
@@ -349,7 +349,7 @@ public abstract class EngineCalls implements Engine {
     return calls.inSteps(
         tenant,
         (writer, command) -> {
-          if (writer.capCheck().admit(command, caps, List.of(new Destination(queue, null)))) {
+          if (writer.capCheck.admit(command, caps, List.of(new Destination(queue, null)))) {
             command.finish(
                 writer.queueAdmin.declare(tenant, queue, namespace, task, options, replace));
           }
