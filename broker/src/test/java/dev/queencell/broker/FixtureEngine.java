@@ -16,6 +16,7 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Database;
@@ -193,28 +194,24 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
-  public Optional<QueueView> declare(
-      UUID tenant,
-      String queue,
-      String ns,
-      String task,
-      ObjectNode options,
-      boolean replace,
-      QueueCaps caps) {
-    ask(tenant, "declare " + queue + " " + ns + " " + task + " " + replace, options);
+  public Optional<QueueView> declare(UUID tenant, QueueSettings sent, QueueCaps caps) {
+    var queue = sent.queue();
+    var options = sent.options();
+    ask(
+        tenant,
+        "declare " + queue + " " + sent.namespace() + " " + sent.task() + " " + sent.replace(),
+        options);
     return Optional.of(view(queue));
   }
 
   @Override
-  public QueueView configure(
-      UUID tenant,
-      String queue,
-      String ns,
-      String task,
-      ObjectNode options,
-      boolean replace,
-      QueueCaps caps) {
-    ask(tenant, "configure " + queue + " " + ns + " " + task + " " + replace, options);
+  public QueueView configure(UUID tenant, QueueSettings sent, QueueCaps caps) {
+    var queue = sent.queue();
+    var options = sent.options();
+    ask(
+        tenant,
+        "configure " + queue + " " + sent.namespace() + " " + sent.task() + " " + sent.replace(),
+        options);
     if (options.has("leaseTime") && !options.get("leaseTime").isIntegralNumber()) {
       throw new IllegalArgumentException("options.leaseTime must be a whole number");
     }

@@ -116,19 +116,11 @@ public interface Engine extends AutoCloseable {
   CompletableFuture<ExtendOutcome> startExtend(UUID tenant, String leaseId, int seconds);
 
   /**
-   * Creates a queue or changes its options. With {@code replace}, absent options are reset too.
+   * Creates a queue or changes its options.
    *
-   * @param options the body's option object: absent keeps, null resets, a value sets
    * @throws OptionRefusedException naming the option whose value has the wrong type or range
    */
-  QueueView configure(
-      UUID tenant,
-      String queue,
-      String namespace,
-      String task,
-      ObjectNode options,
-      boolean replace,
-      QueueCaps caps);
+  QueueView configure(UUID tenant, QueueSettings settings, QueueCaps caps);
 
   /** The same without caps. */
   default QueueView configure(
@@ -138,7 +130,8 @@ public interface Engine extends AutoCloseable {
       String task,
       ObjectNode options,
       boolean replace) {
-    return configure(tenant, queue, namespace, task, options, replace, QueueCaps.NONE);
+    var settings = new QueueSettings(queue, namespace, task, options, replace);
+    return configure(tenant, settings, QueueCaps.NONE);
   }
 
   /**
@@ -146,14 +139,7 @@ public interface Engine extends AutoCloseable {
    *
    * @return empty when the call would change the queue
    */
-  Optional<QueueView> declare(
-      UUID tenant,
-      String queue,
-      String namespace,
-      String task,
-      ObjectNode options,
-      boolean replace,
-      QueueCaps caps);
+  Optional<QueueView> declare(UUID tenant, QueueSettings settings, QueueCaps caps);
 
   /** Counts what {@link #configure} with these options would discard. Changes nothing. */
   ExpiringMessages expiringUnder(UUID tenant, String queue, ObjectNode options, boolean replace);

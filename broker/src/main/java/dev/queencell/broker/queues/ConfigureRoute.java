@@ -3,6 +3,7 @@ package dev.queencell.broker.queues;
 import dev.queencell.api.header.InternalHeader;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ExpiringMessages;
+import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -53,19 +54,18 @@ public record ConfigureRoute(Engine engine) {
       ObjectNode pauser = Json.mapper().valueToTree(request.exchange.caller().shown());
       options.set("pauser", pauser.put("at", Times.text(Times.micros(Instant.now()))));
     }
+    var settings = new QueueSettings(queue, namespace, task, options, replace);
     try {
       if (request.ctx.header(InternalHeader.DECLARE_ONLY.field) != null) {
         var declared =
             engine
-                .declare(tenant, queue, namespace, task, options, replace, request.exchange.caps())
+                .declare(tenant, settings, request.exchange.caps())
                 .orElseThrow(ConfigureRoute::changeRefusal);
         return IgnoredFields.addOptions(
             new QueueDocuments(declared).configured(), ignored.stream());
       }
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
-      var view =
-          engine.configure(
-              tenant, queue, namespace, task, options, replace, request.exchange.caps());
+      var view = engine.configure(tenant, settings, request.exchange.caps());
       var response = withWarning(new QueueDocuments(view).configured(), expiring);
       return IgnoredFields.addOptions(response, ignored.stream());
     } catch (IllegalArgumentException e) {

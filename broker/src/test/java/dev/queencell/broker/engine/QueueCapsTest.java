@@ -75,7 +75,10 @@ class QueueCapsTest {
     assertRefused(PARTITIONS, () -> push("q/c"));
     assertRefused(QUEUES, () -> push("s/a"));
     assertRefused(
-        QUEUES, () -> cell.engine.configure(TENANT, "s", null, null, Json.object(), false, caps));
+        QUEUES,
+        () ->
+            cell.engine.configure(
+                TENANT, new QueueSettings("s", null, null, Json.object(), false), caps));
     push("r/b");
   }
 

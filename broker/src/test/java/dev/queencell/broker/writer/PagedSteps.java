@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.writer.state.Seek;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +38,7 @@ record PagedSteps(Simulation simulation) {
     return start(
         tenant,
         writer -> {
-          writer.queueAdmin.configure(tenant, queue, null, null, options, false);
+          writer.queueAdmin.configure(tenant, new QueueSettings(queue, null, null, options, false));
           return true;
         });
   }

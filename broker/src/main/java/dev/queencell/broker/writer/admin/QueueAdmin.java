@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.admin;
 
 import dev.queencell.broker.engine.OptionRefusedException;
+import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
@@ -19,7 +20,6 @@ import dev.queencell.broker.writer.state.Seek;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import tools.jackson.databind.node.ObjectNode;
 
 /** What management does to queues: creates, configures and empties them. */
 public record QueueAdmin(
@@ -31,46 +31,35 @@ public record QueueAdmin(
     RetentionSchedule retention) {
   private static final QueueOptions DEFAULTS = OptionsJson.read("{}");
 
-  public QueueView configure(
-      UUID tenant,
-      String name,
-      String namespace,
-      String task,
-      ObjectNode changes,
-      boolean replace) {
-    var queue = directory.find(tenant, name);
+  public QueueView configure(UUID tenant, QueueSettings sent) {
+    var queue = directory.find(tenant, sent.queue());
     var before = queue == null ? directory.underPlan(tenant, DEFAULTS) : queue.options;
-    var options = OptionsJson.apply(before, changes, replace);
+    var options = OptionsJson.apply(before, sent.options(), sent.replace());
     encryption.check(options);
-    checkDelivery(directory.findPopped(tenant, name), options);
-    boolean keeps = queue != null && !replace;
-    var newNamespace = sentOr(namespace, keeps ? queue.namespace : "");
-    var newTask = sentOr(task, keeps ? queue.task : "");
+    checkDelivery(directory.findPopped(tenant, sent.queue()), options);
+    boolean keeps = queue != null && !sent.replace();
+    var newNamespace = sentOr(sent.namespace(), keeps ? queue.namespace : "");
+    var newTask = sentOr(sent.task(), keeps ? queue.task : "");
     if (queue == null) {
-      queue = create(tenant, name, newNamespace, newTask, options);
+      queue = create(tenant, sent.queue(), newNamespace, newTask, options);
     } else {
-      requireCapacity(tenant, name, newNamespace, newTask, options);
+      requireCapacity(tenant, sent.queue(), newNamespace, newTask, options);
       change(queue, newNamespace, newTask, options);
     }
     return QueueViews.of(queue, directory.timeline());
   }
 
   /** Creates a missing queue, or finds one as the call describes it; else empty. */
-  public Optional<QueueView> declare(
-      UUID tenant,
-      String name,
-      String namespace,
-      String task,
-      ObjectNode changes,
-      boolean replace) {
-    var queue = directory.find(tenant, name);
+  public Optional<QueueView> declare(UUID tenant, QueueSettings sent) {
+    var queue = directory.find(tenant, sent.queue());
     if (queue == null) {
-      return Optional.of(configure(tenant, name, namespace, task, changes, replace));
+      return Optional.of(configure(tenant, sent));
     }
     boolean isUnchanged =
-        OptionsJson.apply(queue.options, changes, replace).equals(queue.options)
-            && sentOr(namespace, replace ? "" : queue.namespace).equals(queue.namespace)
-            && sentOr(task, replace ? "" : queue.task).equals(queue.task);
+        OptionsJson.apply(queue.options, sent.options(), sent.replace()).equals(queue.options)
+            && sentOr(sent.namespace(), sent.replace() ? "" : queue.namespace)
+                .equals(queue.namespace)
+            && sentOr(sent.task(), sent.replace() ? "" : queue.task).equals(queue.task);
     return isUnchanged ? Optional.of(QueueViews.of(queue, directory.timeline())) : Optional.empty();
   }
 

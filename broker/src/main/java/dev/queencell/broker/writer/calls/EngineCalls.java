@@ -19,6 +19,7 @@ import dev.queencell.broker.engine.PopTicket;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.rule.OptionsJson;
@@ -308,50 +309,38 @@ public abstract class EngineCalls implements Engine {
   }
 
   @Override
-  public QueueView configure(
-      UUID tenant,
-      String queue,
-      String namespace,
-      String task,
-      ObjectNode options,
-      boolean replace,
-      QueueCaps caps) {
+  public QueueView configure(UUID tenant, QueueSettings settings, QueueCaps caps) {
     var wait = new PagerWait(calls, tenant);
     var resizes = new AtomicBoolean();
-    WriterTask.Steps<QueueView> steps =
-        (writer, command) -> {
-          if (writer.capCheck.admit(command, caps, List.of(new Destination(queue, null)))) {
-            var found = writer.directory.find(tenant, queue);
-            var size = found == null ? null : found.storedSize();
-            var view =
-                writer.queueAdmin.configure(tenant, queue, namespace, task, options, replace);
-            resizes.set(
-                found != null && found.pagedOut.isCounting() && !found.storedSize().equals(size));
-            command.finish(view);
-          }
+    WriterTask.Body<QueueView> configure =
+        writer -> {
+          var found = writer.directory.find(tenant, settings.queue());
+          var size = found == null ? null : found.storedSize();
+          var view = writer.queueAdmin.configure(tenant, settings);
+          resizes.set(
+              found != null && found.pagedOut.isCounting() && !found.storedSize().equals(size));
+          return view;
         };
-    var view = calls.inSteps(tenant, steps);
+    var view = underCaps(tenant, settings.queue(), caps, configure);
     if (resizes.get()) {
-      wait.untilCounted(queue);
+      wait.untilCounted(settings.queue());
     }
     return view;
   }
 
   @Override
-  public Optional<QueueView> declare(
-      UUID tenant,
-      String queue,
-      String namespace,
-      String task,
-      ObjectNode options,
-      boolean replace,
-      QueueCaps caps) {
+  public Optional<QueueView> declare(UUID tenant, QueueSettings settings, QueueCaps caps) {
+    return underCaps(
+        tenant, settings.queue(), caps, writer -> writer.queueAdmin.declare(tenant, settings));
+  }
+
+  /** Runs a function on the writer's thread, if the plan allows a queue of this name. */
+  private <T> T underCaps(UUID tenant, String queue, QueueCaps caps, WriterTask.Body<T> body) {
     return calls.inSteps(
         tenant,
         (writer, command) -> {
           if (writer.capCheck.admit(command, caps, List.of(new Destination(queue, null)))) {
-            command.finish(
-                writer.queueAdmin.declare(tenant, queue, namespace, task, options, replace));
+            command.finish(body.run(writer));
           }
         });
   }
