@@ -52,7 +52,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
       command.refuse(refusal != null ? refusal : EngineUnavailableException.diskFull());
       return;
     }
-    if (parts.lookups.holds(command, this::goOn)) {
+    if (parts.lookups.holds(command, this::resume)) {
       held.add(command);
       return;
     }
@@ -158,11 +158,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
   }
 
   @Override
-  public void resume(WriterCommand<?> command) {
-    goOn(command);
-  }
-
-  private void goOn(Command command) {
+  public void resume(Command command) {
     if (command instanceof WriterTask<?> task && task.flushes) {
       held.remove(command);
       repeated.add(command);

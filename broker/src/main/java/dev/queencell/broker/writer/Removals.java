@@ -46,7 +46,7 @@ public final class Removals {
    */
   public void shut(UUID tenant, boolean gone) throws SQLException {
     parts.tenants.shut(tenant, gone);
-    parts.appendWatch.wakeAll(tenant);
+    parts.appendWatch.wakeIf(partition -> partition.tenant().equals(tenant));
     parts.history.flush();
     parts.leases.writeAll();
     parts.committer.flush();

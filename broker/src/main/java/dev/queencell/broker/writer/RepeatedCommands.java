@@ -2,10 +2,10 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.writer.inbox.Command;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The works of a term that ended because PostgreSQL refused a commit's rows. Nothing of that commit
@@ -59,8 +59,7 @@ final class RepeatedCommands {
 
   /** Refuses all kept works, since no term can begin. */
   synchronized void refuse() {
-    var all = new ArrayList<>(repeated);
-    all.addAll(waiting);
+    var all = Stream.concat(repeated.stream(), waiting.stream()).toList();
     repeated.clear();
     waiting.clear();
     all.forEach(command -> command.refuse(EngineUnavailableException.termOver()));

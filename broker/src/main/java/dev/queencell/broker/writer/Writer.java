@@ -93,7 +93,7 @@ final class Writer {
       throw e;
     } finally {
       if (!goesOn) {
-        parts.appendWatch.wakeAll();
+        parts.appendWatch.wakeIf(_ -> true);
         stage.close();
         parts.sealer.close();
       }
@@ -213,7 +213,7 @@ final class Writer {
   List<Command> close() {
     parts.reader.close();
     residency.close();
-    parts.overload.end();
+    parts.shares.pushHolds.freeAll();
     var waiting = dispatcher.waiting();
     for (var pop : parts.parkedPops()) {
       parts.parked.leave(pop);

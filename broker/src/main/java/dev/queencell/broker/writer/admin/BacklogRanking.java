@@ -349,8 +349,7 @@ public final class BacklogRanking {
     if (count.copy != null) {
       group = count.copy.later(commit.timeline().instant(commit.nowMicros()), cursorsMax);
     }
-    var plan = tenants.limits(key.tenant()).plan();
-    return new GroupBacklog(key.tenant(), plan, key.name(), count.messages, group);
+    return new GroupBacklog(key.tenant(), planOf(key.tenant()), key.name(), count.messages, group);
   }
 
   private Collection<GroupCursor> longest(Group group, int cursorsMax) {

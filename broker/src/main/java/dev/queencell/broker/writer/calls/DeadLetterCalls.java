@@ -72,7 +72,7 @@ public record DeadLetterCalls(Term term) {
             term.parts.directory.remove(row);
           }
         };
-    return TransactionCalls.execute(request, List.of(removal), term, null);
+    return TransactionCalls.execute(request, removal, term);
   }
 
   /** Moves a job's letters in their order, as far as the destination takes them. */

@@ -222,10 +222,7 @@ public abstract class EngineCalls implements Engine {
     var parts = new ArrayList<CompletableFuture<EngineUnavailableException>>();
     var failed = FailedBatches.of(items);
     for (var places : together(items)) {
-      var own = new ArrayList<AckItem>(places.size());
-      for (int place : places) {
-        own.add(items.get(place));
-      }
+      var own = places.stream().map(items::get).toList();
       var text = own.getFirst().partitionId();
       var id = PartitionId.parse(text);
       if (id == null) {
@@ -235,25 +232,16 @@ public abstract class EngineCalls implements Engine {
         parts.add(decided.handle((known, failure) -> place(places, known, failure, outcomes)));
       }
     }
-    return parts.size() == 1
-        ? parts.getFirst().thenApply(refusal -> joined(parts, outcomes))
-        : CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-            .thenApply(done -> joined(parts, outcomes));
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+        .thenApply(done -> joined(parts, outcomes));
   }
 
   /** Joins the parts' outcomes. If no part was done, throws, so that the call may be repeated. */
   private List<AckOutcome> joined(
       List<CompletableFuture<EngineUnavailableException>> parts, AckOutcome[] outcomes) {
-    EngineUnavailableException last = null;
-    int refused = 0;
-    for (var part : parts) {
-      var refusal = part.join();
-      if (refusal != null) {
-        last = refusal;
-        refused++;
-      }
-    }
-    if (last != null && refused == parts.size()) {
+    var refusals = parts.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList();
+    var last = refusals.isEmpty() ? null : refusals.getLast();
+    if (last != null && refusals.size() == parts.size()) {
       throw last;
     }
     if (last != null && last.isForMove()) {

@@ -114,7 +114,7 @@ public record HistoryCalls(WriterCalls calls) {
     }
     WriterTask.Body<Optional<UUID>> store =
         writer -> {
-          writer.appends.requireStorage(tenant, caps);
+          writer.appends.quota().require(tenant, caps);
           if (owned && writer.directory.find(tenant, place) == null) {
             return Optional.empty();
           }

@@ -19,7 +19,6 @@ import dev.queencell.broker.writer.ack.AckBatch;
 import dev.queencell.broker.writer.ack.AckBatch.LeaseRule;
 import dev.queencell.broker.writer.ack.FailedBatches;
 import dev.queencell.broker.writer.state.EngineCounters;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -65,13 +64,9 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   /** Does a transaction in a term. */
-  static Outcome execute(
-      Request request,
-      List<TransactionParticipant> participants,
-      Term term,
-      RepeatedPushes repeats) {
-    return counted(
-        request, WriterCalls.joined(post(request, participants, term, repeats)), term.counters);
+  static Outcome execute(Request request, TransactionParticipant participant, Term term) {
+    var outcome = WriterCalls.joined(post(request, List.of(participant), term, null));
+    return counted(request, outcome, term.counters);
   }
 
   /** As {@link TransactionCommand#earlierOutcome}, for a request whose messages have tags. */
@@ -119,11 +114,7 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   private static int ackCount(Request request) {
-    int acks = 0;
-    for (var operation : request.operations()) {
-      acks += operation instanceof Ack ? 1 : 0;
-    }
-    return acks;
+    return (int) request.operations().stream().filter(Ack.class::isInstance).count();
   }
 
   /** Runs a participant as a transaction of its own; false when the participant has refused. */
@@ -181,13 +172,16 @@ public record TransactionCalls(WriterCalls calls) {
     }
     // With required leases, an acknowledgement that names none may use any lease of the request.
     var named = new HashSet<>(request.requiredLeases());
-    acks.values().forEach(items -> named.addAll(leasesOf(items.values())));
+    var all = acks.values().stream().flatMap(items -> items.values().stream()).toList();
+    all.stream()
+        .map(AckItem::leaseId)
+        .filter(id -> id != null && !id.isEmpty())
+        .forEach(named::add);
     var accepted = named.stream().map(AckBatch::leaseId).collect(Collectors.toSet());
     var unnamed =
         new LeaseRule(
             null, request.requiredLeases().isEmpty() ? Set.of() : accepted, !named.isEmpty());
-    var failed =
-        FailedBatches.of(acks.values().stream().flatMap(items -> items.values().stream()).toList());
+    var failed = FailedBatches.of(all);
     for (var entry : acks.entrySet()) {
       var indices = List.copyOf(entry.getValue().keySet());
       var items = List.copyOf(entry.getValue().values());
@@ -201,13 +195,5 @@ public record TransactionCalls(WriterCalls calls) {
       command.batches.put(batch, indices);
     }
     return null;
-  }
-
-  private static List<String> leasesOf(Collection<AckItem> items) {
-    return items.stream()
-        .map(AckItem::leaseId)
-        .filter(id -> id != null && !id.isEmpty())
-        .distinct()
-        .toList();
   }
 }

@@ -6,7 +6,6 @@ import dev.queencell.broker.store.DeferredRows.DueKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.writer.state.ColdReader;
-import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 import java.io.ByteArrayInputStream;
@@ -53,7 +52,6 @@ public final class DeferredMessages {
   private static final long REVIEW_MICROS = MessageCursor.MICROS;
 
   private final MessageCursor cursor;
-  private final OpenCommit commit;
   private final ColdReader reader;
   private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
 
@@ -121,10 +119,9 @@ public final class DeferredMessages {
     }
   }
 
-  DeferredMessages(MessageCursor cursor, OpenCommit commit, ColdReader reader) {
+  DeferredMessages(MessageCursor cursor, ColdReader reader) {
     this.cursor = cursor;
 
-    this.commit = commit;
     this.reader = reader;
   }
 
@@ -235,7 +232,7 @@ public final class DeferredMessages {
   /** Charges the kept rows of a cursor that has been paged in, and deletes the ended ones. */
   void pagedIn() {
     charge(0);
-    countDueBefore(commit.nowMicros() + 1);
+    countDueBefore(cursor.nowMicros() + 1);
     pagedOut.ended.forEach(row -> cursor.deleteRow(row.offset()));
     pagedOut = null;
   }
@@ -341,7 +338,7 @@ public final class DeferredMessages {
 
   /** Keeps a message that was added as due at once from standing in front of the two places. */
   void rewindTo(long dueMicros) {
-    if (dueMicros <= commit.nowMicros() && (dueMicros <= counted.dueMicros() || !reads.isEmpty())) {
+    if (dueMicros <= cursor.nowMicros() && (dueMicros <= counted.dueMicros() || !reads.isEmpty())) {
       loaded = DueKey.START;
       recount();
     }
@@ -405,7 +402,7 @@ public final class DeferredMessages {
   private void load(OpenRow row) {
 
     remove(row);
-    new StoredCursor(cursor).keep(row, commit.nowMicros());
+    new StoredCursor(cursor).keep(row, cursor.nowMicros());
   }
 
   /** Reads the rows of those offsets that are still deferred when the read ends. */
@@ -422,11 +419,9 @@ public final class DeferredMessages {
       SqlFunction<DeferredRows, List<OpenRow>> query, BiConsumer<Read, List<OpenRow>> found) {
     var read = new Read();
     reads.add(read);
-    long partitionId = cursor.partition.id;
-    long groupId = cursor.group.id;
     reader.ask(
         cursor.tenant(),
-        stored -> query.apply(stored.deferred(partitionId, groupId)),
+        stored -> query.apply(stored.deferred(cursor.partition.id, cursor.group.id)),
         rows -> {
           reads.remove(read);
           found.accept(read, rows);
@@ -435,7 +430,7 @@ public final class DeferredMessages {
 
   /** Counts the due rows behind a place, loads the first of them, and notes the first rows left. */
   private void readByTime(DueKey after, int rowsMax, int loadsMax, Runnable then) {
-    long now = commit.nowMicros();
+    long now = cursor.nowMicros();
     boolean fromFirst = after.equals(loaded);
     read(
         rows -> rows.byTime(after, now, rowsMax),
@@ -516,10 +511,7 @@ public final class DeferredMessages {
 
   /** When the oldest message may expire by age. Retention can't tell: the segment may be gone. */
   long expiryMicros() {
-    int seconds = cursor.partition.queue.retention.allSeconds();
-    return seconds == 0 || count == 0
-        ? Long.MAX_VALUE
-        : cursor.ageFrom(oldestMicros) + seconds * MessageCursor.MICROS;
+    return count == 0 ? Long.MAX_VALUE : cursor.expiryMicros(oldestMicros);
   }
 
   /** Starts a read that expires old messages or counts the due ones, if it is time for one. */
@@ -542,10 +534,8 @@ public final class DeferredMessages {
   }
 
   private void expire(List<OpenRow> oldest, Runnable then) {
-    long keptMicros = cursor.partition.queue.retention.allSeconds() * MessageCursor.MICROS;
     for (var row : oldest) {
-      if (keptMicros == 0
-          || cursor.ageFrom(row.createdAtMicros()) + keptMicros > commit.nowMicros()) {
+      if (cursor.expiryMicros(row.createdAtMicros()) > cursor.nowMicros()) {
         // An older message may have been deferred during the read.
         oldestMicros = countBelow(row.offset()) == 0 ? row.createdAtMicros() : oldestMicros;
         then.run();

@@ -124,6 +124,12 @@ public final class MessageCursor extends GroupCursor {
     return commit.timeline().ageFrom(createdAtMicros);
   }
 
+  /** When a message expires by age. Retention misses a message whose segment is gone. */
+  long expiryMicros(long createdAtMicros) {
+    int seconds = partition.queue.retention.allSeconds();
+    return seconds == 0 ? Long.MAX_VALUE : ageFrom(createdAtMicros) + seconds * MICROS;
+  }
+
   /** When a single message is due by its delay; a backoff does not count. */
   long dueMicros(Segment alone) {
     return Visibility.dueMicros(
@@ -189,7 +195,7 @@ public final class MessageCursor extends GroupCursor {
 
   public OffloadedRedeliveries redeliveries() {
     if (redeliveries == null) {
-      redeliveries = new OffloadedRedeliveries(this, commit, reader, budget);
+      redeliveries = new OffloadedRedeliveries(this, commit, reader);
     }
     return redeliveries;
   }
@@ -257,7 +263,7 @@ public final class MessageCursor extends GroupCursor {
 
   public DeferredMessages deferred() {
     if (deferred == null) {
-      deferred = new DeferredMessages(this, commit, reader);
+      deferred = new DeferredMessages(this, reader);
     }
     return deferred;
   }

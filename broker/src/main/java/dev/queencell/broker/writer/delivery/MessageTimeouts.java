@@ -94,11 +94,10 @@ public final class MessageTimeouts {
 
   /** When the oldest straggler expires by age. Retention can't tell: the segment may be gone. */
   private static long copyEnd(MessageCursor cursor) {
-    int seconds = cursor.partition.queue.retention.allSeconds();
-    var oldest = seconds == 0 ? null : cursor.open.after(-1);
+    var oldest = cursor.partition.queue.retention.allSeconds() == 0 ? null : cursor.open.after(-1);
     return oldest == null || oldest.copyBytes == 0
         ? Long.MAX_VALUE
-        : cursor.ageFrom(oldest.createdAtMicros) + seconds * MessageCursor.MICROS;
+        : cursor.expiryMicros(oldest.createdAtMicros);
   }
 
   private void passDeadlines(MessageCursor cursor, long now) {

@@ -49,7 +49,6 @@ public final class OffloadedRedeliveries {
   private final MessageCursor cursor;
   private final OpenCommit commit;
   private final ColdReader reader;
-  private final OpenBudget budget;
 
   /** The runs by their last offsets. */
   private final TreeMap<Long, Run> runs = new TreeMap<>();
@@ -64,12 +63,10 @@ public final class OffloadedRedeliveries {
   /** No message without a copy was opened before this time. */
   private long openedMicros = Long.MAX_VALUE;
 
-  OffloadedRedeliveries(
-      MessageCursor cursor, OpenCommit commit, ColdReader reader, OpenBudget budget) {
+  OffloadedRedeliveries(MessageCursor cursor, OpenCommit commit, ColdReader reader) {
     this.cursor = cursor;
     this.commit = commit;
     this.reader = reader;
-    this.budget = budget;
   }
 
   int count() {
@@ -171,7 +168,7 @@ public final class OffloadedRedeliveries {
     long bytes = count == 0 ? -copyBytes : moreBytes;
     copyBytes += bytes;
     cursor.partition.queue.copyBytes += bytes;
-    budget.offloaded(cursor, moreMessages);
+    cursor.group.openMessages += moreMessages;
   }
 
   private void close(long offset, int bytes) {
@@ -260,11 +257,9 @@ public final class OffloadedRedeliveries {
       Consumer<List<OpenRow>> found,
       Runnable then) {
     reads++;
-    long partitionId = cursor.partition.id;
-    long groupId = cursor.group.id;
     reader.ask(
         cursor.tenant(),
-        stored -> query.apply(stored.deferred(partitionId, groupId)),
+        stored -> query.apply(stored.deferred(cursor.partition.id, cursor.group.id)),
         rows -> {
           reads--;
           found.accept(rows);
@@ -307,10 +302,9 @@ public final class OffloadedRedeliveries {
 
   /** When a message expires by age. Retention can't tell: the segment may be gone. */
   private long expiryMicros(OpenRow row) {
-    int seconds = cursor.partition.queue.retention.allSeconds();
-    return seconds == 0 || row.offset() > cursor.committed
+    return row.offset() > cursor.committed
         ? Long.MAX_VALUE
-        : cursor.ageFrom(row.createdAtMicros()) + seconds * MessageCursor.MICROS;
+        : cursor.expiryMicros(row.createdAtMicros());
   }
 
   /** When the message that holds the committed offset back becomes a straggler. */

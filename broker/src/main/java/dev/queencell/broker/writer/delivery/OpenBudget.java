@@ -230,11 +230,6 @@ public final class OpenBudget {
     forgetIfEmpty(cursor, account);
   }
 
-  /** Counts shelved messages; fewer for a negative number. */
-  void offloaded(MessageCursor cursor, int more) {
-    cursor.group.openMessages += more;
-  }
-
   /** Counts leased messages; fewer for a negative number. */
   void leased(MessageCursor cursor, int more) {
     account(cursor).leased += more;

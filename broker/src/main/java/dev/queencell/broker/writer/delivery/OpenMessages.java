@@ -15,6 +15,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The open messages of one cursor, in every order in which they are looked for. A step costs the
@@ -137,21 +139,9 @@ public final class OpenMessages {
     if (!inOrder) {
       return visible.headSet(new OpenMessage(offset, LOWEST_KEY, 0)).iterator();
     }
-    return new Iterator<>() {
-      private OpenMessage next = after(-1);
-
-      @Override
-      public boolean hasNext() {
-        return next != null && next.offset < offset && next.state() == OpenMessage.State.VISIBLE;
-      }
-
-      @Override
-      public OpenMessage next() {
-        var message = next;
-        next = after(message.offset);
-        return message;
-      }
-    };
+    Predicate<OpenMessage> isVisible =
+        one -> one != null && one.offset < offset && one.state() == OpenMessage.State.VISIBLE;
+    return Stream.iterate(after(-1), isVisible, one -> after(one.offset)).iterator();
   }
 
   /** The spent messages by offset; a view. */

@@ -108,10 +108,6 @@ public final class TimerDestinations {
     return true;
   }
 
-  private long nowMicros() {
-    return clock.now();
-  }
-
   private void readPage(Names names, String afterKey) {
     var scope = names.scope;
     reader.ask(
@@ -156,7 +152,7 @@ public final class TimerDestinations {
       boolean isDue =
           isStale
               && readAtMicros < command.awaitedTimersAtMicros
-              && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
+              && clock.now() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);
       }
@@ -175,7 +171,7 @@ public final class TimerDestinations {
     }
 
     private void await(WriterCommand<?> command) {
-      command.awaitedTimersAtMicros = Math.min(command.awaitedTimersAtMicros, nowMicros());
+      command.awaitedTimersAtMicros = Math.min(command.awaitedTimersAtMicros, clock.now());
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
@@ -193,7 +189,7 @@ public final class TimerDestinations {
         fullPages++;
         readPage(this, page.getLast().key());
       } else {
-        readAtMicros = nowMicros();
+        readAtMicros = clock.now();
         var resumed = List.copyOf(waiting);
         waiting.clear();
         resumed.forEach(WriterCommand::resumeInTime);

@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.inbox;
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Metering;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
@@ -19,12 +20,6 @@ public final class CommandMeters {
     final LongAdder commits = new LongAdder();
     final LongAdder requests = new LongAdder();
     final LongAdder messages = new LongAdder();
-  }
-
-  /** What one commit carried of a kind. */
-  private static final class Sum {
-    private long requests;
-    private long messages;
   }
 
   public CommandMeters() {
@@ -53,20 +48,14 @@ public final class CommandMeters {
 
   /** Counts the works of a durable commit. */
   public void committed(List<Command> commands) {
-    // Summed up here first: a commit carries many works of few kinds.
-    var sums = new EnumMap<CommandKind, Sum>(CommandKind.class);
+    var kinds = EnumSet.noneOf(CommandKind.class);
     for (var command : commands) {
-      var sum = sums.computeIfAbsent(command.kind(), any -> new Sum());
-      sum.requests++;
-      sum.messages += command.messages();
+      var counters = byKind.get(command.kind());
+      counters.requests.increment();
+      counters.messages.add(command.messages());
+      kinds.add(command.kind());
     }
-    sums.forEach(
-        (kind, sum) -> {
-          var counters = byKind.get(kind);
-          counters.requests.add(sum.requests);
-          counters.messages.add(sum.messages);
-          counters.commits.increment();
-        });
+    kinds.forEach(kind -> byKind.get(kind).commits.increment());
   }
 
   public Metering.Commands read(CommandKind kind) {

@@ -24,7 +24,7 @@ public abstract class WriterCommand<T> extends Command {
   public interface Processor {
     void finished(WriterCommand<?> command);
 
-    void resume(WriterCommand<?> command);
+    void resume(Command command);
 
     void abandon(WriterCommand<?> command);
   }

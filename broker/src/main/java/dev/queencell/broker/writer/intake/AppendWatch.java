@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 
 /**
  * Readers that wait for the next append to a partition. A woken reader asks the writer again, so it
@@ -52,19 +53,11 @@ public final class AppendWatch {
   }
 
   public void drop(Queue queue) {
-    readers.keySet().stream()
-        .filter(
-            name ->
-                name.tenant().equals(queue.key.tenant()) && name.queue().equals(queue.key.name()))
-        .forEach(this::wake);
+    wakeIf(name -> name.tenant.equals(queue.key.tenant()) && name.queue.equals(queue.key.name()));
   }
 
-  public void wakeAll(UUID tenant) {
-    readers.keySet().stream().filter(name -> name.tenant().equals(tenant)).forEach(this::wake);
-  }
-
-  public void wakeAll() {
-    readers.keySet().forEach(this::wake);
+  public void wakeIf(Predicate<Name> matches) {
+    readers.keySet().stream().filter(matches).forEach(this::wake);
   }
 
   private void wake(Name partition) {

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.intake;
 
 import dev.queencell.broker.engine.PushItem;
-import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.DedupWindow;
 import dev.queencell.broker.store.Disk;
@@ -46,11 +45,6 @@ public record Appends(
   /** Whether a queue has reached its {@code maxSize}. */
   public boolean isFull(Queue queue) {
     return !queue.size.hasCapacity(queue.options.maxSize(), clock::nanoTime);
-  }
-
-  /** See {@link StorageQuota#require}. */
-  public void requireStorage(UUID tenant, QueueCaps caps) {
-    quota.require(tenant, caps);
   }
 
   public boolean isDiskFull(UUID tenant) {

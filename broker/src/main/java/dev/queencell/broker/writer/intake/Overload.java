@@ -174,11 +174,6 @@ public final class Overload {
     }
   }
 
-  /** Lets every held answer go; call this after the writer's loop has ended. */
-  public void end() {
-    holds.freeAll();
-  }
-
   /** How the appends between two reviews divide among tenants and queues. */
   private static final class PushShares {
     private final Map<Queue, Long> ofQueue;

@@ -90,10 +90,8 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   /** An item's deduplication key; null when its id is yet to be minted, and so is unique. */
   private static TransactionKey key(PushItem item) {
-    if (item.transactionId() != null) {
-      return TransactionKey.of(item.transactionId());
-    }
-    return item.id() == null ? null : TransactionKey.of(item.id());
+    var key = Appends.key(item);
+    return key == null && item.id() != null ? TransactionKey.of(item.id()) : key;
   }
 
   /** Spooled items were accepted earlier, and wait only at the second mark. */
@@ -115,7 +113,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       QueueDirectory directory,
       GrowthLimits growth,
       ColdReader reader) {
-    appends.requireStorage(tenant, caps);
+    appends.quota().require(tenant, caps);
     long newBytes = growth.bytesToAppend(tenant, items);
     if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
       return;
@@ -130,7 +128,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     Map<OwnKey, PushOutcome> own = new HashMap<>(0);
     Partition previous = null;
     // A request counts once for each of its queues, which most often is one.
-    Map<Queue, Integer> earlier = new HashMap<>(0);
+    Map<Queue, Integer> counts = new HashMap<>(0);
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
@@ -141,18 +139,16 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       var partition = directory.partition(tenant, item, previous);
       outcomes[i] = append(appends, reader, partition, item, own, i);
       if (previous != null && partition.queue != previous.queue) {
-        earlier.merge(previous.queue, run, Integer::sum);
+        counts.merge(previous.queue, run, Integer::sum);
         run = 0;
       }
       run++;
       previous = partition;
     }
-    if (!earlier.isEmpty()) {
-      earlier.merge(previous.queue, run, Integer::sum);
-      earlier.forEach(appends::count);
-    } else if (previous != null) {
-      appends.count(previous.queue, run);
+    if (previous != null) {
+      counts.merge(previous.queue, run, Integer::sum);
     }
+    counts.forEach(appends::count);
 
     finish(Arrays.asList(outcomes));
   }

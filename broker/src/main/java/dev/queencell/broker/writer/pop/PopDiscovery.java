@@ -99,33 +99,27 @@ public final class PopDiscovery {
 
   /** Marks all discovery pops of a tenant for the next match. */
   public void touch(UUID tenant) {
-    if (waiting.containsKey(tenant)) {
-      dueOf(tenant).everything = true;
-    }
+    mark(tenant, changes -> changes.everything = true);
   }
 
   void mark(PopCommand pop) {
-    if (waiting.containsKey(pop.tenant)) {
-      dueOf(pop.tenant).pops.add(pop);
-    }
+    mark(pop.tenant, changes -> changes.pops.add(pop));
   }
 
   /** Marks a queue that is new or got a message, so that matching pops subscribe to it. */
   public void mark(Queue queue) {
-    if (waiting.containsKey(queue.key.tenant())) {
-      dueOf(queue.key.tenant()).queues.add(queue);
-    }
+    mark(queue.key.tenant(), changes -> changes.queues.add(queue));
   }
 
   /** Marks a group that may have a ready partition for the next match. */
   void mark(Group group) {
-    if (waiting.containsKey(group.queue.key.tenant())) {
-      dueOf(group.queue.key.tenant()).groups.add(group);
-    }
+    mark(group.queue.key.tenant(), changes -> changes.groups.add(group));
   }
 
-  private Due dueOf(UUID tenant) {
-    return due.computeIfAbsent(tenant, key -> new Due());
+  private void mark(UUID tenant, Consumer<Due> change) {
+    if (waiting.containsKey(tenant)) {
+      change.accept(due.computeIfAbsent(tenant, _ -> new Due()));
+    }
   }
 
   List<PopCommand> all() {

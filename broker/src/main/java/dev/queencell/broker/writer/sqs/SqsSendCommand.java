@@ -114,7 +114,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
 
   public void process(
       Appends appends, QueueDirectory directory, GrowthLimits growth, Entries entries, long now) {
-    appends.requireStorage(tenant, caps);
+    appends.quota().require(tenant, caps);
     if (!keys.isEmpty() && !entries.knowsSqs(keys, this)) {
       return;
     }
