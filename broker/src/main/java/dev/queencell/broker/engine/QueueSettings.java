@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -10,4 +11,9 @@ import tools.jackson.databind.node.ObjectNode;
  * @param replace also resets what the request leaves out
  */
 public record QueueSettings(
-    String queue, String namespace, String task, ObjectNode options, boolean replace) {}
+    String queue, String namespace, String task, ObjectNode options, boolean replace) {
+  /** The queue that the request creates unless it exists. */
+  public List<Destination> destinations() {
+    return List.of(new Destination(queue, null));
+  }
+}

@@ -12,14 +12,8 @@ import java.util.UUID;
  * Takes a queue or a tenant out of the writer, for a deletion or a move. Each method first commits
  * what was decided before it. Used by the writer's thread.
  */
-public final class Removals {
+public record Removals(WriterParts parts) {
   private static final Statements SQL = Statements.beside(Removals.class);
-
-  private final WriterParts parts;
-
-  Removals(WriterParts parts) {
-    this.parts = parts;
-  }
 
   /**
    * Deletes a queue, and removes it from every cache, schedule and index; false without such a

@@ -235,15 +235,15 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   private Step preparePushes(ParticipantContext context, Appends appends) {
     for (var item : items) {
       var queue = item == null ? null : context.queue(item.queue());
-      var problem = queue == null ? null : appends.refusal(queue);
-      problem =
-          problem == null && queue != null
-              ? queue.retention.delayRefusal(item.delaySeconds())
-              : problem;
-      if (queue != null && queue.options.paused().pushes()) {
+      if (queue == null) {
+        continue;
+      }
+      if (queue.options.paused().pushes()) {
         refusal = Outcome.refused(Reason.QUEUE_PAUSED, PushOutcome.QUEUE_PAUSED.text());
         return Step.REFUSED;
       }
+      var problem = appends.refusal(queue);
+      problem = problem == null ? queue.retention.delayRefusal(item.delaySeconds()) : problem;
       if (problem != null) {
         refusal = Outcome.refused(Reason.DB_ERROR, problem);
         return Step.REFUSED;
@@ -296,7 +296,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     var error =
         "the dead letters of this transaction exceed %d bytes; send them in several transactions"
             .formatted(letterBytesMax);
-    refusal = rejected(batches.get(batch).getFirst(), error);
+    refusal = rejected(batches.get(batch).getFirst(), error, null);
     return Step.REFUSED;
   }
 
@@ -354,11 +354,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
    *
    * @param index of the operation
    */
-  public static Outcome rejected(int index, String error) {
-    return rejected(index, error, null);
-  }
-
-  private static Outcome rejected(int index, String error, String code) {
+  public static Outcome rejected(int index, String error, String code) {
     return new Outcome(
         Reason.ACK_REJECTED, "QTXN " + error + "; transaction rolled back", index, List.of(), code);
   }

@@ -175,7 +175,7 @@ public final class WriterParts {
     later = term::later;
     clock = new WriterClock(term.clock, time);
     pace = new CommitPace(config.pace(), clock.nanoTime());
-    inbox = new Inbox(term.clock, counters.commands, tenant -> beginTurn(tenant, shares));
+    inbox = new Inbox(term.clock, counters.commands, this::beginTurn);
     stage = new JournalStage(journal, host, inbox::commitEnded, committer::committed);
     cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin());
     commit = newCommit(term, host);
@@ -353,7 +353,7 @@ public final class WriterParts {
         clock, commit, inbox, tenants, newReader, accounting::use, build, unloader, backlogSamples);
   }
 
-  private boolean beginTurn(UUID tenant, Shares shares) {
+  private boolean beginTurn(UUID tenant) {
     shares.pace.active(tenant);
     return residency.request(tenant);
   }

@@ -231,7 +231,8 @@ final class SpanAcks implements Acks {
   public AckOutcome[] apply() {
     long dead = decision.deadLetter();
     if (dead >= 0) {
-      deadLetters.file(cursor, poison.segment, dead, cause(dead), cursor.headFailures());
+      var cause = Objects.requireNonNullElse(error(dead), AckBatch.RETRIES_EXHAUSTED);
+      deadLetters.file(cursor, poison.segment, dead, cause, cursor.headFailures());
     }
     boolean givenBack = isGivenBack();
     if (decision.signalAt() != Long.MAX_VALUE && !givenBack) {
@@ -357,10 +358,6 @@ final class SpanAcks implements Acks {
     return lateVerdicts != null && lateVerdicts[index] != null
         ? lateVerdicts[index]
         : decision.verdict(offsets[index], items.get(index).status());
-  }
-
-  private String cause(long offset) {
-    return Objects.requireNonNullElse(error(offset), AckBatch.RETRIES_EXHAUSTED);
   }
 
   /** The error that was sent for a message, else the first error of the call; or null. */

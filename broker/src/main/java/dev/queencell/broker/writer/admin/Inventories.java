@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
-import java.util.function.Function;
 
 /** Sums up what tenants store, for their quotas and bills. */
 public record Inventories(QueueDirectory directory, Tenants tenants, Entries entries) {
@@ -53,6 +52,10 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
           queue.partitionRowBytes());
     }
 
+    Inventory.QueueRow row(List<String> names) {
+      return new Inventory.QueueRow(name, partitions, emptyPartitions, retainedBytes, names);
+    }
+
     Holdings.Queue holding() {
       long backlogBytes = retainedBytes - completedBytes - partitionBytes;
       return new Holdings.Queue(
@@ -74,12 +77,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
         listed.add(new Inventory(tenant, fingerprint(tenant), null, 0, null));
         rows += summary == null ? 0 : summary.queues();
       } else {
-        listed.add(
-            inventory(
-                tenant,
-                fingerprint(tenant),
-                sizes(tenant),
-                size -> size.partitions <= namesMax ? names(tenant, size) : null));
+        listed.add(inventory(tenant, fingerprint(tenant), sizes(tenant), namesMax));
         rows += rowsOf(listed.getLast().queues());
       }
     }
@@ -96,30 +94,21 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
     return directory.queuesOf(tenant).stream().map(Size::of).toList();
   }
 
-  private List<String> names(UUID tenant, Size size) {
-    var queue = directory.find(tenant, size.name);
-    return queue.pagedOut.count() > 0 ? null : List.copyOf(queue.partitions.keySet());
+  private List<String> names(UUID tenant, Size size, int namesMax) {
+    var queue = size.partitions <= namesMax ? directory.find(tenant, size.name) : null;
+    return queue == null || queue.pagedOut.count() > 0
+        ? null
+        : List.copyOf(queue.partitions.keySet());
   }
 
   /** Completes an absent tenant's inventory from the JSON in its summary's row. For any thread. */
   public Inventory ofUnloaded(Inventory listed, String json) {
     var sizes = List.of(Json.mapper().readValue(json, Size[].class));
-    return inventory(listed.tenant(), listed.fingerprint(), sizes, _ -> null);
+    return inventory(listed.tenant(), listed.fingerprint(), sizes, -1);
   }
 
-  private Inventory inventory(
-      UUID tenant, long fingerprint, List<Size> sizes, Function<Size, List<String>> names) {
-    var rows =
-        sizes.stream()
-            .map(
-                size ->
-                    new Inventory.QueueRow(
-                        size.name,
-                        size.partitions,
-                        size.emptyPartitions,
-                        size.retainedBytes,
-                        names.apply(size)))
-            .toList();
+  private Inventory inventory(UUID tenant, long fingerprint, List<Size> sizes, int namesMax) {
+    var rows = sizes.stream().map(size -> size.row(names(tenant, size, namesMax))).toList();
     return new Inventory(
         tenant, fingerprint, rows, bytesBesideQueues(tenant), holdings(tenant, sizes));
   }

@@ -134,17 +134,18 @@ public abstract class EngineCalls implements Engine {
   @Override
   public CompletableFuture<Void> startCapCheck(
       UUID tenant, List<Destination> destinations, QueueCaps caps) {
-    WriterTask.Steps<Void> check =
-        (writer, command) -> {
-          if (writer.capCheck.admit(command, caps, destinations)) {
-            command.finish(null);
-          }
-        };
-    return terms
-        .required()
-        .start(
-            new WriterTask<>(tenant, check)
-                .using(names -> CapCheck.name(caps, destinations, names)));
+    var check = new WriterTask<Void>(tenant, underCaps(caps, destinations, _ -> null));
+    return terms.required().start(check.using(names -> CapCheck.name(caps, destinations, names)));
+  }
+
+  /** Runs a function on the writer's thread, if the plan allows some queues and partitions. */
+  private static <T> WriterTask.Steps<T> underCaps(
+      QueueCaps caps, List<Destination> destinations, WriterTask.Body<T> body) {
+    return (writer, command) -> {
+      if (writer.capCheck.admit(command, caps, destinations)) {
+        command.finish(body.run(writer));
+      }
+    };
   }
 
   @Override
@@ -309,7 +310,7 @@ public abstract class EngineCalls implements Engine {
               found != null && found.pagedOut.isCounting() && !found.storedSize().equals(size));
           return view;
         };
-    var view = underCaps(tenant, settings.queue(), caps, configure);
+    var view = calls.inSteps(tenant, underCaps(caps, settings.destinations(), configure));
     if (resizes.get()) {
       wait.untilCounted(settings.queue());
     }
@@ -318,19 +319,9 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public Optional<QueueView> declare(UUID tenant, QueueSettings settings, QueueCaps caps) {
-    return underCaps(
-        tenant, settings.queue(), caps, writer -> writer.queueAdmin.declare(tenant, settings));
-  }
-
-  /** Runs a function on the writer's thread, if the plan allows a queue of this name. */
-  private <T> T underCaps(UUID tenant, String queue, QueueCaps caps, WriterTask.Body<T> body) {
-    return calls.inSteps(
-        tenant,
-        (writer, command) -> {
-          if (writer.capCheck.admit(command, caps, List.of(new Destination(queue, null)))) {
-            command.finish(body.run(writer));
-          }
-        });
+    WriterTask.Body<Optional<QueueView>> declare =
+        writer -> writer.queueAdmin.declare(tenant, settings);
+    return calls.inSteps(tenant, underCaps(caps, settings.destinations(), declare));
   }
 
   @Override

@@ -2,12 +2,15 @@ package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.History;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.platform.sql.Statements;
+import dev.queencell.platform.sql.Tx;
 import java.util.LongSummaryStatistics;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -88,19 +91,10 @@ final class LivenessCount {
         view.pending());
   }
 
-  private Step read(WriterCalls calls, long afterMicros, String afterName) {
-    return calls
-        .read(
-            SQL,
-            tx ->
-                tx.one(
-                    "paged_liveness",
-                    Step.class,
-                    queueId,
-                    afterMicros,
-                    afterName,
-                    STEP_PARTITIONS,
-                    nowMicros))
-        .orElse(null);
+  private Step read(WriterCalls calls, long micros, String name) {
+    SqlFunction<Tx, Optional<Step>> stepAfter =
+        tx ->
+            tx.one("paged_liveness", Step.class, queueId, micros, name, STEP_PARTITIONS, nowMicros);
+    return calls.read(SQL, stepAfter).orElse(null);
   }
 }

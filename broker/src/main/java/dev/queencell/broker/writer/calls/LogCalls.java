@@ -234,12 +234,8 @@ public record LogCalls(WriterCalls calls) {
           long bytesLeft = bytesMax;
           for (var entry : entries) {
             var partition = writer.directory.find(tenant, entry.queue(), entry.partition());
-            views.add(
-                view(
-                    writer.directory.formerIds,
-                    partition,
-                    entry,
-                    Math.min(bytesLeft, entry.bytesMax())));
+            long ownBytesMax = Math.min(bytesLeft, entry.bytesMax());
+            views.add(view(writer.directory.formerIds, partition, entry, ownBytesMax));
             for (var segment : views.getLast().cached()) {
               bytesLeft -= segment.frames().length;
             }

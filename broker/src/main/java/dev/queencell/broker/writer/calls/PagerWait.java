@@ -31,12 +31,10 @@ final class PagerWait {
   /** Waits until a queue's totals are exact after the request's change, or the time is up. */
   void untilCounted(String queue) {
     try {
-      boolean waits = true;
-      while (waits) {
-        waits =
-            calls.onQueue(tenant, queue, found -> found.pagedOut.isCounting()).orElse(false)
-                && pause();
-      }
+      boolean isCounting;
+      do {
+        isCounting = calls.onQueue(tenant, queue, one -> one.pagedOut.isCounting()).orElse(false);
+      } while (isCounting && pause());
     } catch (EngineUnavailableException _) {
       // The change is durable, so the request succeeds. The queue's next load counts again.
     }

@@ -57,15 +57,10 @@ public record QueueCalls(WriterCalls calls) {
    */
   public Stream<PartitionView> partitions(
       UUID tenant, String queue, String group, PartitionFilter filter) {
-    return new PartitionLists(calls, tenant, queue)
-        .of(
-            filter,
-            group,
-            (writer, _, page) ->
-                page.stream()
-                    .map(one -> QueueViews.of(one, group, writer.commit.timeline()))
-                    .toList())
-        .flatMap(List::stream);
+    PartitionLists.Copier<List<PartitionView>> views =
+        (writer, _, page) ->
+            page.stream().map(one -> QueueViews.of(one, group, writer.commit.timeline())).toList();
+    return new PartitionLists(calls, tenant, queue).of(filter, group, views).flatMap(List::stream);
   }
 
   /** Loads a tenant, or throws the refusal that its requests get. */
@@ -92,15 +87,11 @@ public record QueueCalls(WriterCalls calls) {
     var names = begun.names;
     Function<Partition, Long> committed =
         one -> partition == null || partition.equals(one.name) ? one.nextOffset - 1 : null;
-    long deleted =
-        begun.pagedOutMessages
-            + new SeekCalls(calls)
-                .sweepDeferred(
-                    tenant,
-                    queue,
-                    found -> DeferredSweep.targets(found, null, committed, Seek.TO_THE_END),
-                    Seek.TO_THE_END,
-                    Long.MAX_VALUE);
+    Function<Queue, List<DeferredSweep.Target>> targets =
+        found -> DeferredSweep.targets(found, null, committed, Seek.TO_THE_END);
+    long deleted = begun.pagedOutMessages;
+    deleted +=
+        new SeekCalls(calls).sweepDeferred(tenant, queue, targets, Seek.TO_THE_END, Long.MAX_VALUE);
     for (int from = 0; from < names.size(); ) {
       var some = names.subList(from, Math.min(names.size(), from + PARTITIONS_PER_COMMIT));
       var step = empty(tenant, queue, some);
@@ -202,16 +193,12 @@ public record QueueCalls(WriterCalls calls) {
   /** The same in one term. */
   public static Map<UUID, Long> storedBytes(Term term) {
     var bytes = new HashMap<UUID, Long>();
-    tenants(term).stream()
-        .gather(Gatherers.windowFixed(TENANTS_PER_CALL))
-        .forEach(
-            some ->
-                bytes.putAll(
-                    term.call(
-                        null,
-                        writer ->
-                            some.stream()
-                                .collect(toMap(one -> one, writer.inventories::knownBytesOf)))));
+    for (var some :
+        tenants(term).stream().gather(Gatherers.windowFixed(TENANTS_PER_CALL)).toList()) {
+      WriterTask.Body<Map<UUID, Long>> measure =
+          writer -> some.stream().collect(toMap(one -> one, writer.inventories::knownBytesOf));
+      bytes.putAll(term.call(null, measure));
+    }
     return bytes;
   }
 

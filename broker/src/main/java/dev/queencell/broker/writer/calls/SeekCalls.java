@@ -154,13 +154,8 @@ public record SeekCalls(WriterCalls calls) {
     }
     if (seek.isByTime()) {
       // Messages that were shelved since the first sweep have escaped both it and the move.
-      var _ =
-          sweepDeferred(
-              tenant,
-              key.queue(),
-              queue -> DeferredSweep.targets(queue, key.group(), committed, null),
-              seek,
-              0);
+      targets = queue -> DeferredSweep.targets(queue, key.group(), committed, null);
+      var _ = sweepDeferred(tenant, key.queue(), targets, seek, 0);
       backfill(key, seek.sinceMicros());
     }
     return moved;
@@ -183,10 +178,8 @@ public record SeekCalls(WriterCalls calls) {
     WriterTask.Steps<Boolean> steps =
         (writer, command) ->
             writer.groupAdmin.backfill(key, sinceMicros, () -> command.finish(true));
-    var _ =
-        calls.run(
-            key.tenant(),
-            () -> new WriterTask<>(key.tenant(), steps).using(GroupCalls.partitionOf(key)));
+    var used = GroupCalls.partitionOf(key);
+    var _ = calls.run(key.tenant(), () -> new WriterTask<>(key.tenant(), steps).using(used));
   }
 
   /**

@@ -188,7 +188,7 @@ public record TransactionCalls(WriterCalls calls) {
       var text = items.getFirst().partitionId();
       var id = entry.getKey().partitionId();
       if (id == null) {
-        return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text));
+        return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text), null);
       }
       var batch = new AckBatch(id, entry.getKey().group(), unnamed, items, failed);
       batch.inTransaction = true;

@@ -61,6 +61,7 @@ public final class Inbox {
   private final Predicate<UUID> admits;
 
   private final ReentrantLock lock = new ReentrantLock();
+  private final Unlock unlock = lock::unlock;
   private final Condition filled = lock.newCondition();
   private final Map<UUID, TenantCommands> byTenant = new HashMap<>();
   private final ArrayDeque<UUID> turns = new ArrayDeque<>();
@@ -86,6 +87,12 @@ public final class Inbox {
   /** The number of open bursts, see {@link #beginBurst}. */
   private int openBursts;
 
+  /** Releases the inbox's lock at the end of a {@code try} block. */
+  private interface Unlock extends AutoCloseable {
+    @Override
+    void close();
+  }
+
   public Inbox(Clock clock, CommandMeters meters, Predicate<UUID> admits) {
     this.clock = clock;
     this.admits = admits;
@@ -94,8 +101,7 @@ public final class Inbox {
 
   /** Appends a work to its tenant's queue; false once the inbox is closed. */
   public boolean put(Command command) {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       if (closed) {
         return false;
       }
@@ -118,9 +124,12 @@ public final class Inbox {
         filled.signal();
       }
       return true;
-    } finally {
-      lock.unlock();
     }
+  }
+
+  private Unlock locked() {
+    lock.lock();
+    return unlock;
   }
 
   private void note(Command command) {
@@ -156,12 +165,9 @@ public final class Inbox {
     if (tenants.isEmpty()) {
       return;
     }
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       expedited.values().removeIf(untilNanos -> nanoTime - untilNanos >= 0);
       tenants.forEach(tenant -> expedited.put(tenant, nanoTime + EXPEDITE_NANOS));
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -209,35 +215,26 @@ public final class Inbox {
 
   /** Wakes a writer that waits in {@link #awaitEnough}. */
   public void commitEnded() {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       filled.signal();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Begins a burst of works: the writer is not woken until {@link #endBurst}. */
   public void beginBurst() {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       openBursts++;
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Ends the burst that {@link #beginBurst} began. */
   public void endBurst() {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       openBursts--;
       // Other bursts may still be open, but a work waits only for the burst that it is part of.
       if (shouldWakeWriter()) {
         filled.signal();
       }
-    } finally {
-      lock.unlock();
     }
   }
 
@@ -324,8 +321,7 @@ public final class Inbox {
 
   /** Gives a tenant that was not admitted its next turn. For the writer's thread. */
   public void resume(UUID tenant) {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       var queue = held.remove(tenant);
       if (queue != null) {
         byTenant.put(tenant, queue);
@@ -333,36 +329,27 @@ public final class Inbox {
         count(queue, 1);
         urgent = true;
       }
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Whether works of a tenant wait for its turn. */
   public boolean hasTurn(UUID tenant) {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       return byTenant.containsKey(tenant);
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Ends the writer's wait without work. */
   public void wake() {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       woken = true;
       filled.signal();
-    } finally {
-      lock.unlock();
     }
   }
 
   /** Closes the inbox, and returns the works that were waiting. */
   public List<Command> close() {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       closed = true;
       var left = new ArrayList<Command>();
       byTenant.values().forEach(queue -> queue.addAllTo(left));
@@ -375,26 +362,18 @@ public final class Inbox {
       bytes = 0;
       filled.signal();
       return left;
-    } finally {
-      lock.unlock();
     }
   }
 
   public boolean isEmpty() {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       return commands == 0;
-    } finally {
-      lock.unlock();
     }
   }
 
   public long bytes() {
-    lock.lock();
-    try {
+    try (var _ = locked()) {
       return bytes;
-    } finally {
-      lock.unlock();
     }
   }
 }

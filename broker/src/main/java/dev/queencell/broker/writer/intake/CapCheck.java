@@ -83,14 +83,9 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     int cap = growth.partitionsMax(queue, caps.partitionsMax);
     // The names of paged-out partitions are unknown, so they lower the cap.
     int pagedOut = queue == null ? 0 : queue.pagedOut.withWork();
+    var names = countedPartitions(queue);
     var verdict =
-        check(
-            command,
-            queueName,
-            withWork - pagedOut,
-            countedPartitions(queue),
-            added,
-            Math.max(0, cap - pagedOut));
+        check(command, queueName, withWork - pagedOut, names, added, Math.max(0, cap - pagedOut));
     if (verdict == Verdict.EXCEEDS) {
       caps.exceed(
           PlanLimit.MAX_PARTITIONS_PER_QUEUE,

@@ -88,11 +88,8 @@ public final class ReplayCommand extends WriterCommand<Step> {
         source.partitions.values().stream()
             .filter(one -> one.deadLetters > 0 && source != destination)
             .map(one -> one.name)
-            .filter(
-                name ->
-                    destination == null
-                        || !(destination.partitions.containsKey(name)
-                            || destination.pagedOut.mayHold(name)));
+            .filter(name -> destination == null || !destination.partitions.containsKey(name))
+            .filter(name -> destination == null || !destination.pagedOut.mayHold(name));
     return new Destination(job.order().destination(), partitions.findAny().orElse(null));
   }
 

@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.pop;
 
-import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.Group;
@@ -75,12 +74,10 @@ final class BatchLinger {
 
   /** Messages that the pop would get now, counted no further than its batch. */
   private static long available(Cursors cursors, Group group, PopCommand pop) {
-    var request = pop.request;
-    boolean narrow = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
-    int partitionsLeft = narrow ? request.partitions() : request.batch();
+    int partitionsLeft = pop.widthMax();
     long messages = 0;
     var counted = new ArrayList<GroupCursor>();
-    while (group.readyCount() > 0 && partitionsLeft > 0 && messages < request.batch()) {
+    while (group.readyCount() > 0 && partitionsLeft > 0 && messages < pop.request.batch()) {
       var cursor = cursors.firstReady(group);
       counted.add(group.ready.remove());
       cursor.leaveReady();

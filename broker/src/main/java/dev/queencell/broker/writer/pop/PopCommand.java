@@ -179,6 +179,12 @@ public final class PopCommand extends Command implements PopTicket {
         : new PopResult(null, List.of(), policy, 0, 0);
   }
 
+  /** The most partitions that the pop can take. */
+  int widthMax() {
+    boolean isBound = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
+    return isBound ? Math.min(request.batch(), request.partitions()) : request.batch();
+  }
+
   /** Whether the pop is served or ended. */
   public boolean isOver() {
     var now = state.get();

@@ -263,8 +263,8 @@ public final class PopMatch {
     pop.reads.awaitsPage = false;
     if (group.lap.isOn()
         && (!pop.reads.haveBegun()
-            || (group.lap.windowSize() < widthMax(pop) && !pop.reads.areUnderWay()))) {
-      refill(group).refillFor(widthMax(pop));
+            || (group.lap.windowSize() < pop.widthMax() && !pop.reads.areUnderWay()))) {
+      refill(group).refillFor(pop.widthMax());
       waitForPageIfHeld(pop, group);
     }
   }
@@ -275,7 +275,7 @@ public final class PopMatch {
 
   private void waitForPageIfHeld(PopCommand pop, Group group) {
     var window = refill(group);
-    pop.reads.awaitsPage = pop.reads.mayGoOn() && window.holdsPop(widthMax(pop));
+    pop.reads.awaitsPage = pop.reads.mayGoOn() && window.holdsPop(pop.widthMax());
     if (pop.reads.awaitsPage && pop.reads.pageAlarmMicros != window.refillWaitEndMicros()) {
       pop.reads.pageAlarmMicros = window.refillWaitEndMicros();
       var _ = clock.atMicros(pop.reads.pageAlarmMicros, () -> group.consumers.touch(null));
@@ -292,13 +292,6 @@ public final class PopMatch {
         && nanoTime - pop.cameNanos > SEARCH_NANOS_MAX
         && (PagedQueue.of(group.queue).hasDelayedBacklog(group)
             || (group.queue.defersJobs() && group.lap.isOn()));
-  }
-
-  /** The most partitions that a pop can take. */
-  private static int widthMax(PopCommand pop) {
-    var request = pop.request;
-    boolean isBound = request.width() != PopRequest.Width.AUTOPILOT && request.partitions() > 0;
-    return isBound ? Math.min(request.batch(), request.partitions()) : request.batch();
   }
 
   private void serveParked(GroupPops pops, PopCommand pop, long nanoTime) {
