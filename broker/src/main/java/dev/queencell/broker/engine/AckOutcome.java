@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 /**
- * What an acknowledgement did.
+ * The result of one acknowledgement.
  *
  * @param error null on success, else the text that clients of Queen MQ expect
  * @param leaseReleased this call ended the lease of its group on its partition

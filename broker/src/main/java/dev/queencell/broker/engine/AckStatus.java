@@ -1,6 +1,9 @@
 package dev.queencell.broker.engine;
 
-/** The status that a consumer reports. Of two for one message, the later constant wins. */
+/**
+ * The status with which a consumer acknowledges a message. If one call reports two statuses for a
+ * message, the later constant wins.
+ */
 public enum AckStatus {
   COMPLETED,
   /** The consumer never began the message, so its delivery does not count. */

@@ -5,12 +5,18 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The sampled backlog of some queues. The request's thread adds it up, to spare the writer. */
+/**
+ * The samples from which a chart of some queues' total backlog over time is computed. The request's
+ * thread adds them up, to spare the writer thread.
+ */
 public record BacklogChart(Set<Long> queueIds, List<Sample> samples, List<Gap> gaps) {
-  /** The backlogs of all loaded queues that had one. The arrays never change. */
+  /** One minute's backlogs of all loaded queues that had one. The arrays never change. */
   public record Sample(int number, int minute, long[] queueIds, long[] messages) {}
 
-  /** A queue's backlog while its tenant was unloaded; the end is exclusive. */
+  /**
+   * A queue's constant backlog during the samples in which its tenant was unloaded; the end is
+   * exclusive.
+   */
   public record Gap(int firstSample, int endSample, long queueId, long messages) {}
 
   /** The total backlog in each sampled minute since the epoch. */

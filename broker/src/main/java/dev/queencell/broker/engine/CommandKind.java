@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-/** The kinds by which the metrics count the writer's work. */
+/** The categories by which the metrics count the writer's commands. */
 public enum CommandKind {
   /** Pushes and transactions. */
   PUSH,

@@ -9,15 +9,15 @@ public interface DeadLetterCommands {
   /** The group of the dead letters of timers that could not fire; they can not be replayed. */
   String TIMER_GROUP = "__timer__";
 
-  /** A dead letter's row, with what its removal takes out of the counts. */
+  /** Identifies a stored dead letter, with the bytes that its deletion frees. */
   record Row(long queueId, long partitionId, UUID id, long storedBytes) {}
 
   /**
-   * A dead letter on its way back to a queue.
+   * A dead letter that a replay job is about to append to a queue.
    *
    * @param partitionId of the partition that the letter came from
    * @param traceId null for none
-   * @param wasEncrypted the payload was stored encrypted; the item has it opened
+   * @param wasEncrypted the payload was stored encrypted; the item has it decrypted
    * @param siblings the job's later letters of the same message, which other groups have filed
    */
   record Letter(
@@ -32,7 +32,8 @@ public interface DeadLetterCommands {
   /**
    * The outcome of one step of a replay job.
    *
-   * @param waitsFor why the destination took no more letters, for people; null when it took all
+   * @param waitsFor why the destination took no more letters, as text for the user; null when it
+   *     took all
    */
   record Step(ReplayJob job, String waitsFor) {}
 }

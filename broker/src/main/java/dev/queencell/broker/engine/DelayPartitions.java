@@ -1,11 +1,11 @@
 package dev.queencell.broker.engine;
 
 /**
- * The partitions of a standard SQS queue's delayed messages. Messages of one delay fall due in
- * their order, so each length of delay has a partition, whose head hides no message that is due.
+ * Names the partition for a delayed message of a standard SQS queue. Each length of delay has its
+ * own partition, so messages fall due in order, and a waiting message never blocks a due one.
  *
  * <p>A queue that nears its plan's cap on partitions lets similar lengths share the partition of
- * the longest. A message is then never early, and late by less than a sixteenth of its delay. Pure.
+ * the longest. A message is then never early, and late by less than a sixteenth of its delay.
  */
 public final class DelayPartitions {
   /** Begins the name of such a partition, which ends with the delay in seconds. */

@@ -13,24 +13,25 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A broker's calls on messages and queues; other subjects have their commands in the package {@code
- * writer}. Thread-safe; calls block the calling (virtual) thread until the answer is durable. Names
- * are checked by the caller (see {@link Limits}); identity is always (tenant, name).
+ * The broker's message engine: pushes, pops, acknowledgements and the configuration of queues.
+ * Calls for other subjects are in the package {@code writer}. Thread-safe; calls block the calling
+ * (virtual) thread until the result is durable. The caller validates names (see {@link Limits}); a
+ * queue's identity is always (tenant, name).
  *
  * <p>Every method throws {@link EngineUnavailableException} while this broker is not the owner of
- * its database or the database does not answer; nothing has happened then, except where a method
+ * its database or the database does not respond; nothing has happened then, except where a method
  * says otherwise.
  */
 public interface Engine extends AutoCloseable {
 
-  /** This broker's role for its database. */
+  /** Whether this broker serves its database, stands by to take over, or is loading its state. */
   enum Role {
     OWNER,
     STANDBY,
     /** About to be the owner: taking over, or reloading after a commit in doubt. */
     LOADING;
 
-    /** The role as answers spell it. */
+    /** The role as responses spell it. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
@@ -38,10 +39,10 @@ public interface Engine extends AutoCloseable {
 
   Role role();
 
-  /** Where the owner serves, as far as this broker knows; null when nobody owns the database. */
+  /** The URL of the database's owner, as last seen; null when there is no owner. */
   String ownerUrl();
 
-  /** Whether the database answers a round trip now. */
+  /** Whether a round trip to the database succeeds now. */
   boolean databaseResponds();
 
   /** The primary as this broker saw it last. */
@@ -73,8 +74,8 @@ public interface Engine extends AutoCloseable {
   }
 
   /**
-   * Starts a push: the same without a thread that waits. The answer comes on a thread of the
-   * engine's, which must not be held up.
+   * Starts a push: the same without a thread that waits. The future completes on a thread of the
+   * engine, which must not be blocked.
    */
   CompletableFuture<List<PushOutcome>> startPush(UUID tenant, List<PushItem> items, QueueCaps caps);
 
@@ -89,26 +90,26 @@ public interface Engine extends AutoCloseable {
 
   /**
    * Applies the storage quota to a request that does not reach the writer. May block for a second,
-   * and goes by the last verdict while the database is away.
+   * and goes by the last verdict while the database is down.
    *
    * @throws dev.queencell.platform.HttpProblem 403 for a tenant that has used up its quota
    */
   void requireStorage(UUID tenant, QueueCaps caps);
 
-  /** A tenant's queues as far as memory knows, also while the database is away. Does not wait. */
+  /** A tenant's queues as recorded in memory, also while the database is down. Does not wait. */
   KnownQueues knownQueues(UUID tenant);
 
-  /** Starts a pop; the ticket's future has the answer. */
+  /** Starts a pop; the ticket's future has the result. */
   PopTicket pop(PopRequest request);
 
   /**
-   * Starts to acknowledge messages, with one outcome per item, in order; for the answer see {@link
+   * Starts to acknowledge messages, with one outcome per item, in order; for the future see {@link
    * #startPush}.
    */
   CompletableFuture<List<AckOutcome>> startAck(UUID tenant, String group, List<AckItem> items);
 
   /**
-   * Starts to extend every live lease that {@code leaseId} holds for this tenant; for the answer
+   * Starts to extend every live lease that {@code leaseId} holds for this tenant; for the future
    * see {@link #startPush}.
    *
    * @param seconds 0 for the lease time of each lease's queue, and a minute at least
@@ -172,17 +173,18 @@ public interface Engine extends AutoCloseable {
   /** Counters since start and gauges of now. */
   EngineStats stats();
 
-  /** Answers parked pops, finishes commits, writes a checkpoint, gives the ownership up. */
+  /** Ends parked pops, finishes commits, writes a checkpoint, and gives up the ownership. */
   @Override
   void close();
 
   /**
-   * Finds what earlier tries of a push have stored, and keeps those tries from storing more.
+   * Finds what earlier attempts of a push have stored, and keeps those attempts from storing more.
    * Blocks.
    *
-   * @param items of the latest try, with their tags
+   * @param items of the latest attempt, with their tags
    * @return the ids of the stored messages by their tags' values
-   * @throws dev.queencell.platform.HttpProblem {@link PushTag#inDoubt} when nobody can tell
+   * @throws dev.queencell.platform.HttpProblem {@link PushTag#inDoubt} when that can't be
+   *     determined
    */
   Map<Long, UUID> findStored(UUID tenant, List<PushItem> items);
 }

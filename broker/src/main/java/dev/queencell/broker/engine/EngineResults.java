@@ -6,11 +6,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Blocks for the future of an engine's call, and unwraps its refusal. */
+/** Blocks on the future of an engine call, and rethrows the call's own exception. */
 public final class EngineResults {
   private EngineResults() {}
 
-  /** Waits at most so long; after that the answer is the refusal that {@code late} supplies. */
+  /** Waits at most so long; then fails with the exception that {@code late} supplies. */
   public static <T> T await(
       CompletableFuture<T> response, long nanosMax, Supplier<RuntimeException> late) {
     try {
@@ -26,7 +26,7 @@ public final class EngineResults {
     return await(response);
   }
 
-  /** The answer, or the refusal that came instead. */
+  /** The future's value; throws the refusal with which it failed. */
   public static <T> T await(CompletableFuture<T> response) {
     try {
       return response.get();

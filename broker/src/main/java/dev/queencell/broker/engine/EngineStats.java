@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 /**
- * Counters since the start of the process and gauges of this moment.
+ * The engine's metrics: counters since the start of the process, and current gauges.
  *
  * @param commits transactions written by the journal
  * @param commitMessages messages appended by them

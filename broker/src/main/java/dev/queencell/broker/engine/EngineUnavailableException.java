@@ -3,8 +3,8 @@ package dev.queencell.broker.engine;
 import java.io.Serial;
 
 /**
- * This broker can't decide now: it is a standby, taking over, or without its database, disk space
- * or memory.
+ * Thrown when this broker can't process a request now: it is a standby, is taking over, or lacks
+ * its database, disk space or memory.
  */
 public final class EngineUnavailableException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
@@ -12,7 +12,7 @@ public final class EngineUnavailableException extends RuntimeException {
   private final String ownerUrl;
   private final Work work;
 
-  /** What is known of the work that was asked for. */
+  /** Why a command was refused, and whether it may have been applied all the same. */
   private enum Work {
     NOT_DONE,
     /** Not done, and the next term may do it. */
@@ -27,7 +27,7 @@ public final class EngineUnavailableException extends RuntimeException {
     NOT_LOADED,
     /** Not done: tenants that are in use leave no memory for its tenant's queues. */
     NO_ROOM_TO_LOAD,
-    /** Not done: its tenant may have no new queue, group or partition, since the ledger is full. */
+    /** Not done: its tenant may have no new queue, group or partition, for lack of memory. */
     MEMORY_FULL,
     IN_DOUBT
   }
@@ -47,24 +47,24 @@ public final class EngineUnavailableException extends RuntimeException {
     this.work = work;
   }
 
-  /** The work was sent to the database, and nobody can tell whether it was done. */
+  /** The command was sent to the database, and its outcome is unknown. */
   public static EngineUnavailableException inDoubt(String why) {
     return new EngineUnavailableException(why, null, Work.IN_DOUBT);
   }
 
-  /** The term ended before anything of the work was done. */
+  /** The term ended before the command had any effect. */
   public static EngineUnavailableException termOver() {
     return new EngineUnavailableException(
         "the broker is reloading its state", null, Work.LEFT_TO_THE_NEXT_TERM);
   }
 
-  /** The work's tenant moves to or from another cell, or is gone for good. */
+  /** The command's tenant moves to or from another cell, or is gone for good. */
   public static EngineUnavailableException moving(boolean gone) {
     return new EngineUnavailableException(
         "the cluster is moving to another cell", null, gone ? Work.MOVED : Work.MOVING);
   }
 
-  /** The work would store more, and the disk has no room for its tenant. */
+  /** The command would store more, and the disk is too full for its tenant. */
   public static EngineUnavailableException diskFull() {
     return new EngineUnavailableException(
         "the cell's disk is full; pops, acknowledgements and deletions still work",
@@ -72,19 +72,19 @@ public final class EngineUnavailableException extends RuntimeException {
         Work.DISK_FULL);
   }
 
-  /** The work's tenant is not in memory, and its last load has failed. */
+  /** The command's tenant is not in memory, and its last load has failed. */
   public static EngineUnavailableException notLoaded() {
     return new EngineUnavailableException(
         "the broker can't load the cluster's queues; its log says why", null, Work.NOT_LOADED);
   }
 
-  /** The work's tenant is not in memory, and no other tenant can leave it now. */
+  /** The command's tenant is not in memory, and no other tenant can be unloaded now. */
   public static EngineUnavailableException noCapacityToLoad() {
     return new EngineUnavailableException(
         "the broker has no memory for the cluster's queues now", null, Work.NO_ROOM_TO_LOAD);
   }
 
-  /** Whether the work's tenant is not in memory, for either reason. */
+  /** Whether the command's tenant is not in memory, for either reason. */
   public boolean isForLoad() {
     return work == Work.NOT_LOADED || work == Work.NO_ROOM_TO_LOAD;
   }
@@ -93,7 +93,7 @@ public final class EngineUnavailableException extends RuntimeException {
     return work == Work.NOT_LOADED;
   }
 
-  /** The work would make a queue, a group or a partition, and the ledger has no room for it. */
+  /** The command would create a queue, a group or a partition beyond the memory budget. */
   public static EngineUnavailableException memoryFull() {
     return new EngineUnavailableException(PushOutcome.MEMORY_FULL.text(), null, Work.MEMORY_FULL);
   }
@@ -102,7 +102,7 @@ public final class EngineUnavailableException extends RuntimeException {
     return work == Work.MEMORY_FULL;
   }
 
-  /** Whether the cell works, and only has no room on its disk or in its memory for the work. */
+  /** Whether the cell works, and only lacks the disk space or memory for the command. */
   public boolean isForCapacity() {
     return isForDisk() || isForMemory();
   }
@@ -111,22 +111,22 @@ public final class EngineUnavailableException extends RuntimeException {
     return work == Work.DISK_FULL;
   }
 
-  /** Whether a move of the work's tenant is the cause. */
+  /** Whether a move of the command's tenant is the cause. */
   public boolean isForMove() {
     return work == Work.MOVING || work == Work.MOVED;
   }
 
-  /** Whether the work's tenant has left this cell for good. */
+  /** Whether the command's tenant has left this cell for good. */
   public boolean hasMoved() {
     return work == Work.MOVED;
   }
 
-  /** Whether the work may have been done all the same. */
+  /** Whether the command may have been applied all the same. */
   public boolean inDoubt() {
     return work == Work.IN_DOUBT;
   }
 
-  /** Whether the work may be given to the next term as it is. */
+  /** Whether the command may be retried unchanged in the next term. */
   public boolean isForNextTerm() {
     return work == Work.LEFT_TO_THE_NEXT_TERM;
   }

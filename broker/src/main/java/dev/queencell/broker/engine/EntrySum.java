@@ -2,7 +2,10 @@ package dev.queencell.broker.engine;
 
 import dev.queencell.broker.store.EntryKey;
 
-/** A number of entries, and the bytes of their keys, attributes and values. */
+/**
+ * A count of stored entries (such as key-value pairs or timers), and the bytes of their keys,
+ * attributes and values.
+ */
 public record EntrySum(long entries, long bytes) {
   public static final EntrySum NONE = new EntrySum(0, 0);
 

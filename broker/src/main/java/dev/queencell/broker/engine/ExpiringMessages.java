@@ -1,7 +1,8 @@
 package dev.queencell.broker.engine;
 
 /**
- * The uncompleted messages that new options would discard: at once, or before they are due.
+ * The number of uncompleted messages that a change of a queue's options would discard: at once, or
+ * before they are due.
  *
  * @param exact false when counting took too long, so that there may be more
  */

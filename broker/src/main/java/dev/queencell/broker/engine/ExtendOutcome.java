@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 import java.time.Instant;
 
 /**
- * What a lease extension did.
+ * The result of extending a lease.
  *
  * @param renewed leases that live longer now
  * @param expiresAt the earliest of their ends; null when none was renewed

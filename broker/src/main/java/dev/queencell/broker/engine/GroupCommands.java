@@ -9,7 +9,10 @@ public interface GroupCommands {
   /** The names that identify a group's cursor in a partition. */
   record CursorKey(UUID tenant, String group, String queue, String partition) {}
 
-  /** What became of a person's action on a cursor; only {@link #DONE} has changed anything. */
+  /**
+   * The result of a manual action on a cursor, such as skipping a message; only {@link #DONE} has
+   * changed anything.
+   */
   enum Outcome {
     DONE,
     /** The queue, the group or the group's cursor in the partition does not exist. */
@@ -25,13 +28,13 @@ public interface GroupCommands {
   /**
    * The messages that one group has yet to complete in one queue.
    *
-   * @param plan the code of the tenant's plan; empty while no proxy has told it
+   * @param plan the code of the tenant's plan; empty while no proxy has sent it
    * @param group with the cursors that lag most; null for a queue that no group reads
    */
   record GroupBacklog(UUID tenant, String plan, String queue, long messages, GroupState group) {}
 
   /**
-   * The backlogs of a cell, for the metrics page.
+   * The consumer groups' backlogs that the metrics page lists, and the sums of all others.
    *
    * @param otherMessages the sum of the backlogs of active groups that are not listed
    * @param dormantMessages the sum of the backlogs of dormant groups that are not listed
@@ -42,7 +45,7 @@ public interface GroupCommands {
   }
 
   /**
-   * The backlog of a queue's slowest groups.
+   * A queue's backlog, measured by its slowest consumer groups, and its dead letters.
    *
    * @param groups each with its most often delivered cursors; empty without a backlog
    */

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A consumer group on one queue, as the writer saw it at one instant. Counts come from watermarks:
- * their cost follows the number of cursors, never the number of messages.
+ * A snapshot of a consumer group on one queue. Counts are computed from offsets: their cost follows
+ * the number of cursors, never the number of messages.
  *
  * @param now the writer's time
  * @param subscription null for a group that only popped named partitions
@@ -28,7 +28,10 @@ public record GroupState(
     PagedCursors pagedOut,
     List<Cursor> cursors) {
 
-  /** The sums of the cursors in paged-out partitions, which {@code cursors} does not list. */
+  /**
+   * A consumer group's totals over the partitions that are only in the database (paged out), which
+   * {@code cursors} does not list.
+   */
   public record PagedCursors(
       long count, long lagging, long lag, long open, long waiting, boolean consumed) {
     public static final PagedCursors NONE = new PagedCursors(0, 0, 0, 0, 0, false);
@@ -52,7 +55,7 @@ public record GroupState(
   }
 
   /**
-   * How a group subscribed.
+   * The point from which a consumer group reads its queue.
    *
    * @param mode {@code new}, {@code all} or {@code timestamp}
    * @param from the group wants the messages since then
@@ -82,11 +85,15 @@ public record GroupState(
       Delivery delivery,
       Oldest oldest) {}
 
-  /** The oldest open message of a cursor whose lag follows another message, which is due. */
+  /**
+   * A cursor's oldest delivered but uncompleted message, reported where the lag is measured by
+   * another message that is due.
+   */
   public record Oldest(long offset, Instant dueAt, Delivery delivery) {}
 
   /**
-   * The open messages of a cursor. A span has leased messages, and no open ones.
+   * The counts of a cursor's open messages: delivered or set aside, and not completed. A queue that
+   * leases offset ranges (spans) has leased messages, and no open ones.
    *
    * @param waiting for a retry, or for their own delay
    * @param nextOffset of the first message behind the open ones
@@ -95,7 +102,7 @@ public record GroupState(
   public record Open(int messages, long leased, int waiting, long nextOffset, Instant nextDueAt) {}
 
   /**
-   * The delivery of a cursor's next message.
+   * The delivery state of a cursor's next message: its lease, attempts and last error.
    *
    * @param leaseId null without a lease, as is {@code leaseExpiresAt}
    * @param leasedAt when the message was popped; null without a lease, and for a span

@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-/** What became of a call that names a message by its {@link Received.Handle}. */
+/** The result of deleting an SQS message, or changing its visibility, by its receipt handle. */
 public enum HandleOutcome {
   DONE,
   NO_QUEUE,

@@ -6,10 +6,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 
-/** The writer's reports on the traffic and the present contents of queues. */
+/** The statistics that the writer reports on the traffic and current contents of queues. */
 public interface History {
   /**
-   * Counts that are not written yet.
+   * Per-minute queue statistics that are still only in memory.
    *
    * @param flushes how often the writer has closed a minute
    * @param closedRows of these queues, which wait for a commit
@@ -21,21 +21,21 @@ public interface History {
     }
   }
 
-  /** A queue's present name, namespace and task. */
+  /** The tenant, name, namespace and task of the queue that some statistics belong to. */
   record Named(UUID tenant, String name, String namespace, String task) {}
 
-  /** A copy of one queue's counts in a minute since the epoch. */
+  /** A copy of one queue's traffic counters for one minute, numbered from the epoch. */
   record Counted(Named queue, int minute, QueueCounts counts) {}
 
   /**
-   * A queue with its consumers.
+   * A queue with the numbers of its leases and waiting consumers.
    *
    * @param leases live leases of all groups
    * @param parked pops that wait
    */
   record Activity(QueueView queue, long leases, long parked) {}
 
-  /** The sums of the tenants whose queues are not in memory. */
+  /** The total queues, messages and leases of the unloaded tenants, which are not in memory. */
   record Unloaded(
       long queues,
       long partitions,
@@ -68,7 +68,7 @@ public interface History {
       long pending) {}
 
   /**
-   * A client's note on a message.
+   * A trace event that a client records for a message.
    *
    * @param partitionId as the client named it
    * @param data JSON text

@@ -5,11 +5,11 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 
 /**
- * Mints UUIDv7 (RFC 9562): milliseconds, a counter, random bits, and a mark in the last 16 bits
- * that follows from all the others. By the mark the broker knows an id that it may have minted
- * itself, without keeping any; one in 32,768 foreign ids has the mark too, so the mark only decides
- * where a key is looked up. Used by one thread; different mints never collide in practice, their
- * generators are seeded apart.
+ * Generates message ids: UUIDv7 (RFC 9562) with milliseconds, a counter, random bits, and a 16-bit
+ * checksum, the <em>mark</em>. By the mark the broker recognises an id that it may have generated,
+ * without storing any. One in 32,768 foreign ids has the mark too, so the mark only decides where a
+ * deduplication key is looked up. Used by one thread; generators are seeded apart, and never
+ * collide in practice.
  */
 public final class IdMint {
   private static final long VARIANT = 0x8000_0000_0000_0000L;
@@ -46,7 +46,8 @@ public final class IdMint {
   }
 
   /**
-   * The mark's last bit is inverted, which tells the id from those of brokers that keep no tags.
+   * The mark's last bit is inverted, which distinguishes the id from those of brokers that keep no
+   * tags.
    */
   private static UUID marked(long high, long low) {
     return new UUID(high, low | (mark(high, low) ^ 1));

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * What a tenant stores, for the proxy's limits.
+ * A report of the queues and bytes that a tenant stores, which the broker sends to the proxy.
  *
  * @param fingerprint a hash of this state, by which the broker detects changes; 0 for no data
  * @param queues null for a tenant that moves or has moved: another cell reports its inventory
@@ -16,10 +16,11 @@ import java.util.UUID;
 public record Inventory(
     UUID tenant, long fingerprint, List<QueueRow> queues, long otherBytes, Holdings holdings) {
   /**
-   * One queue, as a row of the answer to a proxy.
+   * One queue's partition counts and stored bytes in a tenant's inventory.
    *
-   * @param emptyPartitions those of its partitions that have no work, and so count against no cap
-   * @param partitionNames null for a queue with more partitions than were asked for
+   * @param emptyPartitions those of its partitions that have no uncompleted message, and so count
+   *     against no cap
+   * @param partitionNames null for a queue with more partitions than were requested
    */
   public record QueueRow(
       String name,

@@ -3,7 +3,7 @@ package dev.queencell.broker.engine;
 import java.util.Map;
 
 /**
- * What the broker knows of a tenant's queues without the database.
+ * The counts of a tenant's queues and partitions that are available while the database is down.
  *
  * @param partitionCounts by name, for the queues that are, or last were, in memory
  * @param unloadedQueues the number of the other queues

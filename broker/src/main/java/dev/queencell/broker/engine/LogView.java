@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A partition as the writer saw it for one entry of a fetch. The view reaches the request's thread
- * after the commit, so everything below {@code end} is durable.
+ * A snapshot of one partition for a fetch by offset: its offset range and cached segments. The view
+ * reaches the request's thread after the commit, so everything below {@code end} is durable.
  *
  * @param source null when there is no such partition
  * @param partitionId null when there is no such partition
@@ -27,7 +27,7 @@ public record LogView(
   private static final String OUT_OF_RANGE = "OFFSET_OUT_OF_RANGE";
 
   /**
-   * One partition to read.
+   * One partition of a fetch request, with the offset and the most bytes to read.
    *
    * @param partitionId of the partition that the offset is from; null for any
    */

@@ -4,7 +4,8 @@ import dev.queencell.broker.store.SqsOptions;
 import java.util.function.Function;
 
 /**
- * What a pop asks of a queue with a lease for each message. A queue that leases spans ignores it.
+ * The parameters of a pop that apply to queues with a lease for each message. A queue that leases
+ * offset ranges (spans) ignores them.
  *
  * @param openMax the pop opens no message beyond so many of its tenant
  * @param leaseSeconds the exact length of the leases, also 0; or {@link #QUEUE_LEASE}
@@ -15,12 +16,12 @@ import java.util.function.Function;
  */
 public record MessageLimits(
     int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive, long deferredBytesMax) {
-  /** Terms without a bound on deferred messages. */
+  /** Limits without a bound on deferred messages. */
   public MessageLimits(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
     this(openMax, leaseSeconds, passesDelayed, redrive, Long.MAX_VALUE);
   }
 
-  /** The same terms for a tenant whose deferred messages may take so many stored bytes. */
+  /** The same limits for a tenant whose deferred messages may take so many stored bytes. */
   public MessageLimits deferring(long bytesMax) {
     return new MessageLimits(openMax, leaseSeconds, passesDelayed, redrive, bytesMax);
   }
@@ -28,14 +29,15 @@ public record MessageLimits(
   /** The lease of an ordinary pop: the request's, or else the queue's. */
   public static final int QUEUE_LEASE = -1;
 
-  /** The terms of an ordinary pop. */
+  /** The limits of an ordinary pop. */
   public static MessageLimits ordinary(int openMax) {
     return new MessageLimits(openMax, QUEUE_LEASE, true, null);
   }
 
   /**
-   * Moves a message to another queue of the tenant instead of delivering it once more, in one
-   * commit. While that queue is missing or takes no pushes, the message is delivered.
+   * A redrive policy: a message that has reached {@code deliveriesMax} moves to another queue of
+   * the tenant, in one commit, instead of being delivered again. While that queue is missing or
+   * takes no pushes, the message is delivered.
    *
    * @param moved makes the message to append; runs on the writer's thread, and must not throw
    */

@@ -2,7 +2,7 @@ package dev.queencell.broker.engine;
 
 import java.util.Comparator;
 
-/** Where a message stands in a list over several partitions; newer messages are greater. */
+/** The sort key of a message in a list over several partitions; newer messages are greater. */
 public record MessageOrder(long micros, long partitionId, long offset)
     implements Comparable<MessageOrder> {
   public static final MessageOrder FIRST = at(Long.MIN_VALUE);

@@ -6,10 +6,11 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * What the metrics pages show beside {@link EngineStats}. Thread-safe; never waits for the writer.
+ * Supplies the metrics that {@link EngineStats} lacks: those of tenants, queues and database
+ * sessions. Thread-safe; never waits for the writer.
  */
 public interface Metering {
-  /** A tenant's counters since the start of the process. */
+  /** A tenant's push, pop and acknowledgement counters since the start of the process. */
   record TenantCounts(
       long pushRequests,
       long pushMessages,
@@ -18,18 +19,18 @@ public interface Metering {
       long acksFailed,
       long deadLetters) {}
 
-  /** A queue in the newest minute that the writer has written. */
+  /** A queue's counters for the latest minute that the writer has stored. */
   record QueueMinute(UUID tenant, String queue, QueueCounts counts) {}
 
   /**
-   * The newest minute that was written.
+   * The counters of all active queues for the latest minute that was stored.
    *
    * @param ageSeconds since its end; -1 when there is none
    */
   record LastMinute(long ageSeconds, List<QueueMinute> queues) {}
 
   /**
-   * Sessions to the database.
+   * The number of the broker's connections to the database.
    *
    * @param idle read sessions that are open and unused
    */
@@ -39,7 +40,7 @@ public interface Metering {
   record Server(String version, Map<String, String> settings) {}
 
   /**
-   * The counters of one kind of the writer's work, since the start of the process.
+   * The counters of one kind of command, since the start of the process.
    *
    * @param waiting for the writer, now
    * @param admitted requests that the writer has taken from its inbox
@@ -52,7 +53,7 @@ public interface Metering {
       long waiting, long admitted, long waitNanos, long commits, long requests, long messages) {}
 
   /**
-   * Dead letters of a queue that has some.
+   * The number of dead letters in a queue.
    *
    * @param queue empty for all but the deepest queue of a tenant that is not in memory
    */
@@ -64,9 +65,10 @@ public interface Metering {
   List<QueueDepth> deadLetters();
 
   /**
-   * What autopilot chose since the start of the process.
+   * Counters of autopilot, which chooses how many partitions a pop reads, since the process
+   * started.
    *
-   * @param pops for which it chose how many partitions
+   * @param pops for which it chose a number
    * @param partitions the sum of what it chose
    */
   record Autopilot(long pops, long partitions) {}
@@ -86,6 +88,6 @@ public interface Metering {
 
   Sessions sessions();
 
-  /** PostgreSQL as it was a few minutes ago at most; null while it does not answer. */
+  /** PostgreSQL as it was a few minutes ago at most; null while it does not respond. */
   Server server();
 }

@@ -2,7 +2,10 @@ package dev.queencell.broker.engine;
 
 import java.io.Serial;
 
-/** A queue option can't be taken; the message names it and what it accepts. Nothing was changed. */
+/**
+ * Thrown for an invalid queue option, before anything is changed. The message names the option and
+ * its accepted values.
+ */
 public final class OptionRefusedException extends IllegalArgumentException {
   @Serial private static final long serialVersionUID = 1;
 

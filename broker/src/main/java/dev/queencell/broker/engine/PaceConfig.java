@@ -1,12 +1,12 @@
 package dev.queencell.broker.engine;
 
 /**
- * The bounds of the writer's pause between commits, and of the holds of requests.
+ * Limits on how long the writer pauses between commits, and how long it may delay responses.
  *
  * @param cpus that commits may take, with an estimate for PostgreSQL's part
  * @param waitMsMax between the end of a commit and the next one
  * @param pollHoldMs how long a pop without a wait may be held for the next messages
- * @param pushHoldMs how long the answer to a push may be held in a full cell
+ * @param pushHoldMs how long the response to a push may be delayed under overload
  */
 public record PaceConfig(double cpus, int waitMsMax, int pollHoldMs, int pushHoldMs) {
   public static final int PERCENT_DEFAULT = 20;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A partition and its queue, as the writer saw them at one instant.
+ * A snapshot of a partition's offsets and its queue's settings.
  *
  * @param firstOffset the oldest offset that is kept
  * @param nextOffset the offset that the next message gets
@@ -22,7 +22,7 @@ public record PartitionState(
     long nextOffset) {
 
   /**
-   * The partitions of a scope that have messages, the one written last first.
+   * The non-empty partitions of some queues, most recently written first.
    *
    * @param mode who reads the scope's queues
    * @param horizon all messages of the partitions that were left out stand before this
@@ -30,7 +30,8 @@ public record PartitionState(
   public record Listing(List<PartitionState> partitions, Readers.Mode mode, MessageOrder horizon) {}
 
   /**
-   * What the rows of a queue's paged-out partitions do not say.
+   * The queue-level data needed to describe partitions that are read directly from their database
+   * rows.
    *
    * @param purgedEpoch the partitions of earlier epochs are empty
    */
@@ -52,6 +53,6 @@ public record PartitionState(
     }
   }
 
-  /** A partition and its readers at the same instant. */
+  /** A snapshot of a partition, with the positions of the consumer groups that read it. */
   public record WithReaders(PartitionState partition, Readers readers) {}
 }

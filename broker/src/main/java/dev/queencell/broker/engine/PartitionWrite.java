@@ -15,7 +15,10 @@ public record PartitionWrite(
   /** In place of a time: all partitions, ordered by name. */
   public static final long BY_NAME = -1;
 
-  /** The order of the list: by the time of the last write, or {@link #BY_NAME}, then by name. */
+  /**
+   * The sort key of a partition in a list: the time of its last write, or {@link #BY_NAME}, then
+   * its name.
+   */
   public record SortKey(long micros, String name) implements Comparable<SortKey> {
     @Override
     public int compareTo(SortKey other) {

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * A request for messages.
+ * A consumer's request for messages (a pop).
  *
  * @param queue null for a discovery pop over all queues of {@code namespace} and {@code task}
  * @param partition null: the broker picks
@@ -15,14 +15,14 @@ import java.util.UUID;
  * @param group never null; {@link #QUEUE_MODE} when the client named none
  * @param batch messages wanted in all, at least 1
  * @param partitions partitions to claim at most; 0 or less: no cap
- * @param waitMs how long to park when there is nothing; 0 answers at once
+ * @param waitMs how long to park when there is nothing; 0 responds at once
  * @param leaseSeconds 0 or less: the queue's own
  * @param fromNew whether a new group starts after the stored messages
  * @param from the instant a new group starts at, or null
  * @param width who chooses the number of partitions
  * @param conflation whether a group that is new here takes only the newest message of a partition
  * @param leaseId the id of the lease; null: the writer mints one. A pop that is repeated with the
- *     same id returns the messages of its lost answer
+ *     same id returns the messages of its lost response
  * @param groupsMax the pop makes no group beyond so many of its tenant
  * @param caller who will hold the lease
  */
@@ -47,7 +47,7 @@ public record PopRequest(
     Caller caller,
     MessageLimits terms) {
 
-  /** The group of consumers that name none. */
+  /** The default consumer group. */
   public static final String QUEUE_MODE = "__QUEUE_MODE__";
 
   /** A pop in queue mode for some messages, from as many partitions as that takes. */
@@ -81,7 +81,7 @@ public record PopRequest(
         terms);
   }
 
-  /** Who chooses the number of partitions that a pop claims at most. */
+  /** How the maximum number of partitions that one pop takes messages from is chosen. */
   public enum Width {
     /** The caller. */
     SENT,

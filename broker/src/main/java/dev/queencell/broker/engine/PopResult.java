@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Messages handed out. Empty {@code claims}: there was nothing until the deadline.
+ * The messages that a pop returns. Empty {@code claims}: there was nothing until the deadline.
  *
- * @param leaseId covers every claim; null for an auto-acknowledged pop or an empty answer
+ * @param leaseId covers every claim; null for an auto-acknowledged pop or an empty response
  * @param policy what the group's conflation policy did
  * @param width partitions that autopilot chose; 0: it chose nothing
  * @param bytes of the messages, each with {@link #MESSAGE_OVERHEAD_BYTES}: about the size of the
- *     answer
+ *     response
  */
 public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int width, long bytes) {
-  /** Keys, ids and names of one message in an answer, beside its frame. */
+  /** Keys, ids and names of one message in a response, beside its frame. */
   public static final int MESSAGE_OVERHEAD_BYTES = 420;
 
   public static final PopResult EMPTY = new PopResult(null, List.of());
@@ -28,21 +28,21 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
     this(leaseId, claims, Policy.PLAIN, 0, 0);
   }
 
-  /** What the answer counts in its tenant's share. */
+  /** The bytes that the response is charged in its tenant's memory budget. */
   public long sharedBytes() {
     return bytes > TenantShares.SMALL_BYTES ? bytes : 0;
   }
 
   /**
-   * The answer to a pop that is sent again.
+   * The result of a retried SQS receive, which returns the same messages again.
    *
-   * @param result the messages of the first answer; without claims when it can't be repeated
+   * @param result the messages of the first response; without claims when it can't be repeated
    * @param leaseIdFree no message is leased under the id, so a new pop may take the id
    */
   public record Repeated(PopResult result, boolean leaseIdFree) {}
 
   /**
-   * The conflation policy of the pop's groups, and whether a limit held messages back.
+   * Flags of a pop's response: whether its groups conflate, and whether a limit held messages back.
    *
    * @param conflation one of them takes only the newest message of a partition
    * @param conflict one of them has another policy than the pop asked for
@@ -60,7 +60,7 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
   }
 
   /**
-   * The messages of one partition.
+   * The messages that a pop has taken from one partition.
    *
    * @param delivery the option of a queue with a lease for each message; null for a span
    */
@@ -68,7 +68,8 @@ public record PopResult(UUID leaseId, List<Claim> claims, Policy policy, int wid
       String queue, String partition, UUID partitionId, String delivery, List<Run> runs) {}
 
   /**
-   * Messages of one segment: {@code count} frames after the first {@code skip} of {@code frames}.
+   * Consecutive messages of one stored segment: {@code count} frames after the first {@code skip}
+   * of {@code frames}.
    *
    * @param createdAtMicros since the epoch, shared by the segment's messages
    * @param frames unpacked, to be read with {@code Frames.Reader}; shared, never to be changed

@@ -3,8 +3,9 @@ package dev.queencell.broker.engine;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A pop under way. The future ends with the answer no later than shortly after the request's wait,
- * or with {@link EngineUnavailableException}.
+ * A handle on a pop in progress, through which the caller gets the result or cancels the pop. The
+ * future completes no later than shortly after the request's wait, or fails with {@link
+ * EngineUnavailableException}.
  */
 public interface PopTicket {
   CompletableFuture<PopResult> result();

@@ -67,7 +67,7 @@ public record PushItem(
         queue, partition, key, producer, payload, own, delaySeconds, headers, sqs, tag);
   }
 
-  /** Whether the message comes from a spool, so that its producer was told that it is accepted. */
+  /** Whether the message comes from a spool, so that its producer has seen it accepted. */
   public boolean wasSpooled() {
     return id != null && tag == null;
   }

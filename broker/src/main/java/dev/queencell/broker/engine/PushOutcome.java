@@ -4,7 +4,7 @@ import dev.queencell.broker.store.Slice;
 import java.util.UUID;
 
 /**
- * What became of one pushed item.
+ * The result of pushing one message.
  *
  * @param messageId of the stored message; for a duplicate that of the original
  * @param transactionId the key that was used; null means the text of {@code messageId}
@@ -31,9 +31,9 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
           "the cell has no free memory for new queues, groups or partitions of this cluster;"
               + " existing ones still work");
 
-  /** What a failure means for the item. Decisions go by this, never by the text. */
+  /** Classifies the failure of a pushed message. Code decides by this, never by the error text. */
   public enum Cause {
-    /** The item was not written because the database is away: it may be pushed again. */
+    /** The item was not written because the database is down: it may be pushed again. */
     NOT_COMMITTED,
     /** The item may or may not have been written. */
     IN_DOUBT,
@@ -44,7 +44,7 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
   }
 
   /**
-   * Why an item failed.
+   * Why the push of one message failed.
    *
    * @param code for programs; null when an owner of an earlier release sent none
    * @param text for people; null where there is none
@@ -59,7 +59,10 @@ public record PushOutcome(Status status, UUID messageId, Slice transactionId, Fa
     this(status, messageId, transactionId, null);
   }
 
-  /** Durable, already there, kept on this broker's disk until it can be stored, or refused. */
+  /**
+   * Whether a pushed message was stored, was a duplicate, was buffered on this broker's disk until
+   * it can be stored, or was refused.
+   */
   public enum Status {
     QUEUED,
     DUPLICATE,

@@ -5,19 +5,20 @@ import dev.queencell.platform.HttpProblem.Done;
 import java.util.UUID;
 
 /**
- * Ties a message to its place in a push, SQS send or transaction that a proxy has named. The tag
- * stands in the message's id in place of counter and random bits, so it costs no stored byte, and
- * every try gives a message the same tag.
+ * An idempotency tag for one message of a push, SQS send or transaction, derived from the id (the
+ * <em>name</em>) that the proxy gave the request and from the message's index. Every attempt gives
+ * a message the same tag, so a retry can find what was stored. The tag replaces the counter and
+ * random bits of the message id, and so costs no stored byte.
  *
  * @param value 46 bits of the name, followed by 12 bits to which the message's index is added
  * @param namedAtMs the time in the name, by the proxy's clock
- * @param repeat the same object for all messages of one repeat; null in a first try
+ * @param repeat the same object for all messages of one retry; null in a first attempt
  */
 public record PushTag(long value, long namedAtMs, Object repeat) {
   private static final int INDEX_BITS = 12;
   private static final long MASK = (1L << 58) - 1;
 
-  /** The tag of a try's first message. */
+  /** The tag of an attempt's first message. */
   public static PushTag of(UUID name, boolean again) {
     return new PushTag(
         (name.getLeastSignificantBits() << INDEX_BITS) & MASK,
@@ -53,12 +54,12 @@ public record PushTag(long value, long namedAtMs, Object repeat) {
     return value >>> INDEX_BITS;
   }
 
-  /** Whether an earlier try of this item's push has stored the message with this id. */
+  /** Whether an earlier attempt of this item's push has stored the message with this id. */
   public static boolean isOwn(PushItem item, UUID id) {
     return isRepeat(item.tag()) && valueIn(id) == item.tag().value;
   }
 
-  /** The refusal of a repeat whose first try may have been stored; a further try would not help. */
+  /** The refusal of a retry whose first attempt may have been stored; retrying won't help. */
   public static HttpProblem inDoubt() {
     return HttpProblem.unavailable(
         "the first attempt may have been stored, and the broker can't tell",

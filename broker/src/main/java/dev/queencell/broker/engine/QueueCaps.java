@@ -6,9 +6,10 @@ import dev.queencell.platform.HttpProblem;
 import java.util.function.UnaryOperator;
 
 /**
- * The caps on queues and partitions and the storage quota under which one request runs, and the cap
- * that it has exceeded. They come from the request and not from the stored {@link TenantLimits}: an
- * operator's direct request has none, and a broker without tenancy stores no limits. Thread-safe.
+ * The plan limits that apply to one request (queues, partitions and stored bytes), and the limit
+ * that the request has exceeded. They come from the request and not from the stored {@link
+ * TenantLimits}: an operator's direct request has none, and a broker without tenancy stores no
+ * limits. Thread-safe.
  */
 public final class QueueCaps {
   /** Spooled messages and the broker's own copies may fill so many times the cap on partitions. */
@@ -73,7 +74,7 @@ public final class QueueCaps {
     return queuesMax == PlanHeaders.NO_LIMIT && partitionsMax == PlanHeaders.NO_LIMIT;
   }
 
-  /** Whether the request has to know which of its partitions exist. */
+  /** Whether the request's partitions must be looked up to check the limit. */
   public boolean hasPartitionQuota() {
     return partitionsMax < BEYOND_STORAGE;
   }

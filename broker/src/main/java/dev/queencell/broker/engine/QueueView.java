@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A queue as management routes show it, by watermark arithmetic.
+ * A snapshot of a queue's settings and message counts, for the management API.
  *
  * @param retained messages between the first kept and the next offset, over all partitions
  * @param pending behind the slowest group's cursors
@@ -38,7 +38,7 @@ public record QueueView(
     List<PartitionView> partitions) {
 
   /**
-   * One partition of a detail read; {@code group} views count for that group alone.
+   * The message counts of one partition; for one consumer group alone if the request names one.
    *
    * @param waiting open messages that wait for a retry or for their own delay
    * @param oldestMessage time of the oldest kept message; null when none is kept

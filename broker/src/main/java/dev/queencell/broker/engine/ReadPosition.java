@@ -5,7 +5,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.Arrays;
 import java.util.function.LongPredicate;
 
-/** How far a group is in a partition. The status of each message follows from it. */
+/**
+ * A snapshot of a consumer group's position in a partition, from which the status of each message
+ * (pending, leased or completed) is derived.
+ */
 public sealed interface ReadPosition {
   String group();
 
@@ -19,7 +22,7 @@ public sealed interface ReadPosition {
   }
 
   /**
-   * The position on a queue that leases spans.
+   * A group's position on a queue that leases ranges of consecutive offsets.
    *
    * @param committed the highest completed offset
    * @param leaseEnd the last leased offset; -1 without a live lease
@@ -38,12 +41,12 @@ public sealed interface ReadPosition {
   }
 
   /**
-   * The position on a queue with a lease for each message.
+   * A group's position on a queue with a lease for each message.
    *
    * @param offsets of the open messages, ascending
    * @param heldUntilMicros for each of them the end of its lease by the wall clock; 0 without a
    *     live lease
-   * @param deferred tells the offsets of further open messages, which wait outside of memory
+   * @param deferred matches the offsets of further open messages, which wait outside of memory
    */
   record Open(
       String group, long handedOut, long[] offsets, long[] heldUntilMicros, LongPredicate deferred)

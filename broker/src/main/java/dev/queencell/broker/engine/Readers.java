@@ -3,10 +3,13 @@ package dev.queencell.broker.engine;
 import java.util.List;
 import java.util.Set;
 
-/** The groups that read a partition's queue, and how far they are in the partition. */
+/** The consumer groups that read a partition's queue, and their positions in the partition. */
 public record Readers(Mode mode, List<ReadPosition> positions) {
 
-  /** Who reads some queues; the queue mode is not counted among the groups. */
+  /**
+   * How some queues are consumed: by the default group ({@code queue}), by named groups ({@code
+   * bus}), by both, or by none. The count leaves out the default group.
+   */
   public record Mode(boolean hasQueueMode, int busGroupsCount, String type) {
     /** The mode of the groups with these names. */
     public static Mode of(Set<String> groups) {

@@ -9,7 +9,7 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * One message of a pop on a queue with a lease for each message.
+ * One delivered message, with its decrypted content, from a queue with a lease for each message.
  *
  * @param deliveries so far, with this one
  * @param createdAtMicros the time of its segment
@@ -30,7 +30,7 @@ public record Received(
     Slice headers,
     Timeline timeline) {
 
-  /** One delivery of a message; valid across restarts and moves. */
+  /** A receipt handle: identifies one delivery of a message, also across restarts and moves. */
   public record Handle(UUID partitionId, long offset, UUID leaseId) {}
 
   /** A new deadline for a message, in seconds from now; 0 makes the message visible. */

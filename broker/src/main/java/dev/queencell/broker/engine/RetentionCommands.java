@@ -1,16 +1,16 @@
 package dev.queencell.broker.engine;
 
-/** The values about partitions that the writer and retention's thread exchange. */
+/** The values that the writer thread and the retention thread exchange to delete old messages. */
 public interface RetentionCommands {
   /**
-   * A stored segment without its messages.
+   * The end offset, age and size of a stored segment (a batch of messages), without its content.
    *
    * @param end the offset after its last message
    */
   record Head(long end, long createdAtMicros, int bytes) {}
 
   /**
-   * The first kept offset of a partition.
+   * The oldest offset that a partition keeps; retention deletes the rows below it.
    *
    * @param slotMax the highest table slot that its queue has ever written
    */

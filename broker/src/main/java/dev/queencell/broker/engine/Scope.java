@@ -3,8 +3,8 @@ package dev.queencell.broker.engine;
 import java.util.UUID;
 
 /**
- * The queues that a query asks about. A null name matches every queue; a null tenant means the
- * whole cell.
+ * A filter that selects queues by tenant, name, namespace and task. A null component matches every
+ * queue, so a null tenant means the whole cell.
  */
 public record Scope(UUID tenant, String queue, String namespace, String task) {
   public static Scope of(UUID tenant) {

@@ -6,7 +6,7 @@ import dev.queencell.platform.Json;
 import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The requests and outcomes of the writer's commands for the SQS front. */
+/** The arguments and results of the writer's commands for the SQS-compatible API. */
 public interface SqsCommands {
   /** How long a deduplication id is remembered after its first send. */
   long DEDUPLICATION_MICROS = 300_000_000L;
@@ -23,9 +23,9 @@ public interface SqsCommands {
   }
 
   /**
-   * An SQS queue as the writer last decided it. Immutable.
+   * An immutable snapshot of an SQS queue's identity and options.
    *
-   * @param id tells the queue from an earlier or later one of its name
+   * @param id distinguishes the queue from an earlier or later one of its name
    */
   record SqsQueue(UUID tenant, long id, String name, long createdAtMicros, QueueOptions options) {
     public SqsOptions sqs() {
@@ -38,7 +38,7 @@ public interface SqsCommands {
   }
 
   /**
-   * The new options of a queue.
+   * A change of an SQS queue's options.
    *
    * @param options the native ones that change, as a configure call names them
    */
@@ -48,7 +48,7 @@ public interface SqsCommands {
     }
   }
 
-  /** What became of the creation of a queue. */
+  /** The result of creating an SQS queue. */
   enum Creation {
     CREATED,
     /** An SQS queue or a native one has the name. */
@@ -58,14 +58,14 @@ public interface SqsCommands {
   }
 
   /**
-   * A message to append.
+   * One message of an SQS send.
    *
    * @param deduplicationId unique for {@link #DEDUPLICATION_MICROS}; null for none
    * @param deduplicationGroup the message group in which the id is unique; null for the whole queue
    */
   record Send(PushItem item, String deduplicationId, String deduplicationGroup) {}
 
-  /** Why a queue takes no message of a send. */
+  /** Why a queue refuses a message of an SQS send. */
   enum Obstacle {
     NO_QUEUE,
     PAUSED,
@@ -75,7 +75,8 @@ public interface SqsCommands {
   }
 
   /**
-   * The stored message of a send; for a duplicate, that of the first send.
+   * The result of sending one SQS message: the stored message's id and offset, or for a duplicate
+   * those of the original.
    *
    * @param obstacle null when the message is stored; else the other components are empty
    */
@@ -86,12 +87,13 @@ public interface SqsCommands {
   }
 
   /**
-   * A message that a move task has received.
+   * A message that an SQS move task has received from a dead-letter queue, and its copy for the
+   * destination.
    *
    * @param item the new message; null when the message names no queue that it came from
    */
   record Move(Received.Handle handle, PushItem item) {}
 
-  /** The messages of a queue that are not deleted. */
+  /** The numbers of visible, in-flight and delayed messages in an SQS queue. */
   record Counts(long visible, long inFlight, long delayed) {}
 }

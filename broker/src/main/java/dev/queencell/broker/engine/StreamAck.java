@@ -3,8 +3,8 @@ package dev.queencell.broker.engine;
 import dev.queencell.broker.store.Slice;
 
 /**
- * The acknowledgement of a stream's cycle, which counts messages from the cursor instead of naming
- * them. The lease must be alive and the caller's.
+ * The acknowledgement with which a stream processor commits a batch. It gives a number of messages
+ * from the cursor on, instead of their ids. The lease must be alive and the caller's.
  *
  * @param partition must exist
  * @param transactionId of one of the completed messages; null for none
@@ -19,6 +19,8 @@ public record StreamAck(
     boolean completed,
     int count) {
 
-  /** The messages that were completed, and whether the lease has ended. */
+  /**
+   * The result of a stream's acknowledgement: the messages completed, and whether the lease ended.
+   */
   public record Done(int count, boolean leaseReleased) {}
 }

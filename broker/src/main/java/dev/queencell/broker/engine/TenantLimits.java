@@ -16,7 +16,7 @@ import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * The limits of a tenant that the broker applies, and the code of its plan. A proxy names them in
+ * The limits of a tenant that the broker applies, and the code of its plan. A proxy sends them in
  * the headers of pops and writes. The broker stores them, so they also hold for timers and other
  * background work after a restart. Immutable.
  */
@@ -146,7 +146,7 @@ public final class TenantLimits {
     return Math.max(byStorage, INCLUDED_BY_PLAN.getOrDefault(plan, 0));
   }
 
-  /** The code that names the plan in metrics; empty while no proxy has told it. */
+  /** The code that names the plan in metrics; empty while no proxy has sent it. */
   public String plan() {
     return plan;
   }

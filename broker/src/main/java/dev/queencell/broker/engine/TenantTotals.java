@@ -1,7 +1,7 @@
 package dev.queencell.broker.engine;
 
 /**
- * What a tenant has beside its messages and entries, for its quotas.
+ * A tenant's number of consumer groups and its bytes of dead letters and traces, for its quotas.
  *
  * @param groups named groups, each once for every queue that it reads
  */

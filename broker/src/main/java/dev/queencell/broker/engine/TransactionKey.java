@@ -9,8 +9,9 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * The 16 bytes by which a transaction id is found again: the id itself where it is a canonical UUID
- * (which every minted one is) other than zero, else its xxh3-128.
+ * The 16-byte key under which a message's transaction id is looked up, for deduplication and
+ * acknowledgements: the id itself where it is a canonical UUID (which every minted one is) other
+ * than zero, else its xxh3-128.
  */
 public record TransactionKey(long high, long low) {
   public static final int BYTES = StoredSize.KEY_BYTES;

@@ -16,7 +16,7 @@ public interface Transactions {
   sealed interface Operation {}
 
   /**
-   * Appends a message.
+   * A transaction's operation that appends a message.
    *
    * @param traceId stored with it; null for none
    * @param wasEncrypted the message was stored encrypted before, and stays so in any queue
@@ -27,7 +27,7 @@ public interface Transactions {
     }
   }
 
-  /** Acknowledges a message for a group. */
+  /** A transaction's operation that acknowledges a message for a consumer group. */
   record Ack(String group, AckItem item) implements Operation {}
 
   /**
@@ -52,12 +52,12 @@ public interface Transactions {
     DB_ERROR,
     /** Pushes to one of its queues are paused. */
     QUEUE_PAUSED,
-    /** A rider has refused the transaction; the rider holds the reason. */
+    /** A participant has refused the transaction; the participant holds the reason. */
     RIDER
   }
 
   /**
-   * What became of an operation.
+   * The result of one operation of a transaction.
    *
    * @param messageId of a push: the stored message's, or that of the earlier one of the same key
    * @param duplicate a push whose key an earlier one of the same transaction had
@@ -81,7 +81,7 @@ public interface Transactions {
    * @param failedIndex the operation that was the reason; -1 for none of them
    * @param results one per operation, in order; beside a reason empty, or the operation that was
    *     the reason
-   * @param code tells a program what a rejected acknowledgement means; null for most refusals
+   * @param code the machine-readable reason of a rejected acknowledgement; null for most refusals
    */
   record Outcome(Reason reason, String error, int failedIndex, List<Result> results, String code) {
 

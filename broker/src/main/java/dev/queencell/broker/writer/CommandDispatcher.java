@@ -26,15 +26,15 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Hands each work to the room that decides it, and keeps the works that wait: for a read, for free
- * memory, or for their repetition. Used by the writer's thread.
+ * Routes each command to the handler that decides it, and keeps the commands that wait for a
+ * database read, for free memory, or for a retry. Used by the writer thread.
  */
 final class CommandDispatcher implements WriterCommand.Processor {
   private final WriterParts parts;
 
   private final ArrayDeque<Command> repeated = new ArrayDeque<>();
 
-  /** The works that wait for a read or for room, so that the end of the term can refuse them. */
+  /** The commands that wait for a read or for memory; the end of the term refuses them. */
   private final Set<Command> held = new LinkedHashSet<>();
 
   CommandDispatcher(WriterParts parts) {
@@ -77,8 +77,8 @@ final class CommandDispatcher implements WriterCommand.Processor {
   }
 
   /**
-   * Holds a work that the ledger has no room for until the next pass, before which silent tenants
-   * are unloaded. The work is refused once no further tenant can leave.
+   * Holds a command that exceeds the memory budget until the next pass, before which idle tenants
+   * are unloaded. The command is refused once no further tenant can be unloaded.
    */
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
     if (command.lackedAtStep != parts.eviction.steps()) {
@@ -114,7 +114,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
     }
   }
 
-  /** Hands a work the parts that it uses. */
+  /** Calls a command's handler with the parts that it uses. */
   private void dispatch(WriterCommand<?> command) throws SQLException {
     switch (command) {
       case PushCommand push ->
@@ -176,12 +176,12 @@ final class CommandDispatcher implements WriterCommand.Processor {
     }
   }
 
-  /** Queues an earlier term's work for a commit of its own; call before the thread starts. */
+  /** Queues an earlier term's command for a commit of its own; call before the thread starts. */
   void repeat(Command command) {
     repeated.add(command);
   }
 
-  /** The first work to repeat whose tenant passes a test; null for none. */
+  /** The first command to retry whose tenant passes a test; null for none. */
   Command nextRepeated(Predicate<UUID> isServed) {
     return repeated.isEmpty()
         ? null
@@ -200,14 +200,14 @@ final class CommandDispatcher implements WriterCommand.Processor {
         .filter(command -> command.tenant.equals(tenant));
   }
 
-  /** Takes the first work to repeat whose tenant need not be loaded first; null for none. */
+  /** Takes the first command to retry whose tenant need not be loaded first; null for none. */
   Command takeRepeated() {
     var command = nextRepeated(parts.residency::request);
     repeated.remove(command);
     return command;
   }
 
-  /** All works that wait here, as a new list. */
+  /** All commands that wait here, as a new list. */
   List<Command> waiting() {
     var waiting = new ArrayList<>(repeated);
     waiting.addAll(held);

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * Closes the open commit, adds the checkpoint when that is due, sends the commit to the journal,
- * and responds to its requests once it is durable. Used by the writer's thread.
+ * Finishes the writer's current group commit: collects its rows, adds a checkpoint of partitions
+ * and cursors when one is due, sends the commit to PostgreSQL, and responds to its requests once it
+ * is durable. Used by the writer thread.
  */
 public final class Committer {
   /** The partitions, and the cursors, of a checkpoint in a commit that requests wait for. */
@@ -69,7 +70,7 @@ public final class Committer {
     flush(now, false);
   }
 
-  /** Returns once all that was decided is durable, and its works are answered. */
+  /** Returns once all that was decided is durable, and its commands have their responses. */
   public void flush() throws SQLException {
     flush(parts.clock.nanoTime(), false);
   }
@@ -115,7 +116,7 @@ public final class Committer {
     }
   }
 
-  /** Does what is due between two commits; what others would see of it waits for the first. */
+  /** Does the work between two commits; effects visible to other threads wait for durability. */
   private void followCommit(Commit rows) {
     cacheBytes = parts.cache.bytes();
     partitionCount = parts.directory.partitionCount();

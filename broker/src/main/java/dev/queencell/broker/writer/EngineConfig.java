@@ -10,18 +10,19 @@ import dev.queencell.broker.store.Database;
 import java.util.function.Consumer;
 
 /**
- * The settings of an engine.
+ * The settings of the broker's message engine.
  *
  * @param ownUrl where this broker serves; a standby sends clients to the owner's
  * @param tailCacheBytes recent segments kept unpacked in memory
  * @param dedupBytes transaction keys kept in memory
  * @param cipher seals payloads of queues that ask for it
- * @param retention how messages leave
- * @param watch sees every commit
- * @param responding runs what gives all answers of a commit, so that they can be sent together
+ * @param retention how old messages are deleted
+ * @param watch observes every commit
+ * @param responding runs the task that completes a commit's responses, so that they are sent
+ *     together
  * @param pace how much of the CPU commits may take
- * @param shares what tenants share of heap and turns
- * @param host supplies time, threads and chance
+ * @param shares the heap budgets and permits that tenants share
+ * @param host supplies time, threads and random numbers
  */
 public record EngineConfig(
     Database database,

@@ -13,13 +13,12 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 
 /**
- * Writes the writer's commits, one at a time. Where the host has a thread for that, the writer can
- * decide and pack the next commit meanwhile.
+ * Writes the writer's commits to PostgreSQL, one at a time. If the host has a thread for that, the
+ * writer can decide and compress the next commit meanwhile.
  *
  * <p>A commit is sent only after the one before is durable. So at most one commit is in doubt, and
- * nothing that was decided after a failed commit reaches the database. Whatever shows a decision to
- * the outside waits in {@link #whenDurable}. Used by the writer's thread, which also runs what has
- * waited.
+ * nothing that was decided after a failed commit reaches the database. Responses and other visible
+ * effects wait in {@link #whenDurable}. Used by the writer thread, which also runs those tasks.
  */
 final class JournalStage implements AutoCloseable {
   private final Journal journal;
@@ -36,15 +35,15 @@ final class JournalStage implements AutoCloseable {
   private Sent sent;
 
   /**
-   * A closed commit.
+   * A commit that is complete and ready to be written.
    *
-   * @param responses the works that it carries
+   * @param responses the commands that it carries
    * @param messages the number of messages that it appends
    */
   record Closed(Commit rows, List<Command> responses, int messages) {}
 
   /**
-   * A durable commit.
+   * A commit that has been written, with its timing.
    *
    * @param cpuNanos of the thread that wrote it
    */
@@ -54,7 +53,7 @@ final class JournalStage implements AutoCloseable {
 
   /**
    * @param onWritten wakes the writer; runs on the journal's thread, also after a failure
-   * @param durable hears of each durable commit, before anything that has waited for it
+   * @param durable is called for each durable commit, before the tasks that have waited for it
    */
   JournalStage(Journal journal, Host host, Runnable onWritten, Consumer<Written> durable) {
     this.journal = journal;

@@ -20,9 +20,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * All that a {@link TransactionParticipant} may read and do in its transaction: entries, messages,
- * and a stream's acknowledgement. Queues and partitions are named, and are those of the
- * transaction's tenant. Valid only during the rider's method that gets it, on the writer's thread.
+ * The API through which a {@link TransactionParticipant} reads and changes its tenant's data inside
+ * a transaction: key-value entries, timers, messages, and a stream's acknowledgement. Queues and
+ * partitions are addressed by name. Valid only on the writer thread, during the participant's
+ * method that receives it.
  */
 public final class ParticipantContext {
 
@@ -33,7 +34,7 @@ public final class ParticipantContext {
   private final WriterCommand<?> command;
   private final UUID tenant;
 
-  /** What the transaction's riders and pushes have asked of the ledger so far. */
+  /** The memory that the transaction's participants and pushes have required so far. */
   private long requiredBytes;
 
   ParticipantContext(WriterParts parts, WriterCommand<?> command) {
@@ -57,14 +58,13 @@ public final class ParticipantContext {
     return parts.commit.timeline();
   }
 
-  /** A new message id. */
   public UUID mintId() {
     return parts.commit.mint();
   }
 
   /**
-   * The entry of one of the rider's {@link TransactionParticipant#keys}, or null. Only an entry of
-   * the key-value state comes with its value.
+   * The entry of one of the participant's {@link TransactionParticipant#keys}, or null. Only an
+   * entry of the key-value state comes with its value.
    */
   public Entry entry(EntryKey key) {
     return parts.entries.get(key);
@@ -80,7 +80,7 @@ public final class ParticipantContext {
     return parts.entries.sum(tenant, kind).entries();
   }
 
-  /** Makes or replaces an entry. */
+  /** Creates or replaces an entry. */
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     if (key.kind() == EntryKey.Kind.TIMER) {
       // Stores the default for the queue that the timer may make.
@@ -136,17 +136,17 @@ public final class ParticipantContext {
     return parts.streamAcks.isReady(ack, command);
   }
 
-  /** Why an acknowledgement can't be done, for people; null when it can. */
+  /** Why an acknowledgement is rejected, as a message for the client; null when it is valid. */
   public String refusal(StreamAck ack) {
     return parts.streamAcks.refusal(tenant, ack);
   }
 
-  /** Does an acknowledgement that has no refusal. */
+  /** Applies an acknowledgement that has no refusal. */
   public StreamAck.Done acknowledge(StreamAck ack) {
     return parts.streamAcks.apply(tenant, ack);
   }
 
-  /** Whether deduplication knows all keys; if not, the transaction waits for a read. */
+  /** Whether all deduplication keys are in memory; if not, the transaction waits for a read. */
   public boolean areKnown(List<PushItem> items) {
     var keys = items.stream().map(Appends::key).toArray(TransactionKey[]::new);
     return parts.appends.originals(command, items, keys) != null;
@@ -163,7 +163,7 @@ public final class ParticipantContext {
     return queue == null ? null : parts.appends.refusal(queue);
   }
 
-  /** Whether a queue takes only messages that were promised before. */
+  /** Whether pushes to a queue are paused; messages that were accepted earlier still enter. */
   public boolean isPaused(String queueName) {
     var queue = queue(queueName);
     return queue != null && queue.options.paused().pushes();
@@ -178,7 +178,7 @@ public final class ParticipantContext {
     return parts.appends.isFull(queue(queueName));
   }
 
-  /** Whether the disk has no room for more of the tenant's data. */
+  /** Whether the disk is too full for more of the tenant's data. */
   public boolean isDiskFull() {
     return parts.appends.isDiskFull(tenant);
   }
@@ -189,8 +189,8 @@ public final class ParticipantContext {
   }
 
   /**
-   * Ends the transaction unless the ledger has room for some queues and for the partitions of some
-   * items, as far as they are missing. For {@link TransactionParticipant#decide}.
+   * Fails the transaction unless the memory budget covers those of some queues, and of some items'
+   * partitions, that don't exist yet. For {@link TransactionParticipant#decide}.
    */
   public void requireCapacity(List<String> queueNames, List<PushItem> items) {
     for (var name : queueNames) {
@@ -200,12 +200,12 @@ public final class ParticipantContext {
     parts.growth.requireCapacity(tenant, requiredBytes);
   }
 
-  /** Whether an item's partition exists, or the ledger has room for it. */
+  /** Whether an item's partition exists, or fits into the memory budget. */
   public boolean hasCapacityFor(PushItem item) {
     return parts.growth.admits(tenant, item);
   }
 
-  /** Whether a tenant moves or has moved; a rider in the broker's own turn leaves its entries. */
+  /** Whether a tenant moves or has moved to another cell; background tasks skip its entries. */
   public boolean isMoving(UUID other) {
     return parts.tenants.moveRefusal(other) != null;
   }
@@ -253,10 +253,7 @@ public final class ParticipantContext {
     parts.directory.queueForEncrypted(tenant, queueName);
   }
 
-  /**
-   * The item to append for a message that was stored encrypted and has been opened. The message
-   * stays encrypted, also in a queue that does not ask for it.
-   */
+  /** See {@link Appends#keptEncrypted}. */
   public PushItem keptEncrypted(PushItem opened) {
     return parts.appends.keptEncrypted(tenant, opened);
   }

@@ -9,16 +9,13 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Takes a queue or a tenant out of the writer, for a deletion or a move. Each method first commits
- * what was decided before it. Used by the writer's thread.
+ * Removes a queue or a tenant from the writer's memory, because it is deleted or moves to another
+ * cell. Each method first commits all earlier decisions. Used by the writer thread.
  */
 public record Removals(WriterParts parts) {
   private static final Statements SQL = Statements.beside(Removals.class);
 
-  /**
-   * Deletes a queue, and removes it from every cache, schedule and index; false without such a
-   * queue.
-   */
+  /** Deletes a queue, also from every cache, schedule and index; false if it is missing. */
   public boolean deleteQueue(UUID tenant, String name) throws SQLException {
     var queue = parts.directory.find(tenant, name);
     if (queue == null) {
@@ -35,9 +32,7 @@ public record Removals(WriterParts parts) {
     return true;
   }
 
-  /**
-   * Refuses a moving tenant's work from here on, and commits all that memory knows of the tenant.
-   */
+  /** Refuses a moving tenant's commands from now on, and commits all its state in memory. */
   public void shut(UUID tenant, boolean gone) throws SQLException {
     parts.tenants.shut(tenant, gone);
     parts.appendWatch.wakeIf(partition -> partition.tenant().equals(tenant));
@@ -55,8 +50,8 @@ public record Removals(WriterParts parts) {
   }
 
   /**
-   * Takes a tenant whose works are refused out of memory, with its summary, so that it is next
-   * loaded from whatever its rows are then. False while something of the tenant is under way.
+   * Unloads a tenant whose commands are refused, and drops its summary, so that it is next loaded
+   * from whatever its rows are then. False while an operation of the tenant is under way.
    */
   public boolean unload(UUID tenant) throws SQLException {
     parts.leases.writeAll();
@@ -71,16 +66,14 @@ public record Removals(WriterParts parts) {
     return true;
   }
 
-  /**
-   * The same for a tenant whose rows are about to be deleted; cancels its backfills and requeues.
-   */
+  /** The same before a tenant's rows are deleted; cancels its backfills and requeues. */
   public boolean discard(UUID tenant) throws SQLException {
     parts.directory.queuesOf(tenant).forEach(queue -> queue.idle.cancelHolders());
     parts.directory.groupsOf(tenant, null).forEach(group -> group.deletion = null);
     return unload(tenant);
   }
 
-  /** Deletes the queues of an absent tenant by their rows; false while it is in transit. */
+  /** Deletes the rows of an unloaded tenant's queues; false while it is loading or unloading. */
   public boolean deleteStoredQueues(UUID tenant) throws SQLException {
     if (parts.residency.isInTransit(tenant)) {
       return false;

@@ -8,24 +8,22 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The works of a term that ended because PostgreSQL refused a commit's rows. Nothing of that commit
- * is stored. Each of its works is repeated in a commit of its own, so the work at fault fails
- * alone. Works that only waited are queued again; pops wait for the next term by themselves.
- * Thread-safe.
+ * Keeps commands for a retry after PostgreSQL has rejected the rows of their group commit, which
+ * ends the writer's term and stores nothing. Each command of that commit is retried in a commit of
+ * its own, so only the faulty command fails. Commands that had not been processed are queued again;
+ * pops wait for the next term by themselves. Thread-safe.
  */
 final class RepeatedCommands {
-  /**
-   * A work that waits for a read is never alone in its commit; it fails after so many refused ones.
-   */
+  /** A command that waits for a read is never alone in its commit, so its retries are bounded. */
   private static final int STRIKES_MAX = 3;
 
   private final Set<Command> repeated = new LinkedHashSet<>();
   private final Set<Command> waiting = new LinkedHashSet<>();
 
-  /** Takes the works of a refused commit, and those that were to follow it. */
+  /** Takes the commands of a refused commit, and those that were to follow it. */
   synchronized void refused(List<Command> inCommit, List<Command> behind) {
     if (inCommit.size() == 1 && inCommit.getFirst().strikes > 0) {
-      // The work has been refused twice, and this time it was alone in its commit.
+      // The command has been refused twice, and this time it was alone in its commit.
       inCommit.getFirst().fail();
     } else {
       for (var command : inCommit) {
@@ -40,7 +38,7 @@ final class RepeatedCommands {
     behind.forEach(this::waits);
   }
 
-  /** Keeps an unprocessed work for the next term, or refuses it if it can't be repeated. */
+  /** Keeps an unprocessed command for the next term, or refuses it if it can't be retried. */
   synchronized void waits(Command command) {
     if (command.again()) {
       waiting.add(command);
@@ -49,7 +47,7 @@ final class RepeatedCommands {
     }
   }
 
-  /** Gives the works to a new term, before the writer's thread is started. */
+  /** Gives the commands to a new term, before the writer's thread is started. */
   synchronized void handOver(Term term) {
     repeated.forEach(term.parts.dispatcher::repeat);
     waiting.forEach(term::post);
@@ -57,7 +55,7 @@ final class RepeatedCommands {
     waiting.clear();
   }
 
-  /** Refuses all kept works, since no term can begin. */
+  /** Refuses all kept commands, since no term can begin. */
   synchronized void refuse() {
     var all = Stream.concat(repeated.stream(), waiting.stream()).toList();
     repeated.clear();

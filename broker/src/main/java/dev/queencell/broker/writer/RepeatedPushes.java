@@ -27,14 +27,15 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Finds what an earlier try of a push, SQS send or transaction has stored, by the {@link PushTag}s
- * in the last minute of its partitions. A tenant's repeats that come together share one search. An
- * earlier try may still be on its way or in a spool, so from then on only the latest try may
- * append. Outlives terms. Thread-safe.
+ * Makes the proxy's retries of a push, SQS send or transaction idempotent. Finds the messages that
+ * an earlier attempt has stored, by searching the last minute of their partitions for ids with the
+ * request's {@link PushTag}s. A tenant's concurrent retries share one search. An earlier attempt
+ * may still be in flight or in a spool, so from then on only the latest attempt may append.
+ * Survives reloads of the writer. Thread-safe.
  */
 public final class RepeatedPushes implements PushCommand.Tries {
 
-  /** Twice the time within which a proxy repeats a push. */
+  /** Twice the time within which a proxy retries a push. */
   private static final int SEARCH_SECONDS = 60;
 
   private static final long SEARCH_MICROS = SEARCH_SECONDS * 1_000_000L;
@@ -46,7 +47,7 @@ public final class RepeatedPushes implements PushCommand.Tries {
   private static final long PAGE_BYTES = 2L * 1024 * 1024;
   private static final int REPEATS_MAX = 10_000;
 
-  /** By tenant and name, the latest try of each repeated push. Guarded by this. */
+  /** By tenant and name, the latest attempt of each retried push. Guarded by this. */
   private final SequencedMap<Long, Object> latest = new LinkedHashMap<>();
 
   private final Map<UUID, Line> lines = new ConcurrentHashMap<>();
@@ -62,7 +63,7 @@ public final class RepeatedPushes implements PushCommand.Tries {
     }
   }
 
-  /** One push's search. Guarded by its line's lock. */
+  /** The input and result of one retried push's search. Guarded by its tenant's lock. */
   private static final class Search {
     final List<PushItem> items;
     boolean isTaken;
@@ -82,7 +83,7 @@ public final class RepeatedPushes implements PushCommand.Tries {
       var repeat = latest(tenant, item.tag().value());
       return repeat != null && !repeat.equals(item.tag().repeat());
     }
-    // A repeat spools its messages without their tags, so a spooled one is a first try's.
+    // A retry spools its messages without their tags, so a spooled one is a first attempt's.
     return item.wasSpooled() && latest(tenant, PushTag.valueIn(item.id())) != null;
   }
 
@@ -136,7 +137,7 @@ public final class RepeatedPushes implements PushCommand.Tries {
         tags.computeIfAbsent(target(item), _ -> new HashSet<>()).add(item.tag().value());
       }
     }
-    // The writer answers after its commit, so all that it has appended can be read.
+    // The writer responds after its commit, so all that it has appended can be read.
     var tails =
         calls.onPartitions(
             tenant,
@@ -167,7 +168,7 @@ public final class RepeatedPushes implements PushCommand.Tries {
     return new Target(item.queue(), item.partition());
   }
 
-  /** A partition that does not exist holds no earlier try, and is left out. */
+  /** A partition that does not exist holds no earlier attempt, and is left out. */
   private static Map<Target, Tail> tails(
       QueueDirectory directory, long now, UUID tenant, Set<Target> targets) {
     var tails = new HashMap<Target, Tail>();
@@ -190,9 +191,7 @@ public final class RepeatedPushes implements PushCommand.Tries {
     return retentionSeconds <= 0 || retentionSeconds >= SEARCH_SECONDS;
   }
 
-  /**
-   * Adds the messages that bear these tags; false when an earlier try may have escaped the scan.
-   */
+  /** Adds the messages with these tags; false when the scan may have missed an earlier attempt. */
   private static boolean scan(
       WriterCalls calls,
       ReadAhead<Segment> newest,
@@ -223,7 +222,7 @@ public final class RepeatedPushes implements PushCommand.Tries {
           if (tags.remove(tag)) {
             found.put(tag, frame.id());
           }
-          // An earlier release may have stored the first try, without its tags.
+          // An earlier release may have stored the first attempt, without its tags.
           isCertain &= !isRecent || IdMint.keepsTags(frame.idHigh(), frame.idLow());
         }
       }

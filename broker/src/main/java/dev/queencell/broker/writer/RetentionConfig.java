@@ -1,12 +1,12 @@
 package dev.queencell.broker.writer;
 
 /**
- * How retention works in the background.
+ * The settings of the background deletion of old messages, empty partitions and traces.
  *
- * @param intervalMs between two looks at what has become due
+ * @param intervalMs between two checks for expired data
  * @param batchSize rows that one statement deletes or moves at most
- * @param partitionCleanupDays an empty partition that nobody uses goes after so many days
- * @param traceDays a trace goes after so many days; 0: never
+ * @param partitionCleanupDays an unused, empty partition is deleted after this many days
+ * @param traceDays a trace is deleted after this many days; 0: never
  */
 public record RetentionConfig(
     long intervalMs, int batchSize, int partitionCleanupDays, int traceDays) {

@@ -8,7 +8,10 @@ import dev.queencell.broker.writer.intake.SegmentPacker;
 import dev.queencell.broker.writer.state.Partition;
 import java.util.Arrays;
 
-/** Seals and packs the open segments of a commit, and tells all parts that follow new messages. */
+/**
+ * Turns the messages that a commit has appended to each partition into one compressed segment row,
+ * and notifies the cache, retention, cursors and waiting readers of the new messages.
+ */
 final class SegmentSealer implements AutoCloseable {
   private final WriterParts parts;
 

@@ -39,8 +39,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One uninterrupted ownership of the database: the writer, the way of work to it, and whether it
- * still serves. Nothing of the writer's memory outlives the term. Thread-safe.
+ * One uninterrupted period in which this broker owns the database, like a leader's term. Holds that
+ * period's writer and in-memory state, and lets other threads submit commands to it. None of that
+ * state outlives the term. Thread-safe.
  */
 public final class Term {
   private static final Logger LOG = LoggerFactory.getLogger(Term.class);
@@ -57,7 +58,6 @@ public final class Term {
   /** Lets one caller at a time remove a tenant's dead letters. */
   public final Permits deadLetterTurns = Permits.oneForEachTenant();
 
-  /** Samples what the process uses. */
   final ProcessSampler sampler;
 
   private final Database database;
@@ -98,15 +98,12 @@ public final class Term {
     this.queues = parts.queues;
   }
 
-  /**
-   * Whether this is the term of a warm-up, which unloads idle tenants at once so that loading is
-   * warmed up too.
-   */
+  /** Whether this is a warm-up's term, which unloads idle tenants at once to warm up loading. */
   boolean isScratch() {
     return epoch < 0;
   }
 
-  /** Gives the writer work; refused at once when the term is over. */
+  /** Submits a command to the writer; it is refused at once if the term is over. */
   public void post(Command command) {
     if (parts.inbox.put(command)) {
       host.workArrived();
@@ -174,7 +171,7 @@ public final class Term {
     end();
   }
 
-  /** Whether the database's disk has passed its first water mark. */
+  /** Whether the database's disk has passed its first watermark. */
   public boolean isDiskShort() {
     return disk.marksPassed() > 0;
   }
@@ -197,9 +194,7 @@ public final class Term {
     return ended.await(waitMs, TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * Sessions to the database that are open for the ownership, the journal, cold reads and loads.
-   */
+  /** The open database sessions: for the ownership, the journal, cold reads and loads. */
   int sessions() {
     return 2 + (parts.reader.isOpen() ? 1 : 0) + parts.residency.sessions();
   }
@@ -229,7 +224,7 @@ public final class Term {
     return parts.journal.commitUnderWay();
   }
 
-  /** Pops that wait for room for their answer. */
+  /** The pops that wait for memory for their response. */
   public int popsWithoutCapacity() {
     return parts.parked.countWithoutCapacity;
   }
@@ -239,12 +234,12 @@ public final class Term {
     return parts.budget.use();
   }
 
-  /** The bytes that all tenants are charged. */
+  /** The heap that all tenants' queues, groups and partitions are charged. */
   public BudgetUse accounting() {
     return parts.accounting.use();
   }
 
-  /** The ledger's bytes for cursors that don't exist yet. */
+  /** The bytes that are charged in advance for cursors that don't exist yet. */
   public long prepaidBytes() {
     return parts.accounting.prepaidBytes.get();
   }
@@ -269,7 +264,7 @@ public final class Term {
     return parts.committer.partitionCount;
   }
 
-  /** The partitions of all tenants, as far as memory and summaries tell. */
+  /** The partitions of all tenants, counted from memory and from summaries. */
   public long storedPartitionCount() {
     return partitionCount() + parts.committer.pagedOutCount + ofUnloaded(TenantSummary::partitions);
   }
@@ -284,7 +279,7 @@ public final class Term {
     return tenants.all().stream().filter(Tenant::hasFailedToLoad).count();
   }
 
-  /** The sum of a figure over the absent tenants. */
+  /** The sum of a figure over the unloaded tenants. */
   public long ofUnloaded(ToLongFunction<TenantSummary> figure) {
     return tenants.summaries().mapToLong(figure).sum();
   }

@@ -16,14 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads, starts and ends the terms of one broker, one after another. It carries two things from a
- * term to the next: commits whose outcome is unknown, and works that a refused commit left undone.
- * The caller decides when this broker owns the database. Used by one thread.
+ * Loads, starts and ends a broker's terms, the periods in which it owns the database, one after
+ * another. Two things carry over from a term to the next: commits whose outcome is unknown, and
+ * commands to retry after a rejected commit. The caller decides when this broker owns the database.
+ * Used by one thread.
  */
 public final class TermRunner {
   private static final Logger LOG = LoggerFactory.getLogger(TermRunner.class);
 
-  /** Who waits for a commit in doubt is told so after this: before their clients give up. */
+  /** Requests fail as in doubt after this time, before clients time out. */
   private static final long DOUBT_MAX_NANOS = 26_000_000_000L;
 
   private final Terms terms;
@@ -63,7 +64,7 @@ public final class TermRunner {
     }
   }
 
-  /** Answers those whose commit was in doubt, by a snapshot from behind the fence. */
+  /** Resolves the commits in doubt by a snapshot taken after fencing, and sends the responses. */
   private void settleDoubts(Snapshot snapshot) throws SQLException {
     for (var doubt : List.copyOf(doubts)) {
       boolean happened = CommitProbe.happened(snapshot, doubt.commit());
@@ -109,9 +110,7 @@ public final class TermRunner {
     terms.become(Role.OWNER, current.term, config.ownUrl());
   }
 
-  /**
-   * Ends the serving term. The writer finishes its commit; other requests wait for the next term.
-   */
+  /** Ends the term after the writer's current commit; other requests wait for the next term. */
   public void end() throws InterruptedException {
     var ending = current;
     current = null;
@@ -119,9 +118,9 @@ public final class TermRunner {
     ending.end().ifPresent(doubts::add);
   }
 
-  /** No term can begin now: refuses the undone works, and those that were in doubt for too long. */
+  /** For when no term can begin: refuses the commands to retry, and those in doubt for too long. */
   public void refuseOverdue() {
-    // The doubts stay: what turns out to be leased to a client that has gone is given back.
+    // The doubts stay, so that a lease which turns out to be committed is released.
     for (var doubt : doubts) {
       if (config.clock().nanoTime() - doubt.sinceNanos() >= DOUBT_MAX_NANOS) {
         doubt.refuse(Command.class);
@@ -131,14 +130,14 @@ public final class TermRunner {
   }
 
   /**
-   * Answers pushes in doubt at once: a standby may stay away for long, and the spool takes those
+   * Fails pushes as in doubt at once: a standby may stay away for long, and the spool takes those
    * with transaction ids.
    */
   public void refusePushesInDoubt() {
     doubts.forEach(doubt -> doubt.refuse(PushCommand.class));
   }
 
-  /** This broker will not learn what became of earlier terms' works: refuses them all. */
+  /** Refuses all commands of earlier terms, because this broker will not learn their outcome. */
   public void refuseAll() {
     doubts.forEach(doubt -> doubt.refuse(Command.class));
     doubts.clear();

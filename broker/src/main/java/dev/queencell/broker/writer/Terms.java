@@ -27,9 +27,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The role of this broker, and the requests that wait until it serves: those that come while it
- * loads or its database is away, and those whose term ended before anything of them was done. They
- * enter the next term oldest first. Tenants share the places for waiting as a {@link Budget}.
+ * Tracks this broker's role (owner of the database, standby or loading) and its current {@link
+ * Term}, and queues requests while no term serves. Those are requests that arrive while the broker
+ * loads or its database is down, and requests whose term ended before they had any effect. They
+ * enter the next term oldest first. Tenants share the queue's capacity as a {@link Budget}.
  * Thread-safe.
  */
 public final class Terms {
@@ -64,9 +65,7 @@ public final class Terms {
    */
   private volatile Tenants tenants = new Tenants();
 
-  /**
-   * The last term's time, for responses that outlast it; null on a standby and before the first.
-   */
+  /** The last term's time, for late responses; null on a standby and before the first term. */
   private volatile BrokerTime time;
 
   /**
@@ -77,7 +76,7 @@ public final class Terms {
 
   private record State(Role role, Term term, String ownerUrl) {}
 
-  /** A waiting request. A parked pop has its own timeout, and is not counted in the bound. */
+  /** A request that waits for the next term. A long poll has its own timeout, and its own bound. */
   private record Request(UUID tenant, boolean parked, CompletableFuture<Term> next) {}
 
   public Terms(Clock clock) {
@@ -128,7 +127,7 @@ public final class Terms {
         counts.getOrDefault(tenant, Map.of()), unloaded.queues(), unloaded.partitions());
   }
 
-  /** Reads counters beside the writer, so a count may be slightly out of date. */
+  /** Reads counters outside the writer's thread, so a count may be slightly out of date. */
   private static Map<UUID, Map<String, Integer>> partitionCounts(Stream<Queue> queues) {
     return queues.collect(
         Collectors.groupingBy(

@@ -49,15 +49,16 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A transaction on the writer. Its preparation decides everything and changes nothing; it runs
- * again after each read that it asks for. It then does all of it, riders first, then pushes, so
- * that one commit carries the whole.
+ * The command for a transaction: pushes, acknowledgements and {@link TransactionParticipant}s that
+ * are applied atomically. It first validates everything without changing anything, and restarts
+ * after each database read that it needs. It then applies participants, pushes and
+ * acknowledgements, in that order, in one commit.
  */
 public final class TransactionCommand extends WriterCommand<Outcome> {
   /** Of an id in a refusal's text; the index of the operation says the rest. */
   private static final int ID_CHARS_MAX = 100;
 
-  /** Dead letters that are allowed also while the tenant's answers take all its room. */
+  /** Dead letters that are allowed even when the tenant's response memory is used up. */
   private static final long LETTER_BYTES_MIN = 1024 * 1024;
 
   /** The acknowledgements of each partition and batch, with the indices of their operations. */
@@ -84,16 +85,13 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
 
   private Outcome refusal;
 
-  /**
-   * Counts the dead letters, which are held until the commit, among the tenant's answers; null
-   * without any.
-   */
+  /** Charges the dead letters to the tenant's response memory until the commit; or null. */
   private Share letters;
 
-  /** The dead letters may be as large together as the answer to one pop. */
+  /** The dead letters may be as large together as the response to one pop. */
   private long letterBytesMax;
 
-  /** A key in a partition, by names: the partition may not exist yet. */
+  /** A deduplication key with the names of its queue and partition, which may not exist yet. */
   private record OwnKey(String queue, String partition, TransactionKey key) {}
 
   public TransactionCommand(
@@ -189,10 +187,10 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   /**
-   * What an earlier try has answered, which its messages prove; null when none has committed, and
-   * then none will. Blocks.
+   * The outcome of an earlier attempt, reconstructed from its stored messages; null when no attempt
+   * has committed, and then none will. Blocks.
    *
-   * @throws HttpProblem without messages, or when a part of the answer can't be restored
+   * @throws HttpProblem without messages, or when a part of the outcome can't be reconstructed
    */
   public Outcome earlierOutcome(WriterCalls calls) {
     var pushes = pushes().toList();
@@ -207,7 +205,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     for (int i = 0; i < results.length; i++) {
       var id =
           items[i] == null ? null : stored.get(items[leaders.getOrDefault(i, i)].tag().value());
-      // Only the first try knew whether a failed message became a dead letter.
+      // Only the first attempt's response said whether a failed message became a dead letter.
       if (operations.get(i) instanceof Ack(_, var ack) ? ack.status().isFailure() : id == null) {
         throw PushTag.inDoubt();
       }

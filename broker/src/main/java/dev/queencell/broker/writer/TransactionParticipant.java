@@ -10,9 +10,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
- * A change of entries that happens with a transaction or not at all. The writer's thread calls the
- * methods in their order here, from the start again after each read and after a commit that did not
- * happen. A rider keeps its results for whoever made it.
+ * A change to key-value state, timers or stream state that commits atomically with a transaction.
+ * The writer thread calls the methods in the order of their declaration, and starts again after
+ * each database read and after a failed commit. A participant keeps its results for its creator to
+ * read.
  */
 public interface TransactionParticipant {
   /** Removes entries that were read outside the writer, but for those that have changed since. */
@@ -45,33 +46,33 @@ public interface TransactionParticipant {
         read, (context, entry) -> entry.dueOn(context.timeline()) <= context.nowMicros());
   }
 
-  /** Every key that the rider looks at or changes. */
+  /** Every key that the participant reads or changes. */
   List<EntryKey> keys();
 
-  /** Tells every partition that the rider looks at or appends to, by queue and name or by id. */
+  /** Names every partition that the participant reads or appends to, by name or by id. */
   default void partitions(BiConsumer<String, String> named, Consumer<PartitionId> numbered) {}
 
-  /** The bytes that the rider adds to a commit, roughly. */
+  /** The bytes that the participant adds to a commit, roughly. */
   default long bytes() {
     return 0;
   }
 
-  /** Whether the rider stores new data of its tenant, which a full disk refuses. */
+  /** Whether the participant stores new data of its tenant, which a full disk refuses. */
   default boolean grows() {
     return false;
   }
 
-  /** Whether a full storage quota refuses the rider. */
+  /** Whether a full storage quota refuses the participant. */
   default boolean needsQuota() {
     return grows();
   }
 
-  /** Where the rider's messages go, now or later, for the caps of its request. */
+  /** Where the participant's messages go, now or later, to check the plan's limits. */
   default List<Destination> destinations() {
     return List.of();
   }
 
-  /** False when the rider has asked for another read, for which the work waits. */
+  /** False when the participant has started another read, for which the command waits. */
   default boolean isReady(ParticipantContext context) {
     return true;
   }
@@ -81,6 +82,6 @@ public interface TransactionParticipant {
     return true;
   }
 
-  /** Does what was decided. */
+  /** Applies what was decided. */
   void apply(ParticipantContext context);
 }

@@ -13,18 +13,18 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * The thread that owns all queues, decides everything about them in memory, and makes its decisions
- * durable with one transaction at a time.
+ * The broker's single-threaded event loop. It owns the state of all queues, makes every decision in
+ * memory, and makes the decisions durable with one group commit at a time.
  *
- * <p>The loop: gather what waits; let each piece of work decide; seal the new segments; hand ready
- * partitions to waiting consumers; write one commit; answer everybody it carried. So a lone request
- * commits at once, the next transaction fills while one is in flight and while the {@link
- * CommitPace} asks for a pause, and a push whose consumer is parked is appended and leased by the
- * same commit. Memory runs ahead of the commit; when a commit fails, the whole term's memory is
- * dropped and loaded anew, so that it never holds what PostgreSQL does not.
+ * <p>Each pass takes the waiting commands, decides them, seals the new segments, gives ready
+ * partitions to waiting consumers, writes one commit, and then responds to that commit's requests.
+ * So a lone request commits at once, the next commit fills while one is in flight or the {@link
+ * CommitPace} pauses, and a push with a waiting consumer is appended and leased by the same commit.
+ * Memory runs ahead of the database; when a commit fails, all state is dropped and reloaded, so
+ * that it never holds what PostgreSQL does not.
  *
  * <p>While the {@link JournalStage}'s thread writes a commit, the writer decides the next one if
- * enough work waits. That next commit is dropped with the memory when the one before fails.
+ * enough commands wait. That next commit is dropped with the state when the one before fails.
  */
 final class Writer {
   private static final int COMMIT_COMMANDS_MAX = 4_096;
@@ -42,7 +42,7 @@ final class Writer {
   private final Residency residency;
   private final List<Command> gathered = new ArrayList<>();
 
-  /** Index of the gathered work that is being processed; the list's size once all are done. */
+  /** Index of the gathered command that is being processed; the list's size once all are done. */
   private int turn;
 
   private volatile boolean stopping;
@@ -67,7 +67,7 @@ final class Writer {
 
   /**
    * Runs one pass on the caller's thread, or after {@link #stop} the last commit; false once the
-   * writer has stopped. With {@code waits} it waits for the pace, and for work or an alarm.
+   * writer has stopped. With {@code waits} it waits for the pace, and for a command or an alarm.
    */
   boolean step(boolean waits) throws SQLException, InterruptedException {
     boolean goesOn = false;
@@ -88,7 +88,7 @@ final class Writer {
       }
       return goesOn;
     } catch (RuntimeException e) {
-      // The works of the commit under way are answered by its outcome.
+      // The commands of the commit in flight get their responses by its outcome.
       stage.await();
       throw e;
     } finally {
@@ -119,7 +119,7 @@ final class Writer {
     }
   }
 
-  /** How long the writer has nothing to do, unless work arrives; between two steps. */
+  /** How long the writer has nothing to do, unless a command arrives; between two steps. */
   long idleNanos() {
     return !committer.rollsForward()
             && dispatcher.nextRepeated(tenant -> !residency.isAwaited(tenant)) == null
@@ -137,13 +137,13 @@ final class Writer {
   }
 
   /**
-   * The works of the pass in which the writer failed, and the failed commit, which may be that of
-   * the pass before.
+   * The commands of the pass in which the writer failed, and the failed commit, which may be that
+   * of the pass before.
    *
    * @param commands that were gathered
    * @param turn which of them was being processed for that commit; their number for none
-   * @param responses the works that the commit was to carry
-   * @param dropped the works that were gathered or decided after the failed commit was sent
+   * @param responses the commands that the commit was to carry
+   * @param dropped the commands that were gathered or decided after the failed commit was sent
    */
   record Unfinished(
       List<Command> commands,
@@ -169,7 +169,7 @@ final class Writer {
         commands, commands.size(), failed.responses(), failed.rows(), List.copyOf(dropped));
   }
 
-  /** One pass of the loop: decides the gathered works, and sends their commit. */
+  /** One pass of the loop: decides the gathered commands, and sends their commit. */
   private void pass() throws SQLException {
     long now = clock.nanoTime();
     commit.stamp(clock, now);
@@ -183,7 +183,7 @@ final class Writer {
     parts.sealer.seal();
     parts.match.run(now);
     parts.pager.run();
-    // A repeated work must meet a further refusal alone.
+    // A retried command must be alone in its commit, in case that is refused again.
     committer.flush(now, gathered.size() != 1 || gathered.getFirst().strikes == 0);
     gathered.clear();
   }
@@ -201,15 +201,13 @@ final class Writer {
     committer.flushLast(now);
   }
 
-  /** Ends the loop after its pass, with a last commit and an answer to each parked pop. */
+  /** Ends the loop after its pass, with a last commit and a response to each parked pop. */
   void stop() {
     stopping = true;
     inbox.wake();
   }
 
-  /**
-   * Closes reader and inbox after the thread has ended, and returns every work that still waits.
-   */
+  /** Closes reader and inbox after the thread has ended, and returns all waiting commands. */
   List<Command> close() {
     parts.reader.close();
     residency.close();

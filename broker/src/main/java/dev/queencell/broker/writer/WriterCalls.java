@@ -35,9 +35,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs commands on the writer's thread, and waits until their changes are durable. Between terms a
- * command waits for the next term, which also repeats a command that the last one did not begin.
- * All other {@code *Calls} build on this. Thread-safe.
+ * Lets request threads run commands on the writer thread, and wait until the changes are durable.
+ * While the broker reloads its state (between terms) a command waits, and a command that the last
+ * term did not begin is retried. All other {@code *Calls} classes build on this one. Thread-safe.
  */
 public final class WriterCalls {
   /** A request then ends as not done or in doubt, before published clients give up at 30 s. */
@@ -56,7 +56,7 @@ public final class WriterCalls {
   }
 
   /**
-   * Reads on the request's thread, beside the writer. A database that is away makes the engine
+   * Reads on the request's thread, outside the writer. A database that is down makes the engine
    * unavailable; a read that fails otherwise is a fault.
    */
   public <T> T read(SqlFunction<Connection, T> reading) {
@@ -87,17 +87,14 @@ public final class WriterCalls {
         : new IllegalStateException("a read failed", e);
   }
 
-  /** As {@link Engine#metering}. */
   public Metering metering() {
     return metering;
   }
 
-  /** As {@link Engine#timeline}. */
   public Timeline timeline() {
     return terms.timeline();
   }
 
-  /** As {@link Engine#stats}. */
   public EngineStats stats() {
     var now = terms.now();
     if (now == null) {
@@ -139,12 +136,12 @@ public final class WriterCalls {
     return terms.waitingRequests();
   }
 
-  /** The works that the ledger had no room for, in whole or in part, since the process started. */
+  /** The commands that exceeded the memory budget, wholly or partly, since the process started. */
   public long memoryRefusals() {
     return terms.counters.memoryRefusals.sum();
   }
 
-  /** The works whose tenant found no room to be loaded, since the process started. */
+  /** The commands whose tenant could not be loaded for lack of memory, since the start. */
   public long loadRefusals() {
     return terms.counters.loadRefusals.sum();
   }
@@ -179,7 +176,7 @@ public final class WriterCalls {
     return term == null ? TenantTotals.NONE : term.tenants.sums(tenant);
   }
 
-  /** The deadline for the answer to a request that arrives now. */
+  /** The deadline for the response to a request that arrives now. */
   public static long deadlineNanos(Clock clock) {
     return clock.nanoTime() + RESPONSE_NANOS_MAX;
   }
@@ -245,7 +242,7 @@ public final class WriterCalls {
     return joined(submit(tenant, command));
   }
 
-  /** Starts a work like {@link #start}; each term gets a new one. */
+  /** Starts a command like {@link #start}; each term gets a new instance. */
   public <T> CompletableFuture<T> submit(UUID tenant, Supplier<WriterCommand<T>> command) {
     return start(tenant, term -> term.start(command.get()));
   }
@@ -281,7 +278,7 @@ public final class WriterCalls {
     return response;
   }
 
-  /** Runs {@code end} if the answer is still missing at the deadline. */
+  /** Runs {@code end} if the future is still incomplete at the deadline. */
   public static void whenLate(
       Clock clock, CompletableFuture<?> response, long deadlineNanos, Runnable end) {
     if (!response.isDone()) {

@@ -88,9 +88,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Creates the parts of all rooms for one term, and gives each the parts that it uses. Commands
- * enter at these fields on the writer's thread. Only this package and {@code calls} use them, and
- * no room knows this class.
+ * The composition root of the writer: creates all its components for one term of ownership, and
+ * gives each component the others that it uses. Commands reach the components through these fields,
+ * on the writer thread. Only this package and {@code calls} use this class; the components'
+ * packages do not depend on it.
  */
 public final class WriterParts {
 
@@ -343,9 +344,7 @@ public final class WriterParts {
         dispatcher::isWaitedFor);
   }
 
-  /**
-   * Loads have readers of their own: they hold up no cold read, and no metric counts them as one.
-   */
+  /** Loads have their own readers, so they neither delay cold reads nor count as such. */
   private Residency newResidency(Supplier<ColdReader> newReader) {
     Function<TenantRows, TenantLoader> build =
         rows -> new TenantLoader(directory, cursors, retention, clock, rows);

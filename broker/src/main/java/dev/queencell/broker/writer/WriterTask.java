@@ -9,14 +9,17 @@ import java.sql.SQLException;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Runs a function on the writer's thread and gives its value once what it changed is durable. */
+/**
+ * A command that runs any function on the writer thread, and returns the function's value once its
+ * changes are durable.
+ */
 public final class WriterTask<T> extends WriterCommand<T> {
-  /** What runs on the writer. */
+  /** A function that runs once on the writer thread, with access to the writer's components. */
   public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
   }
 
-  /** A function that may wait for reads, and then runs again; it finishes the work itself. */
+  /** A function on the writer thread that reruns after each read, until it finishes the command. */
   public interface Steps<T> {
     void run(WriterParts writer, WriterCommand<T> command) throws SQLException;
   }

@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the writer of a loaded term, and ends it in order or at its first failure. Only a commit in
- * doubt and the {@link RepeatedCommands} outlive the term. Thread-safe.
+ * Runs the writer's loop on its own thread for one term of ownership, until an orderly stop or the
+ * first failure. It then refuses the unfinished commands or passes them on: only a commit in doubt
+ * and the {@link RepeatedCommands} outlive the term. Thread-safe.
  */
 final class WriterThread {
   private static final Logger LOG = LoggerFactory.getLogger(WriterThread.class);
@@ -33,7 +34,7 @@ final class WriterThread {
   private volatile Doubt doubt;
 
   /**
-   * A commit that may or may not have happened, and who waits for the answer.
+   * A commit that may or may not have happened, with the commands that wait for its outcome.
    *
    * @param sinceNanos when it was sent, at the latest
    */
@@ -46,7 +47,7 @@ final class WriterThread {
       }
     }
 
-    /** Refuses the works of one class as in doubt. */
+    /** Refuses the commands of one class as in doubt. */
     void refuse(Class<? extends Command> kind) {
       var why =
           EngineUnavailableException.inDoubt("the database became unavailable during the commit");
@@ -71,7 +72,7 @@ final class WriterThread {
     }
   }
 
-  /** Ends the term after a failure of the writer, and sorts the works of its last pass. */
+  /** Ends the term after a failure of the writer, and sorts the commands of its last pass. */
   void failed(Exception cause) {
     if (!term.isOver()) {
       LOG.warn("the writer of epoch {} failed, reloading: {}", term.epoch, text(cause));
@@ -117,7 +118,7 @@ final class WriterThread {
     }
   }
 
-  /** Keeps a pop until the term's end, since it may also be parked; false for other works. */
+  /** Keeps a pop until the term's end, since it may also be parked; false for other commands. */
   private boolean isLeftPop(Command command) {
     if (command instanceof PopCommand pop) {
       leftPops.add(pop);
@@ -135,14 +136,14 @@ final class WriterThread {
 
   /**
    * Ends the term after the writer's current commit, and returns that commit if it is in doubt. All
-   * other works go to the next term; after a refused commit they keep their order.
+   * other commands go to the next term; after a refused commit they keep their order.
    */
   Optional<Doubt> end() throws InterruptedException {
     var writer = term.writer;
     term.end();
     writer.stop();
     thread.join(JOIN_MS);
-    // A writer that still waits for its commit waits for a server that does not answer.
+    // A writer that still waits for its commit waits for a server that does not respond.
     term.parts.journal.close();
     thread.join(JOIN_MS);
     for (var command : writer.close()) {

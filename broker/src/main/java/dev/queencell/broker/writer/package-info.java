@@ -1,10 +1,10 @@
 /**
- * Holds the writer, the thread that owns all queues, decides about them, and makes one commit at a
- * time. Its decisions are divided among <em>rooms</em>, the packages below this one. {@code
- * WriterParts} wires them together; no room knows this package. Only the writer's thread uses the
- * classes of a room, unless their comments say otherwise.
+ * The writer: the single thread that owns the state of all queues, makes every decision about them,
+ * and stores the decisions with one group commit at a time. Each subpackage handles one subject,
+ * such as pops or acknowledgements. {@code WriterParts} wires them together; none depends on this
+ * package. Only the writer thread uses their classes, unless a class comment says otherwise.
  *
- * <p>No other package sees a room. Other threads use the package {@code calls}, which reaches the
- * loop ({@code Writer}) through {@link dev.queencell.broker.writer.WriterCalls}.
+ * <p>Code outside the writer uses only the subpackage {@code calls}, which reaches the loop ({@code
+ * Writer}) through {@link dev.queencell.broker.writer.WriterCalls}.
  */
 package dev.queencell.broker.writer;

@@ -13,24 +13,24 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Acknowledgements that name the same partition and group. {@link Acknowledgements} has them
- * decided together, first without changing anything, and then applied.
+ * The acknowledgements of one request that name the same partition and consumer group. {@link
+ * Acknowledgements} decides them together without changing anything; they are applied afterwards.
  */
 public final class AckBatch {
   static final String RETRIES_EXHAUSTED = "Retries exhausted";
 
-  /** How far {@link Acknowledgements#prepare} has come. */
+  /** The outcome of preparing a batch: ready to apply, refused, or in need of a database read. */
   public enum Step {
     READY,
     REFUSED,
     /** An id is in no lease, and must be looked for in the segments. */
     SEARCH,
-    /** A read is under way, after which the work is processed again. */
+    /** A read is under way, after which the command is processed again. */
     READING
   }
 
   /**
-   * Which lease acknowledgements must hold.
+   * The lease that acknowledgements must hold to be accepted.
    *
    * @param id the lease that they name; null for none
    * @param accepted for those that name none: the holder's lease must be one of these; empty for

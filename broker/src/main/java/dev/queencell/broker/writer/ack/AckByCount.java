@@ -10,10 +10,13 @@ import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.UUID;
 
-/** Decides and applies a {@link StreamAck}. */
+/**
+ * Validates and applies a stream processor's {@link StreamAck}, which completes a number of leased
+ * messages from the cursor on instead of naming them.
+ */
 public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes history) {
 
-  /** False when the lease's offsets must be read first, for which the work waits. */
+  /** False when the lease's offsets must be read first, for which the command waits. */
   public boolean isReady(StreamAck ack, WriterCommand<?> waiter) {
     var cursor = held(waiter.tenant, ack);
     if (cursor == null || cursor.lease.hasKeys()) {
@@ -32,9 +35,7 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
     return isRepeated(cursor, ack) ? AckOutcome.ALREADY_COMMITTED : null;
   }
 
-  /**
-   * A cycle that kept its lease and is sent again after a lost answer names a completed message.
-   */
+  /** A retried cycle that kept its lease names a message that is already completed. */
   private static boolean isRepeated(SpanCursor cursor, StreamAck ack) {
     if (!ack.completed()
         || ack.transactionId() == null
@@ -43,7 +44,7 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
       return false;
     }
     var key = TransactionKey.of(ack.transactionId());
-    // A lease that was loaded does not know its completed messages.
+    // A lease that was loaded has no record of its completed messages.
     return cursor.findLeased(key, cursor.committed) < 0
         && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }
@@ -57,7 +58,7 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
         : null;
   }
 
-  /** Does an acknowledgement that has no {@link #refusal}. */
+  /** Applies an acknowledgement that has no {@link #refusal}. */
   public StreamAck.Done apply(UUID tenant, StreamAck ack) {
     var cursor = held(tenant, ack);
     var leased = cursor.lease.offsetsAbove(cursor.committed);

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The acknowledgements of one call that name the same partition and the same lease; they succeed or
- * fail on their own. See {@link AckBatch} for how they are decided.
+ * The command for the acknowledgements of one request that name the same partition and lease. Each
+ * succeeds or fails on its own; see {@link AckBatch}.
  */
 public final class AckCommand extends WriterCommand<AckOutcome[]> {
   private final AckBatch batch;

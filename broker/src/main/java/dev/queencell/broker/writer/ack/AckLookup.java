@@ -15,9 +15,9 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The search for acknowledged messages that no lease covers. It reads segments in steps, newest
- * first, until it has passed the cursor and seen every key, or nothing is left that is young
- * enough. Made by the writer's thread, and read by the reader's.
+ * Searches the stored segments for the offsets of acknowledged messages that no lease in memory
+ * covers. It reads in steps, newest first, until it has passed the cursor and seen every key, or
+ * the remaining segments are too old. Created by the writer thread, and run by the reader thread.
  */
 final class AckLookup {
   private static final int SEGMENTS_MAX = 5_000;

@@ -18,9 +18,9 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * Prepares each {@link AckBatch} with the {@link Acks} of its cursor. An id that the cursor does
- * not know is looked for in recent segments, beside the writer; the batch is then prepared anew,
- * against whatever is true by then.
+ * Finds the cursor of each {@link AckBatch}, and has the batch decided by the {@link Acks} of the
+ * queue's delivery mode. A message id that is not in memory is searched in recent segments on
+ * another thread; the batch is then decided again, against the state at that time.
  */
 public record Acknowledgements(
     OpenCommit commit,

@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 
-/** The decision on an {@link AckBatch}, by the rules of its cursor's mode of delivery. */
+/** Decides and applies a batch of acknowledgements, by the rules of one delivery mode. */
 public sealed interface Acks permits SpanAcks, MessageAcks {
 
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
@@ -16,6 +16,6 @@ public sealed interface Acks permits SpanAcks, MessageAcks {
   /** The size of the messages that become dead letters. */
   long deadLetterBytes();
 
-  /** Does what was decided; nothing may have changed since {@link #prepare}. */
+  /** Applies what was decided; nothing may have changed since {@link #prepare}. */
   AckOutcome[] apply();
 }

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How many messages of each lease one call reports as failed, in all partitions. A consumer that
- * fails every message of a pop does not know which of them is at fault. Immutable.
+ * Counts, for each lease, the messages that one request reports as failed, in all partitions. If a
+ * consumer fails every message of a pop, the faulty one is unknown. Immutable.
  *
  * @param byLease by the lease id as it was sent, which may be null
  */

@@ -15,9 +15,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A transaction's acknowledgements of messages that their span lease has completed already. The
- * first transaction for such a message commits, and only a further one is a repetition. Made anew
- * for each decision, by the writer's thread.
+ * Handles a transaction's acknowledgement of a message that is already completed, because the
+ * acknowledgement of a later message in the same span lease covered it. The first transaction for
+ * such a message commits; only a further one is a duplicate. Created for each decision, on the
+ * writer thread.
  */
 final class LateAcks {
   private final SpanCursor cursor;

@@ -28,8 +28,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Acknowledgements on a {@link MessageCursor}. Each concerns one message, which {@link AckRules}
- * judges like a span of its own; nothing is completed or released with it.
+ * Decides and applies acknowledgements on a queue with a lease for each message ({@link
+ * MessageCursor}). Each affects only its own message, which {@link AckRules} judges like a span of
+ * one.
  */
 final class MessageAcks implements Acks {
   /** Bounds the dead letters of one call and lease; acks that would add more are refused. */
@@ -68,19 +69,19 @@ final class MessageAcks implements Acks {
   /** In an ordered partition, the offset of the first message that fails in this call. */
   private long firstFailure;
 
-  /**
-   * The call completes a message of this partition, so its consumer tells good messages from bad
-   * ones.
-   */
+  /** The call completes a message of this partition, so its consumer judges messages one by one. */
   private boolean completesAny;
 
   /** The call names a message of this partition against which no failure has been counted yet. */
   private boolean hasUnblamed;
 
-  /** Counts the dead letters in the tenant's memory for answers; null before the first letter. */
+  /** Counts the dead letters in the tenant's response memory; null before the first letter. */
   private TenantShares.Share share;
 
-  /** A lease id (or null) and a transaction id; their n-th ack is for their n-th message. */
+  /**
+   * Identifies acknowledged messages by lease id (or null) and transaction id. The n-th ack with
+   * one name applies to the n-th such message.
+   */
   private record Name(UUID leaseId, TransactionKey key) {}
 
   MessageAcks(
@@ -157,7 +158,7 @@ final class MessageAcks implements Acks {
     return Step.READY;
   }
 
-  /** Loads deferred and shelved messages that the call may name; true when the work waits. */
+  /** Loads the offloaded messages that the call may name; true when the command waits. */
   private boolean loadsFromRows(WriterCommand<?> waiter, long now) {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
@@ -247,7 +248,7 @@ final class MessageAcks implements Acks {
         && (leaseId == null ? accepted.contains(message.leaseId) : leaseId.equals(message.leaseId));
   }
 
-  /** Why an ack matches no open message; null when only a search in the segments can tell. */
+  /** Why an ack matches no open message; null when only a search in the segments can decide. */
   private Verdict whyNot(int index, AckLookup lookup, long now) {
     var key = batch.keys[index];
     long offset = items.get(index).offset();
@@ -332,7 +333,7 @@ final class MessageAcks implements Acks {
     return hasLookedUpTarget;
   }
 
-  /** Collects the messages that become dead letters; true when the work waits for a read. */
+  /** Collects the messages that become dead letters; true when the command waits for a read. */
   private boolean readsLetters(WriterCommand<?> waiter) {
     var wanted = new ArrayList<Long>(0);
     for (var message : deciding.keySet()) {

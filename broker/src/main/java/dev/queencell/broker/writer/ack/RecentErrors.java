@@ -10,10 +10,9 @@ import java.util.SequencedMap;
 import java.util.UUID;
 
 /**
- * The errors of the newest failed acknowledgements, one for each group and partition, so that
- * people can see why a message comes again. Only a failure writes here; nothing is stored in
- * PostgreSQL. Each tenant has its own few places, so a tenant's failures displace no other tenant's
- * errors.
+ * Caches the error text of the latest failed acknowledgement for each consumer group and partition,
+ * so that users can see why a message is redelivered. Nothing is stored in PostgreSQL. Each tenant
+ * has its own small capacity, so a tenant's failures evict no other tenant's errors.
  */
 public final class RecentErrors {
   static final int ERRORS_PER_TENANT_MAX = 64;
@@ -22,7 +21,7 @@ public final class RecentErrors {
   /** The tenants that failed last. */
   private static final int TENANTS_MAX = 256;
 
-  /** The failure of one message. */
+  /** The error that a consumer reported for one message. */
   public record Failure(long offset, String text, long atMicros) {}
 
   private record CursorId(long groupId, long partitionId) {

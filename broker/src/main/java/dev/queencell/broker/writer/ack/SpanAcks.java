@@ -24,9 +24,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Acknowledgements on a {@link SpanCursor}, which {@link AckRules} judges together. The lease in
- * memory knows the offsets of its messages; that is the normal path. After a restart the lease has
- * only its span, and its keys are read back first.
+ * Decides and applies acknowledgements on a queue that leases ranges of consecutive messages
+ * ({@link SpanCursor}); {@link AckRules} judges them together. Normally the lease in memory has the
+ * offsets of its messages. After a restart it has only its range, and its keys are read back first.
  */
 final class SpanAcks implements Acks {
   private final SpanCursor cursor;
@@ -328,7 +328,7 @@ final class SpanAcks implements Acks {
     }
   }
 
-  /** Tells the lease what is completed, and by which kind of call; see {@link LateAcks}. */
+  /** Records in the lease what is completed, and by which kind of call; see {@link LateAcks}. */
   private void noteCompleted() {
     if (late != null) {
       late.apply();

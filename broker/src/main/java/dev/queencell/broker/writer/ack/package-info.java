@@ -1,5 +1,5 @@
 /**
- * Decides what an acknowledgement does: first without changing anything, so that a transaction can
- * still be refused, and then applied.
+ * Processes acknowledgements in two phases: decides them without changing anything, so that a
+ * transaction can still be refused, and then applies them.
  */
 package dev.queencell.broker.writer.ack;

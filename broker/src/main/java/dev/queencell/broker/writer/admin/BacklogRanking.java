@@ -28,13 +28,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Chooses the groups that get series on the metrics page.
+ * Chooses which consumer groups get their own backlog series on the metrics page, which has a
+ * bounded number of them.
  *
  * <p>A group is <em>dormant</em> after a day without a pop, an acknowledgement or a message; it
- * only adds to one sum. The other groups with a backlog take turns for the places: first by plan
- * and by whether a consumer is there, then by tenant. So neither many tenants of one plan, nor many
- * groups of one tenant, nor many healthy groups hide a consumer that has died. An unloaded tenant
- * takes its turns with {@link SeriesCopies}; groups without a copy add to the sums.
+ * only adds to one sum. The other groups with a backlog are chosen in round robin: first by plan
+ * and by whether a consumer is active, then by tenant. So neither many tenants of one plan, nor
+ * many groups of one tenant, nor many healthy groups hide a consumer that has died. An unloaded
+ * tenant takes part with its {@link SeriesCopies}; groups without a copy add to the sums.
  */
 public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);
@@ -43,9 +44,7 @@ public final class BacklogRanking {
   /** Groups without a backlog fill a bounded page up to so many. */
   private static final int FILLED_TO = 50;
 
-  /**
-   * Partitions whose next message's age is looked up; the groups with a backlog share them evenly.
-   */
+  /** The partitions whose lag's age is looked up, shared evenly by the lagging groups. */
   private static final int AGES_MAX = 2_000;
 
   /** The same for one group of an unloaded tenant. */
@@ -64,10 +63,7 @@ public final class BacklogRanking {
 
   private final GroupStates states;
 
-  /**
-   * The groups with a backlog, and the queues with dead letters, of tenants that left in the last
-   * day.
-   */
+  /** The lagging groups and the dead-letter counts of tenants unloaded in the last day. */
   private final SeriesCopies<Count> unloadedGroups =
       new SeriesCopies<>(
           count -> count.copy == null ? 1 : Math.max(1, count.copy.cursors().size()), this::lane);
@@ -94,8 +90,8 @@ public final class BacklogRanking {
   /**
    * The backlog of a group, or of a queue that no group reads.
    *
-   * @param group null for a queue that no group reads, and for an absent tenant
-   * @param copy of an absent tenant's group; else null
+   * @param group null for a queue that no group reads, and for an unloaded tenant
+   * @param copy of an unloaded tenant's group; else null
    * @param seenMicros a consumer's last sign of life; before the first one in this term, when the
    *     group was made
    * @param pushedMicros the time of the queue's newest message
@@ -113,7 +109,7 @@ public final class BacklogRanking {
     }
   }
 
-  /** The groups that take one turn together. */
+  /** A class of groups in the round robin for metrics series: same plan, same consumer state. */
   private record Lane(String plan, Consumer consumer) {}
 
   /**
@@ -227,9 +223,7 @@ public final class BacklogRanking {
     unloadedDeadLetters.remove(tenant);
   }
 
-  /**
-   * The dead letters of an unloaded tenant by queue; the rest has an empty name. For any thread.
-   */
+  /** An unloaded tenant's dead letters by queue, the rest without a name. For any thread. */
   public List<QueueDepth> deadLetters(UUID tenant, TenantSummary.DeadLetters sum) {
     if (sum.count() == 0) {
       return List.of();
@@ -245,9 +239,7 @@ public final class BacklogRanking {
     return depths;
   }
 
-  /**
-   * The groups with a backlog of an unloaded tenant; empty unless all have a copy. For any thread.
-   */
+  /** An unloaded tenant's lagging groups; empty unless all have a copy. For any thread. */
   public Optional<List<GroupState>> copiedGroups(UUID tenant, Lag lag, Instant now) {
     var counts = unloadedGroups.of(tenant);
     var groups =

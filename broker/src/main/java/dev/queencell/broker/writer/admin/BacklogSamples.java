@@ -20,9 +20,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The backlog of each queue over the last hour, kept in memory. It can't be derived from the stored
- * counts, because seeks, purges and new groups change it too. A cell beyond the bounds gets no
- * sample, and never a partial one.
+ * Samples each queue's backlog once a minute, and keeps the last hour in memory for charts. The
+ * backlog can't be derived from the stored counts, because seeks, purges and new groups change it
+ * too. A cell beyond the bounds gets no sample, and never a partial one.
  *
  * <p>A sample covers the loaded tenants. An unloaded tenant's backlog does not change, so its load
  * records one {@link Gap} per queue for all the samples that it missed.
@@ -89,9 +89,7 @@ public final class BacklogSamples {
     gaps.values().removeIf(List::isEmpty);
   }
 
-  /**
-   * Notes the first sample that a tenant will miss. Call this before the tenant's state changes.
-   */
+  /** Notes the first sample that a tenant will miss; call this before its state changes. */
   public void unloading(UUID id) {
     var tenant = tenants.find(id);
     if (tenant != null && !tenants.isUnloaded(id)) {

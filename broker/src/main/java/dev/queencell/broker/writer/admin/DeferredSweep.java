@@ -18,12 +18,14 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * One commit's part of a seek or a purge among the {@code DeferredMessages} of a cursor, which may
- * be millions. The steps go from the highest offset down, and come before the cursor's own move. A
- * crash between two steps leaves a part of the seek, and loses no message that the seek keeps.
+ * One step of applying a seek or a purge to a cursor's {@code DeferredMessages}: delayed or
+ * retrying messages that exist only as database rows. They may be millions, so each step deletes a
+ * bounded number in its own commit. The steps go from the highest offset down, and come before the
+ * cursor's own move. A crash between two steps leaves a part of the seek, and loses no message that
+ * the seek keeps.
  *
- * <p>The first step of a seek by time also decides on the shelved messages whose segments are gone.
- * A step below offset 0 does only that, and follows the move.
+ * <p>The first step of a seek by time also decides on the offloaded redeliveries whose segments are
+ * gone. A step below offset 0 does only that, and follows the move.
  */
 public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   /** For so long after a step its group defers nothing, which would undo a cursor's move back. */
@@ -35,11 +37,11 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private boolean hasSoughtOffloaded;
   private Swept swept;
 
-  /** A cursor, and the offset behind which it will start. */
+  /** A cursor to sweep, and the offset after which it will start once it has moved. */
   public record Target(String group, PartitionId partitionId, long committed) {}
 
   /**
-   * What a step has done.
+   * The result of one step of a sweep.
    *
    * @param below the offset below which the next step looks; 0 for no further step
    * @param copies the completed messages that no segment held
@@ -54,13 +56,13 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   }
 
   /**
-   * The cursors of a queue whose deferred messages need a sweep, or that have shelved ones without
-   * a segment.
+   * The cursors of a queue whose deferred messages need a sweep, or that have offloaded
+   * redeliveries without a segment.
    *
    * @param group null for all
    * @param committed gives the offset behind which a partition's cursors will start; null to leave
    *     the partition out
-   * @param seek null after the move, when only shelved messages are left to sweep
+   * @param seek null after the move, when only offloaded redeliveries are left to sweep
    */
   public static List<Target> targets(
       Queue queue, String group, Function<Partition, Long> committed, Seek seek) {

@@ -27,9 +27,9 @@ import org.roaringbitmap.longlong.LongIterator;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Counts the uncompleted messages that a shorter retention or {@code ttl} discards: those that are
- * too old already, and those that will be before they are due. The writer notes which messages
- * wait, and the cold reader reads their times in short turns.
+ * Counts the uncompleted messages that a shorter retention or {@code ttl} would discard: those that
+ * are too old already, and those that will be before they are due. The writer thread lists the
+ * waiting messages, and the background reader gets their times from the database in short steps.
  */
 public final class ExpiryForecast {
   /** The options that can discard messages; a change of any other option needs no forecast. */
@@ -54,7 +54,7 @@ public final class ExpiryForecast {
   /** Where the paged-out partitions are to be read on; null when none is left. */
   private Position pagedOutAfter;
 
-  /** Counts some messages, and may add the read of further ones. */
+  /** One database read that counts expiring messages, and may queue a further read. */
   private interface Read {
     void run(Storage.Reader stored) throws SQLException;
   }

@@ -28,9 +28,10 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
- * What management does to groups: moves and deletes them, and gets them past a message.
+ * Applies management requests to consumer groups: seeks and deletes them, ends their leases, and
+ * dead-letters a stuck message.
  *
- * <p>An action on a message or a lease names the offset or lease that the person saw, so a repeated
+ * <p>An action on a message or a lease names the offset or lease that the user saw, so a repeated
  * or late request never hits the next message or consumer.
  */
 public record GroupAdmin(
@@ -42,7 +43,7 @@ public record GroupAdmin(
     RecentErrors errors,
     DeadLetterFiling deadLetters,
     RetentionSchedule retention) {
-  /** Makes a group's first message in a partition a dead letter. The work may wait for reads. */
+  /** Dead-letters a group's first message in a partition. The command may wait for reads. */
   public void deadLetter(
       CursorKey key,
       long offset,
@@ -119,10 +120,7 @@ public record GroupAdmin(
         : OptionalInt.of(groups.stream().mapToInt(group -> delete(group, deleteMetadata)).sum());
   }
 
-  /**
-   * Returns the groups of a deletion, and records which of them leave jobs to their queue's next
-   * group.
-   */
+  /** Returns the groups to delete, and records which leave jobs to their queue's next group. */
   public List<Group> beginDeletion(UUID tenant, String name, String queue, boolean deleteMetadata) {
     var groups = named(tenant, name, queue);
     if (deleteMetadata) {
@@ -145,8 +143,8 @@ public record GroupAdmin(
   }
 
   /**
-   * Applies a seek to a queue's paged-out partitions; false while the group has no room for it. The
-   * caller has checked that the plan allows the group.
+   * Applies a seek to a queue's paged-out partitions; false while the group can't record another
+   * seek. The caller has checked that the plan allows the group.
    */
   public boolean movePagedOut(CursorKey key, Seek seek) {
     var queue = directory.find(key.tenant(), key.queue());
@@ -176,7 +174,7 @@ public record GroupAdmin(
     named(key.tenant(), key.group(), key.queue()).forEach(cursors::restartReplay);
   }
 
-  /** How many partitions a step of a seek has taken, and how many of them were there. */
+  /** The progress of one step of a seek: the partitions processed, and how many of them existed. */
   public record Moved(int taken, int found) {}
 
   /**

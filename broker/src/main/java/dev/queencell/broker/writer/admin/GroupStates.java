@@ -26,7 +26,10 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Copies groups and their backlogs out of the writer's memory, as values for other threads. */
+/**
+ * Builds immutable snapshots of consumer groups and their backlogs from the writer's memory, for
+ * other threads.
+ */
 public record GroupStates(
     WriterClock clock,
     OpenCommit commit,
@@ -41,7 +44,7 @@ public record GroupStates(
   /** The cursors by which a group is judged: those with the most deliveries of their message. */
   private static final int CURSORS_JUDGED_MAX = 8;
 
-  /** Names a group on one queue, also for a later term. */
+  /** Identifies a consumer group on one queue by names, which stay valid after a reload. */
   public record Name(String group, String queue) {}
 
   /**
@@ -175,7 +178,7 @@ public record GroupStates(
         : cached;
   }
 
-  /** When the next message that no consumer has is due, as far as memory knows. */
+  /** When the next message that no consumer has is due, if that is in memory. */
   private Instant nextDueAt(GroupCursor cursor) {
     var ofNew = cachedDueAt(cursor, cursor.nextWanted());
     if (cursor instanceof MessageCursor messages && messages.offloaded().dueDeferredCount() > 0) {

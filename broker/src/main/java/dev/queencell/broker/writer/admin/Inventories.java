@@ -25,7 +25,8 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
   private static final long MIX = 0x9E3779B97F4A7C15L;
 
   /**
-   * The size of a queue; a summary's row has a list of them as JSON.
+   * A queue's partition counts and stored bytes. An unloaded tenant's summary row stores a list of
+   * these as JSON.
    *
    * @param partitionBytes missing in the rows of release 0.6, which counted them as completed
    */
@@ -65,7 +66,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
 
   /**
    * The inventories of the first tenants of a list, until they hold so many queues and names. The
-   * inventory of an absent tenant has no queues; see {@link #ofUnloaded}.
+   * inventory of an unloaded tenant has no queues; see {@link #ofUnloaded}.
    */
   public List<Inventory> list(List<UUID> ids, int namesMax, int rowsMax) {
     var listed = new ArrayList<Inventory>();
@@ -101,7 +102,7 @@ public record Inventories(QueueDirectory directory, Tenants tenants, Entries ent
         : List.copyOf(queue.partitions.keySet());
   }
 
-  /** Completes an absent tenant's inventory from the JSON in its summary's row. For any thread. */
+  /** Completes an unloaded tenant's inventory from its summary row's JSON. For any thread. */
   public Inventory ofUnloaded(Inventory listed, String json) {
     var sizes = List.of(Json.mapper().readValue(json, Size[].class));
     return inventory(listed.tenant(), listed.fingerprint(), sizes, -1);

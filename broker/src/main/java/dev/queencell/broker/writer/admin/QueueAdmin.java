@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** What management does to queues: creates, configures and empties them. */
+/** Applies management requests to queues: creates, configures and purges them. */
 public record QueueAdmin(
     QueueDirectory directory,
     GrowthLimits growth,
@@ -127,7 +127,7 @@ public record QueueAdmin(
     return sent == null || sent.isEmpty() ? fallback : sent;
   }
 
-  /** How many partitions a step of a purge has taken, and how many messages they held. */
+  /** The progress of one step of a purge: the partitions processed, and the messages they held. */
   public record Emptied(int partitions, long messages) {}
 
   /** Empties the first of some partitions, at least one. None may have an open segment. */

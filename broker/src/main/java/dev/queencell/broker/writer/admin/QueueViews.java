@@ -11,8 +11,8 @@ import java.util.Comparator;
 import java.util.UUID;
 
 /**
- * Copies a queue's counts out of the writer's memory. They come from watermarks, so their cost
- * follows the number of partitions in memory, never the number of messages.
+ * Builds immutable snapshots of a queue's counts from the writer's memory. Counts are computed from
+ * offsets, so their cost follows the number of partitions in memory, never that of messages.
  */
 public final class QueueViews {
   private QueueViews() {}

@@ -16,10 +16,11 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
- * Copies from which the metrics page shows the series of unloaded tenants, so that an alert does
- * not end with an unloading. A tenant gets one copy while it is among the last {@link
- * #LANE_TENANTS_MAX} that left in its lane, such as its plan. Beyond that, tenants share a fixed
- * number of places as a {@link Budget}. Thread-safe.
+ * A bounded cache of the last metric values of tenants that were unloaded from memory, so that
+ * their series stay on the metrics page and an alert does not end with the unloading. A tenant
+ * keeps one value while it is among the last {@link #LANE_TENANTS_MAX} unloaded tenants of its
+ * lane, such as its plan. For further values, tenants share a fixed capacity as a {@link Budget}.
+ * Thread-safe.
  */
 final class SeriesCopies<T> {
   /** At some hundred bytes each. */

@@ -1,5 +1,5 @@
 /**
- * Decides what management does to queues and groups, and copies their state out as values for other
- * threads.
+ * Applies management requests to queues and consumer groups, and builds snapshots of their state
+ * for other threads.
  */
 package dev.queencell.broker.writer.admin;

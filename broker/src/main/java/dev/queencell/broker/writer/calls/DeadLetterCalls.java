@@ -20,9 +20,10 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * The commands that remove and replay dead letters, in one term. The caller reads the rows and runs
- * the command within one {@linkplain #inTurn turn}, so what it has read is still true when the
- * writer decides. A command returns after its commit. Thread-safe; throws like {@link Engine}.
+ * Lets request threads delete and replay dead letters through the writer. The caller reads the rows
+ * and runs the command under a {@linkplain #inTurn per-tenant lock}, so the rows are still current
+ * when the writer decides. A call returns after its commit. Bound to one term of ownership.
+ * Thread-safe; throws like {@link Engine}.
  */
 public record DeadLetterCalls(Term term) {
   private static final long TURN_MS_MAX = 15_000;
@@ -95,7 +96,7 @@ public record DeadLetterCalls(Term term) {
     term.deadLetterTurns.holders().forEach(tenant -> inTurn(tenant, () -> true));
   }
 
-  /** Returns when the writer has done or refused all work that a tenant has queued. */
+  /** Returns when the writer has done or refused all commands that a tenant has queued. */
   public void awaitQueuedCommand(UUID tenant) {
     try {
       term.call(tenant, _ -> true);

@@ -52,9 +52,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The part of an {@link Engine} that the writer answers. A push, pop or acknowledgement becomes a
- * {@code Command} in the inbox of the writer that serves. A subclass adds the ownership of the
- * database. Thread-safe.
+ * Implements the calls of {@link Engine} that the writer thread handles: a push, pop or
+ * acknowledgement becomes a {@code Command} in the current writer's inbox. A subclass adds
+ * acquiring and keeping the ownership of the database. Thread-safe.
  */
 public abstract class EngineCalls implements Engine {
   private static final long STORAGE_CHECK_NANOS_MAX = 1_000_000_000;
@@ -73,7 +73,7 @@ public abstract class EngineCalls implements Engine {
     this.pops = new PopCalls(terms, calls);
   }
 
-  /** The way to the writer, for all that is not asked of the engine itself. */
+  /** Access to the writer for the calls that {@link Engine} does not declare. */
   public WriterCalls calls() {
     return calls;
   }
@@ -113,14 +113,14 @@ public abstract class EngineCalls implements Engine {
     return term.parts.inbox::endBurst;
   }
 
-  /** Starts a push. If its commit takes too long, its items are answered as in doubt. */
+  /** Starts a push. If its commit takes too long, its items fail as in doubt. */
   @Override
   public CompletableFuture<List<PushOutcome>> startPush(
       UUID tenant, List<PushItem> items, QueueCaps caps) {
     var term = terms.required();
     counters.pushRequests.increment();
     var response = term.start(new PushCommand(tenant, items, caps, terms.repeatedPushes));
-    // The timeout is removed only after the answer, so it must not reference the payloads.
+    // The timeout is removed only after the response, so it must not reference the payloads.
     var clock = term.clock;
     WriterCalls.whenLate(
         clock, response, WriterCalls.deadlineNanos(clock), () -> response.complete(null));
@@ -191,7 +191,7 @@ public abstract class EngineCalls implements Engine {
     if (terms.role() == Role.STANDBY) {
       throw terms.refusal();
     }
-    // Beyond the bound of parked pops, a long poll is answered at once; its client asks again.
+    // Beyond the bound of parked pops, a long poll returns at once; its client polls again.
     boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
     var command = new PopCommand(request, waits, pops);
     pops.enter(command);
@@ -211,9 +211,7 @@ public abstract class EngineCalls implements Engine {
         tenant, term -> term.ask(tenant, writer -> writer.leases.renew(tenant, id, bounded)));
   }
 
-  /**
-   * Starts acknowledgements. Those of one partition and lease are decided together, as one work.
-   */
+  /** Starts acknowledgements. Those of one partition and lease form one command. */
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, String group, List<AckItem> items) {

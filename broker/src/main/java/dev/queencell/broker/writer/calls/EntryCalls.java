@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * The sums of a term's entries, and the schedule by which timers fire and keys expire. Entries
- * change through a {@link TransactionParticipant}. Thread-safe; no call waits for the writer.
+ * Lets other threads read the totals of the stored entries (key-value pairs, timers, stream state),
+ * and the schedule by which timers fire and keys expire. Entries change only through a {@link
+ * TransactionParticipant}. Thread-safe; no call waits for the writer.
  */
 public record EntryCalls(Term term) {
 
@@ -39,7 +40,7 @@ public record EntryCalls(Term term) {
     return term.parts.entries.schedule(kind).take(tenantsMax, lateMicros, waitMicrosMax);
   }
 
-  /** Has the absent ones of some tenants loaded; returns those that are not there after a time. */
+  /** Starts to load tenants, and returns those that are still unloaded after a wait. */
   public Set<UUID> stillAbsent(List<UUID> tenants, long waitMs) {
 
     var loads =

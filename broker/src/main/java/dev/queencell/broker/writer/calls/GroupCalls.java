@@ -27,14 +27,15 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The commands on consumer groups: list, resubscribe, seek, delete, and getting past one message.
- * Another tenant's group or queue counts as missing. Thread-safe; throws like {@link Engine}.
+ * Lets request threads list, resubscribe, seek and delete consumer groups, and skip a stuck
+ * message. Another tenant's group or queue counts as missing. Thread-safe; throws like {@link
+ * Engine}.
  */
 public record GroupCalls(WriterCalls calls) {
   /**
    * A tenant's groups, once for each queue that they read, ordered by name and queue. Groups times
    * partitions can be millions of cursors, so the writer copies them in short steps, as the stream
-   * is read. Each list is one step, and the steps are long work of the tenant.
+   * is read. Each list is one step, and is charged to the tenant's pace for background work.
    *
    * @param name null for all
    */
@@ -116,10 +117,7 @@ public record GroupCalls(WriterCalls calls) {
     return term.tenants.summariesById();
   }
 
-  /**
-   * The backlog of an unloaded tenant as if it were one queue; empty if memory has only its
-   * summary.
-   */
+  /** An unloaded tenant's backlog as if it were one queue; empty without copies of its groups. */
   public static Optional<QueueBacklog> copiedBacklog(
       Term term, UUID tenant, TenantSummary summary) {
     var now = term.wallTime();
@@ -210,10 +208,10 @@ public record GroupCalls(WriterCalls calls) {
   }
 
   /**
-   * The result of one attempt at a deletion.
+   * The result of one attempt to delete a consumer group.
    *
-   * @param deleted empty if a requeue has to come first
-   * @param counting the group's queues whose totals are being counted
+   * @param deleted empty if its messages must be requeued first
+   * @param counting the group's queues whose totals are being recounted
    */
   private record Attempt(OptionalInt deleted, List<String> counting) {}
 

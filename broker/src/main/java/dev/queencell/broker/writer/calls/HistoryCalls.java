@@ -27,8 +27,8 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 
 /**
- * The views of what happens to queues, and the commands that record it: counts by minute, and
- * clients' traces. Thread-safe; throws like {@link Engine}.
+ * Lets request threads read queue statistics (counts by minute, backlogs, partition activity), and
+ * store clients' traces. Thread-safe; throws like {@link Engine}.
  */
 public record HistoryCalls(WriterCalls calls) {
 
@@ -52,7 +52,7 @@ public record HistoryCalls(WriterCalls calls) {
     return new Activity(QueueViews.of(queue, calls.timeline()), queue.leases(), queue.parkedPops());
   }
 
-  /** How alive the partitions of each queue of a scope are. */
+  /** How recently the partitions of each queue of a scope were written. */
   public List<Liveness> liveness(Scope scope) {
     return ofEach(scope, (now, queue) -> new LivenessCount(queue, now, calls.timeline())).stream()
         .map(count -> count.finish(calls))

@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Counts a queue's partitions by their last writes: the writer those in memory, and then the
- * caller's thread the paged-out ones, in steps.
+ * Counts how many of a queue's partitions were written in the last hour, day and week. The writer
+ * thread counts those in memory; the caller's thread then counts the paged-out ones in the
+ * database, in batches.
  */
 final class LivenessCount {
   private static final Statements SQL = Statements.beside(LivenessCount.class);
@@ -34,7 +35,7 @@ final class LivenessCount {
   private long inWeek;
   private long createdInDay;
 
-  /** The counts of a step, and the position of its last partition. */
+  /** The counts of one batch of partitions, and the position at which the next batch begins. */
   private record Step(
       long micros,
       String name,

@@ -40,14 +40,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The views of partitions for those who read messages without taking them: browsing, and fetching
- * by offset. No call takes a lease, moves a cursor or creates a queue. A view reaches its caller
- * after the commit, so all that it shows is durable. Thread-safe; throws like {@link Engine}.
+ * Gives read-only snapshots of partitions to requests that read messages without consuming them:
+ * browsing, and fetching by offset. No call takes a lease, moves a cursor or creates a queue. A
+ * snapshot is returned after the commit, so all that it shows is durable. Thread-safe; throws like
+ * {@link Engine}.
  */
 public record LogCalls(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(LogCalls.class);
 
-  /** Collects the partitions that were written last. The caller and the writer use it in turn. */
+  /**
+   * Collects a bounded number of the most recently written partitions. The caller's thread and the
+   * writer thread use it alternately.
+   */
   private static final class Newest {
     private final int partitionsMax;
     private final Set<Long> ids = new HashSet<>();
@@ -95,7 +99,7 @@ public record LogCalls(WriterCalls calls) {
     }
   }
 
-  /** The partitions that a listing has found, and the queues that have paged-out ones. */
+  /** The partitions that a listing found in memory, and the queues with paged-out ones to read. */
   private record Candidates(Newest newest, List<String> pagedQueues, Readers.Mode mode) {}
 
   /**

@@ -15,14 +15,18 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.UUID;
 
-/** The commands of a tenant's move between cells, in one term. Thread-safe. */
+/**
+ * The writer's operations for moving a tenant to or from another cell: block and unblock its
+ * requests, unload its state, and reserve ids for its rows. Bound to one term of ownership.
+ * Thread-safe.
+ */
 public record MoveCalls(Term term) {
   private static final long RETRY_MS = 10;
 
   /**
-   * Refuses a tenant's work from here on, and commits all that the writer knows of the tenant.
+   * Refuses a tenant's commands from now on, and commits all its state in memory.
    *
-   * @param gone whether the tenant is gone for good
+   * @param gone whether the tenant has left this cell for good
    */
   public void shut(UUID tenant, boolean gone) {
     term.call(
@@ -39,7 +43,7 @@ public record MoveCalls(Term term) {
     var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, 0));
   }
 
-  /** The refusal of a tenant's work; null for a tenant that is served. Does not wait. */
+  /** The refusal of a tenant's commands; null for a tenant that is served. Does not wait. */
   public EngineUnavailableException refusal(UUID tenant) {
     return term.tenants.moveRefusal(tenant);
   }
@@ -57,9 +61,7 @@ public record MoveCalls(Term term) {
     repeat(writer -> writer.removals.discard(tenant));
   }
 
-  /**
-   * Reads anew what memory keeps of a shut tenant beside its queues, after its rows came or went.
-   */
+  /** Reloads a blocked tenant's limits and totals, after its rows were imported or deleted. */
   public void refresh(UUID tenant, Connection session) throws SQLException {
     var tx = new Tx(session, QueueCalls.SQL);
     var sums = tx.list("moved/entry_sums", Snapshot.EntrySum.class, tenant);

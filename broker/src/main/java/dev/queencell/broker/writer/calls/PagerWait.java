@@ -5,7 +5,10 @@ import dev.queencell.broker.writer.WriterCalls;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
-/** Lets one request wait for the background work on its tenant's paged-out partitions. */
+/**
+ * Lets one request wait, by polling until a deadline, for background work on its tenant's paged-out
+ * partitions, such as the recount of a queue's totals.
+ */
 final class PagerWait {
   /** Ends before the deadlines of the proxy and of published clients. */
   private static final long WAIT_NANOS_MAX = 25_000_000_000L;

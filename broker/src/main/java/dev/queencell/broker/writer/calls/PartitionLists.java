@@ -23,18 +23,19 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Lists the partitions of a queue, in memory or paged out, without paging any in. Each page is one
- * command, which runs when the stream gets to it. Thread-safe.
+ * Lists a queue's partitions page by page, including those that are only in the database (paged
+ * out), without loading those into the writer's memory. Each page is one command, which runs when
+ * the stream gets to it. Thread-safe.
  */
 public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   private static final int PAGE_MAX = 1_000;
 
-  /** Copies what it needs of a page, on the writer's thread. */
+  /** Extracts a value from a page of partitions, on the writer thread. */
   public interface Copier<T> {
     T copy(WriterParts writer, Queue queue, List<Partition> page);
   }
 
-  /** What was copied of a page, and where the next page begins; null after the last. */
+  /** The value extracted from a page, and the position of the next page; null after the last. */
   record Copied<T, P>(T value, P next) {}
 
   private interface PageReader<T> {
@@ -42,7 +43,8 @@ public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   }
 
   /**
-   * The progress of a limited list, which takes several pages when the queue has many groups.
+   * The progress of a list of the partitions with the largest backlogs, which takes several pages
+   * when the queue has many groups.
    *
    * @param contenders the partitions in memory that may still be listed; null for all
    */

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Brings pops to the writer of the term that serves now, or of the next one, and takes back what
- * did not reach its consumer. Thread-safe.
+ * Submits pops to the current writer, or to the next one during a reload, and releases the leases
+ * of responses that did not reach their consumer. Thread-safe.
  */
 record PopCalls(Terms terms, WriterCalls calls) implements PopCommand.Calls {
 

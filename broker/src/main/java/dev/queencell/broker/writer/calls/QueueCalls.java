@@ -33,8 +33,8 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * The commands on queues beyond the engine's own: purge, and the inventories of tenants.
- * Thread-safe; throws like {@link Engine}.
+ * Lets request threads purge and list a queue's partitions, and read what each tenant stores (its
+ * inventory). Thread-safe; throws like {@link Engine}.
  */
 public record QueueCalls(WriterCalls calls) {
   static final Statements SQL = Statements.beside(QueueCalls.class);
@@ -101,7 +101,7 @@ public record QueueCalls(WriterCalls calls) {
     return OptionalLong.of(deleted);
   }
 
-  /** The partitions that a purge has yet to empty, and what the paged-out ones held. */
+  /** A purge's progress: the partitions left to empty, and the paged-out messages removed. */
   private record Purge(List<String> names, long pagedOutMessages) {}
 
   /** Null when the queue or the partition is missing. */
@@ -126,8 +126,8 @@ public record QueueCalls(WriterCalls calls) {
   }
 
   /**
-   * The inventories of the first tenants of a list. That of an absent tenant comes from the row of
-   * its summary. A tenant is loaded if it has no summary, or if names are asked for: a push is
+   * The inventories of the first tenants of a list. That of an unloaded tenant comes from the row
+   * of its summary. A tenant is loaded if it has no summary, or if names are requested: a push is
    * waiting then. The call waits only for small tenants; the inventory of any other then has no
    * names, or without a summary no queues.
    *
@@ -150,7 +150,7 @@ public record QueueCalls(WriterCalls calls) {
         });
   }
 
-  /** Loads the absent ones of some tenants, or only those without a summary, if that is quick. */
+  /** Loads some unloaded tenants, or only those without a summary, if that is quick. */
   private static void load(Term term, List<UUID> tenants, boolean all) {
     var absent = new ArrayList<UUID>();
     for (var tenant : tenants) {
@@ -211,9 +211,7 @@ public record QueueCalls(WriterCalls calls) {
     return tenants;
   }
 
-  /**
-   * For each tenant a number that changes with its queues, partitions, holdings or scheduled runs.
-   */
+  /** For each tenant a hash of its queues, partitions, holdings and scheduled runs. */
   public static long[] fingerprints(Term term, List<UUID> tenants) {
     return term.call(
         null, writer -> tenants.stream().mapToLong(writer.inventories::fingerprint).toArray());

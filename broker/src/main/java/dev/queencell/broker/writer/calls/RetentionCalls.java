@@ -16,8 +16,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The commands of retention's thread. The writer decides what goes; the caller reads the oldest
- * segments for it and deletes the dead rows. A command returns once its changes are durable.
+ * The calls of the retention thread to the writer. The writer decides which messages and partitions
+ * are deleted; the caller reads the oldest segments for that decision, and deletes the expired
+ * rows. A command returns once its changes are durable.
  *
  * <p>A round takes some partitions from the writer and must give them back: {@link #takeDue},
  * {@link #expire}, {@link #swept}; or {@link #takeUnused}, {@link #removeUnused}. {@link #putBack}
@@ -124,9 +125,7 @@ public final class RetentionCalls {
     term.queues.rowsLeft.set(true);
   }
 
-  /**
-   * Removes entries of deleted partitions, but for those that have changed since they were read.
-   */
+  /** Removes entries of deleted partitions, unless they have changed since they were read. */
   public void removeEntries(List<Entry> read) {
     WriterCalls.joined(TransactionCalls.start(term, null, TransactionParticipant.removing(read)));
   }

@@ -25,8 +25,9 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * The steps of {@link GroupCalls#seek}: finds the direction of the seek, and then moves the cursors
- * in bounded commits. Thread-safe; throws like {@link Engine}.
+ * Moves a consumer group's cursors to a point in time, for {@link GroupCalls#seek}: finds out
+ * whether the seek goes back or forward, and then moves the cursors in commits of bounded size.
+ * Thread-safe; throws like {@link Engine}.
  */
 public record SeekCalls(WriterCalls calls) {
   /** A seek over more partitions, or over many open messages, is several commits. */
@@ -153,7 +154,7 @@ public record SeekCalls(WriterCalls calls) {
       moved += step.found();
     }
     if (seek.isByTime()) {
-      // Messages that were shelved since the first sweep have escaped both it and the move.
+      // Messages that were offloaded since the first sweep have escaped both it and the move.
       targets = queue -> DeferredSweep.targets(queue, key.group(), committed, null);
       var _ = sweepDeferred(tenant, key.queue(), targets, seek, 0);
       backfill(key, seek.sinceMicros());
@@ -210,7 +211,7 @@ public record SeekCalls(WriterCalls calls) {
   }
 
   /**
-   * A seek in one partition.
+   * The planned move of a group's cursor in one partition.
    *
    * @param passed the last offset that the group has had
    * @param start the next offset to deliver, unless a read finds one
@@ -219,7 +220,8 @@ public record SeekCalls(WriterCalls calls) {
   private record Move(long partition, long passed, long start, boolean needsRead) {}
 
   /**
-   * The partitions of a seek: those in memory, and the number of the others.
+   * The partitions that a seek affects: a move for each in memory, and the number of paged-out
+   * ones.
    *
    * @param skipped what a search for the seek's direction may skip; null if no search is needed
    */

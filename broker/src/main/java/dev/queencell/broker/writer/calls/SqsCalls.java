@@ -33,12 +33,13 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What the SQS front asks of the writer, beside pops. A method that returns a future does not
- * block; the others block until their change is durable. All wait between terms, and throw like the
- * {@code Engine}. Native queues don't exist here. Thread-safe.
+ * The writer's operations for the SQS-compatible API, except receives, which are pops. A method
+ * that returns a future does not block; the others block until their change is durable. All wait
+ * while the broker reloads, and throw like the {@code Engine}. Queues of the native API count as
+ * missing. Thread-safe.
  */
 public record SqsCalls(WriterCalls calls) {
-  /** A queue as it is now. For a queue that is in memory, this asks neither writer nor database. */
+  /** A queue as it is now. A queue in memory is found without the writer or the database. */
   public CompletableFuture<Optional<SqsQueue>> find(UUID tenant, String name) {
     return calls.start(
         tenant,
@@ -139,7 +140,7 @@ public record SqsCalls(WriterCalls calls) {
    */
   public CompletableFuture<List<Sent>> send(
       SqsQueue queue, List<Send> sends, int groupsMax, QueueCaps caps) {
-    // On a FIFO queue the deduplication ids find an earlier try.
+    // On a FIFO queue the deduplication ids find an earlier attempt.
     if (sends.isEmpty() || queue.isFifo() || !PushTag.isRepeat(sends.getFirst().item().tag())) {
       return send(queue, sends, groupsMax, caps, Map.of());
     }
@@ -147,7 +148,7 @@ public record SqsCalls(WriterCalls calls) {
     for (var send : sends) {
       var item = send.item();
       items.add(item);
-      // The earlier try may have put a delayed message into either of its partitions.
+      // The earlier attempt may have put a delayed message into either of its partitions.
       if (item.delaySeconds() > 0) {
         items.add(item.inPartition(DelayPartitions.shared(item.delaySeconds())));
       }
@@ -202,7 +203,7 @@ public record SqsCalls(WriterCalls calls) {
   /**
    * Returns the messages of a recent lease again, unless one was deleted or changed.
    *
-   * @param share of the memory for answers; takes the messages' bytes, and the caller closes it
+   * @param share of the memory for responses; takes the messages' bytes, and the caller closes it
    */
   public CompletableFuture<Repeated> repeat(
       SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {

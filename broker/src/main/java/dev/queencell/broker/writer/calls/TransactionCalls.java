@@ -30,14 +30,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Brings transactions to the writer, each as one {@link TransactionCommand}, and decides which
- * lease each of their acknowledgements is held to. Thread-safe.
+ * Submits transactions to the writer, each as one {@link TransactionCommand}, and decides which
+ * lease each of their acknowledgements must hold. Thread-safe.
  */
 public record TransactionCalls(WriterCalls calls) {
 
   /**
-   * One cursor, however its partition's id is spelled: two groups of acknowledgements on it would
-   * both be decided before either is applied.
+   * Groups a transaction's acknowledgements by cursor, however the partition's id is spelled: two
+   * batches on one cursor would both be decided before either is applied.
    *
    * @param partitionId null for a text that is no UUID
    */
@@ -159,7 +159,7 @@ public record TransactionCalls(WriterCalls calls) {
     return outcome.reason() == null;
   }
 
-  /** Adds the acknowledgements to the work; the refusal of one that can't be done, else null. */
+  /** Adds the acknowledgements to the command; returns the refusal of an invalid one, or null. */
   private static Outcome addAcks(
       Request request, UnaryOperator<PartitionId> presentId, TransactionCommand command) {
     Map<AckKey, Map<Integer, AckItem>> acks = new LinkedHashMap<>();

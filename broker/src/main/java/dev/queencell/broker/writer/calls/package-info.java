@@ -1,5 +1,6 @@
 /**
- * The calls from other threads to the writer, in one class for each subject. They take and return
- * the immutable values of the package {@code engine}, and never hand out the writer's memory.
+ * The API through which other threads call the writer thread, with one class for each subject. The
+ * calls take and return the immutable values of the package {@code engine}, and never expose the
+ * writer's mutable state.
  */
 package dev.queencell.broker.writer.calls;

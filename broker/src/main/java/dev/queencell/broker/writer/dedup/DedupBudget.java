@@ -12,12 +12,12 @@ import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Keeps the deduplication windows in memory under one byte budget. A large window grows while the
- * budget has room; then its new keys take the places of its oldest. Large windows have equal claims
- * to half of the budget. Over budget, one that holds more than its claim is halved; if none does,
- * the window that was used longest ago leaves. So a flood into one partition does not drive out the
- * windows of others. It is no {@code Budget}, since windows give memory up instead of being
- * refused.
+ * Keeps the partitions' deduplication windows (their recent transaction ids) in memory under one
+ * byte budget. A large window grows while the budget allows; then its new keys replace its oldest.
+ * Large windows have equal claims to half of the budget. Over budget, one that holds more than its
+ * claim is halved; if none does, the least recently used window is evicted. So a flood into one
+ * partition does not evict the windows of others. This is not a {@code Budget}, since windows give
+ * memory up instead of being refused.
  */
 public final class DedupBudget {
   private static final long LARGE_BYTES = 1_000L * DedupWindow.ENTRY_BYTES;
@@ -34,10 +34,10 @@ public final class DedupBudget {
   private long bytes;
 
   /**
-   * Makes an empty budget.
+   * Creates an empty budget.
    *
-   * @param sinceMicros tells where a partition's window begins
-   * @param forgot hears that a window has forgotten its keys from an offset on
+   * @param sinceMicros gives the start of a partition's window
+   * @param forgot is called when a window has evicted its keys from an offset on
    */
   DedupBudget(
       LongSupplier share,
@@ -113,7 +113,7 @@ public final class DedupBudget {
     }
   }
 
-  /** Large windows take turns, so that an idle one gives its room back too. */
+  /** Expires one large window in rotation, so that an idle one frees its memory too. */
   private void expireOne() {
     if (!large.isEmpty()) {
       var partition = large.getFirst();

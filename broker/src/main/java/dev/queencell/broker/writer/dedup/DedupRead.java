@@ -26,13 +26,13 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * A read of one partition's stored transaction keys: its window, a search for single keys, or a
- * survey, which brings its {@link KeyRanges} up to date. A read is a list of bounded steps, and a
- * step may add further ones. The writer's thread plans the read and takes its result; the reader's
- * thread takes the steps in between.
+ * A database read of one partition's deduplication keys: its whole window, a search for single
+ * keys, or a survey, which updates its {@link KeyRanges}. A read is a list of bounded steps, and a
+ * step may add further ones. The writer thread plans the read and takes its result; the reader
+ * thread runs the steps.
  */
 final class DedupRead {
-  /** So many keys are cheaper to read than to ask about. */
+  /** Up to this many keys are cheaper to read whole than to search. */
   static final int FEW_KEYS = 1_000;
 
   /** Windows within the last so many offsets of their partitions are read together. */
@@ -140,9 +140,7 @@ final class DedupRead {
     return window;
   }
 
-  /**
-   * Reads the windows of many partitions at once, in place of their steps; empty for a long one.
-   */
+  /** Reads many partitions' windows at once, instead of in steps; empty for a long one. */
   static List<Optional<DedupWindow>> shortWindows(Storage.Reader stored, List<DedupRead> reads)
       throws SQLException {
     var windows = new ArrayList<DedupWindow>();
@@ -277,7 +275,7 @@ final class DedupRead {
     return ByteBuffer.allocate(TransactionKey.BYTES).putLong(key.high()).putLong(key.low()).array();
   }
 
-  /** An id tells the instant of its segment: the few of that millisecond are looked through. */
+  /** An id contains its segment's time, so only the segments of that millisecond are searched. */
   private void findMinted(TransactionKey key, long shiftMicros) throws SQLException {
     long fromMicros = IdMint.epochMs(key) * MICROS_PER_MS + shiftMicros;
     long toMicros = fromMicros + MICROS_PER_MS;

@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * Bounds the keys of the windows that are being read whole, which {@link DedupBudget} does not
- * count yet. Reads begin in the order of their arrival.
+ * Limits the memory of deduplication windows that are being read from the database, which {@link
+ * DedupBudget} does not count yet. Further reads wait, in FIFO order.
  */
 final class DedupReadQueue {
   private record Waiting(long keys, Runnable begin) {}
@@ -18,13 +18,12 @@ final class DedupReadQueue {
     this.keysMax = keysMax;
   }
 
-  /** Begins a read as soon as its keys have room, or no other read is under way. */
+  /** Begins a read as soon as its keys fit, or no other read is under way. */
   void enter(long keys, Runnable begin) {
     waiting.add(new Waiting(keys, begin));
     advance();
   }
 
-  /** Frees the room of a read that has ended. */
   void leave(long keys) {
     keysUnderWay -= keys;
     advance();

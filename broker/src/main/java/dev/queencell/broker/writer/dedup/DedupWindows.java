@@ -19,14 +19,15 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * The verdicts of deduplication for the writer's partitions. What memory does not know is read
- * before whoever asks can append: first the partition's window, then single keys that the window
- * may have forgotten. A partition has one such read at a time, for all works that wait. The result
- * stays until those works are done, whatever {@link DedupBudget} takes from the window meanwhile.
- * Lack of memory may cost time, never a wrong verdict.
+ * Decides whether a message's transaction id is a duplicate within its partition's time window.
+ * Keys that are not in memory are read from the database before the command may append: first the
+ * partition's window, then single keys that the window may have evicted. A partition has one such
+ * read at a time, for all waiting commands. The result is pinned until those commands are done,
+ * whatever {@link DedupBudget} evicts meanwhile. Lack of memory may cost time, never a wrong
+ * result.
  *
- * <p>The broker's own ids stand in no window. They carry their time and a mark (see {@link
- * IdMint}), so that a client's key which bears the mark is looked for in the segments of that time.
+ * <p>Ids that the broker generated are in no window. They carry their time and a mark (see {@link
+ * IdMint}), so a client's key with that mark is searched in the segments of that time.
  */
 public final class DedupWindows {
   /** A window's ranges are brought up to date whenever it has forgotten so many offsets. */
@@ -46,12 +47,12 @@ public final class DedupWindows {
 
   private record PendingLookup(Runnable then, List<TransactionKey> keys) {}
 
-  /** The windows and verdicts that stay for a work. */
+  /** The deduplication windows and lookup results that stay in memory for one command. */
   private record Pins(Set<Partition> windows, Set<PartitionKey> verdicts) {}
 
   private record PartitionKey(Partition partition, TransactionKey key) {}
 
-  /** What is known of a key that works wait for; appends keep it true. */
+  /** The lookup result for a deduplication key that commands wait for; appends keep it current. */
   private static final class Verdict {
     int commands;
     long knownSinceMicros = Long.MAX_VALUE;
@@ -120,7 +121,7 @@ public final class DedupWindows {
     return partition.windowPins == 0 ? null : verdicts.get(new PartitionKey(partition, key));
   }
 
-  /** Reads what the verdicts on some keys need, and pins it until the work's {@link #release}. */
+  /** Reads what deciding on some keys needs, and pins it until the command's {@link #release}. */
   public void load(Partition partition, List<TransactionKey> keys, Command command, Runnable then) {
     var own = pins.computeIfAbsent(command, none -> new Pins(new HashSet<>(2), new HashSet<>()));
     if (own.windows().add(partition)) {
@@ -249,7 +250,7 @@ public final class DedupWindows {
         });
   }
 
-  /** Unpins the windows and verdicts that stayed for a work. */
+  /** Unpins the windows and verdicts that were kept for a command. */
   public void release(Command command) {
     var own = pins.isEmpty() ? null : pins.remove(command);
     if (own != null) {

@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Gives a cursor of a {@code shared} queue that starts in the past the messages whose segments are
- * gone, and that other groups have yet to complete. Each message becomes a deferred message of the
- * new cursor, with a copy of its own and no deliveries. The copies are throttled and bounded like
- * other deferrals, and a repeated backfill skips those that exist.
+ * Copies old messages to a consumer group of a {@code shared} queue that starts or seeks in the
+ * past, where retention has deleted their segments but other groups still hold them uncompleted.
+ * Each becomes a deferred message of the group's cursor, with its own copy and no deliveries. The
+ * copies are throttled and bounded like other deferrals, and a repeated backfill skips those that
+ * exist.
  *
- * <p>A group that {@linkplain Group#isInheriting inherits} also gets the scheduled messages in the
- * segments that it skips.
+ * <p>A group that {@linkplain Group#isInheriting inherits} from a deleted one also gets the
+ * scheduled messages in the segments that it skips.
  */
 final class Backfill {
   private static final int SCAN_MESSAGES_MAX = 1_000;
@@ -179,10 +180,7 @@ final class Backfill {
     }
   }
 
-  /**
-   * Whether the quota is full, and may have room after a recount, or once the group that the target
-   * inherits from is deleted.
-   */
+  /** Whether the quota is full, but a recount or the deletion of a former group may free some. */
   private boolean awaitsCapacity() {
     var group = target.group;
     return budget.isFull(group)

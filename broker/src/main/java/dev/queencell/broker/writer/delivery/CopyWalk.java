@@ -14,7 +14,10 @@ import java.util.function.LongPredicate;
 import org.roaringbitmap.longlong.LongIterator;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
-/** Reads the copies in one cursor's rows by ascending offset, in steps that each fit a commit. */
+/**
+ * Reads the copies of messages that one cursor keeps in its own database rows, by ascending offset,
+ * in batches that each fit a commit.
+ */
 final class CopyWalk {
   private static final int STEP_ROWS_MAX = 500;
 
@@ -24,17 +27,17 @@ final class CopyWalk {
   final MessageCursor cursor;
   private final LongIterator offsets;
 
-  /** The wanted offsets of the next read, with those for which the last read had no room. */
+  /** The wanted offsets of the next read, including those that did not fit the last read. */
   private final List<Long> wanted = new ArrayList<>();
 
-  /** A row as it was read, and its message as a segment of its own. */
+  /** An open message's row, with the message's stored copy as a segment of one. */
   record Copy(OpenRow row, Segment alone) {
     long offset() {
       return row.offset();
     }
   }
 
-  /** The copies of all wanted offsets up to {@code last}. */
+  /** One batch that was read: the copies of all wanted offsets up to {@code last}. */
   private record Step(List<Copy> copies, long last, long bytes) {}
 
   CopyWalk(MessageCursor cursor) {

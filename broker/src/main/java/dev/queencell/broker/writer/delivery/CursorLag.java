@@ -4,8 +4,8 @@ import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.GroupCursor.Head;
 
 /**
- * Chooses the message by which the lag of a {@link MessageCursor} is judged, and describes its
- * delivery. Changes nothing.
+ * Chooses the message whose age is reported as a consumer group's lag in one partition ({@link
+ * MessageCursor}), and describes that message's delivery state. Changes nothing.
  */
 public record CursorLag(MessageCursor cursor) {
   Head head() {

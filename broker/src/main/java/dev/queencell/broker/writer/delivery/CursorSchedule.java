@@ -3,18 +3,17 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.writer.state.ColdReader;
 
 /**
- * When the alarm of a {@link MessageCursor} rings, and what happens then: deadlines pass, messages
- * are deferred or shelved, those outside memory are reviewed, and the {@link LookAhead} looks. It
- * is made on demand, so that it costs a cursor no heap.
+ * Computes when the timer of a {@link MessageCursor} fires next, and runs what is due then: expires
+ * leases and delays, offloads waiting messages from memory, checks the offloaded ones, and runs the
+ * {@link LookAhead}. Created on demand, so that it costs a cursor no heap.
  */
 record CursorSchedule(MessageCursor cursor) {
-  /** The wait between two steps of shelving, and for the end of a read. */
+  /** The wait between two steps of offloading, and for the end of a read. */
   private static final long OFFLOAD_PAUSE_MICROS = 20_000;
 
   /**
    * Returns the earliest time at which something changes by itself; {@link Long#MAX_VALUE} for
-   * never. Also drops the cursor's empty sets of deferred and shelved messages, and starts its
-   * look-ahead.
+   * never. Also drops the cursor's empty sets of offloaded messages, and starts its look-ahead.
    */
   long planNext() {
     var nextDue = cursor.overdue ? null : cursor.open.nextDue();
@@ -43,7 +42,7 @@ record CursorSchedule(MessageCursor cursor) {
     return cursor.lookAhead == null ? at : Math.min(at, cursor.lookAhead.dueMicros());
   }
 
-  /** When visible messages are next to be shelved, or the shelved ones reviewed. */
+  /** When visible messages are next to be offloaded, or the offloaded ones reviewed. */
   private long offloadDueMicros() {
     cursor.offloadsAtMicros =
         cursor.open.visible().isEmpty()
@@ -92,7 +91,7 @@ record CursorSchedule(MessageCursor cursor) {
     }
   }
 
-  /** Puts the next step of shelving off, after one has been tried. */
+  /** Postpones the next step of offloading, after one has been tried. */
   void pauseOffloading() {
     cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
   }

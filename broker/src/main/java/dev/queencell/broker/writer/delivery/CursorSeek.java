@@ -4,8 +4,8 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Seek;
 
 /**
- * Decides where a seek puts a {@link MessageCursor}, and which of its open messages come again or
- * are completed. Changes nothing.
+ * Decides where a seek puts a {@link MessageCursor}, and which of its uncompleted messages are
+ * redelivered or completed. Changes nothing.
  *
  * @param handedOut the highest offset that counts as handed out after the seek
  * @param firstOffset the partition's first offset; open messages below it are copies

@@ -21,13 +21,14 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Places the cursors of groups: where a group starts, and where a seek or a purge moves it.
+ * Creates and positions the cursors of consumer groups (one per group and partition): where a group
+ * starts, and where a seek or a purge moves it.
  *
- * <p>The first queue-wide pop of a group registers it, and places a cursor on each partition whose
- * kept messages the group skips. The group reads all other partitions from their beginning, and
- * gets a cursor there when a pop or a call needs one (see {@code FilledPartitions}). The stored
- * record wins over whatever later pops ask for. A start at an instant is read from PostgreSQL
- * beside the writer; until then the cursors stand, unwritten, at the end.
+ * <p>A group's first queue-wide pop registers its subscription, and places a cursor on each
+ * partition whose stored messages the group skips. The group reads all other partitions from their
+ * beginning, and gets a cursor there when one is needed (see {@code FilledPartitions}). The stored
+ * subscription wins over the parameters of later pops. The offsets for a start time are read from
+ * PostgreSQL on another thread; until then the cursors stand, unwritten, at the end.
  */
 public record Cursors(
     OpenCommit commit,
@@ -105,9 +106,7 @@ public record Cursors(
         : group.queue.defersJobs() && group.queue.charge.admitsSpareCursors();
   }
 
-  /**
-   * Whether the disk, or the quota that came with the queue's last pop, takes no deferred message.
-   */
+  /** Whether the disk, or the quota sent with the queue's last pop, allows no deferral. */
   public boolean lacksStorageToDefer(Queue queue) {
     return queue.groups.values().stream()
         .filter(group -> group.terms != null)
@@ -131,10 +130,7 @@ public record Cursors(
     }
   }
 
-  /**
-   * Places a cursor anew, as if nothing had been delivered from there on; its leases and its
-   * suspension end.
-   */
+  /** Moves a cursor and ends its leases and suspension; later messages count as undelivered. */
   public void move(GroupCursor cursor, long committed, Seek seek) {
     cursor.endSuspension();
     reader.drop(cursor);
@@ -166,9 +162,7 @@ public record Cursors(
     }
   }
 
-  /**
-   * Follows a cursor's new head: it may be ready, or a matter for the cursor's {@link LookAhead}.
-   */
+  /** Handles a cursor's new head, which may be ready or need the {@link LookAhead}. */
   private static void follow(GroupCursor cursor) {
     if (cursor instanceof MessageCursor messages && cursor.options().delaysMessages()) {
       messages.settle();
@@ -188,10 +182,7 @@ public record Cursors(
     seed(group, isNew);
   }
 
-  /**
-   * Places the cursors of a registered group; {@code isNew} unless an earlier seeding may have
-   * begun.
-   */
+  /** Places a registered group's cursors; {@code isNew} unless a seeding may have begun before. */
   public void seed(Group group, boolean isNew) {
     boolean skipsAll = isNew && group.mode.equals(NEW) && !group.inherits();
     long sinceMicros = group.startMicros();

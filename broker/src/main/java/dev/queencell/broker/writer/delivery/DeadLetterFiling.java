@@ -20,7 +20,7 @@ import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.List;
 
 /**
- * Files the messages that a group gives up on as dead letters, with the open commit.
+ * Stores the messages that a consumer group gives up on as dead letters, in the current commit.
  *
  * <p>A message that the SQS consumers' group gives up on goes to the dead-letter queue of its
  * queue's redrive policy instead, if that queue takes it. A named group keeps dead letters of its
@@ -36,7 +36,7 @@ public record DeadLetterFiling(
     Appends appends) {
   private static final int CAUSE_CHARS_MAX = 4_096;
 
-  /** The search for one message, in memory or in PostgreSQL, before it is filed. */
+  /** The fetch of one message, from the cache or PostgreSQL, that becomes a dead letter. */
   public static final class Lookup {
     public Segment segment;
     private long readOffset = -1;
@@ -94,7 +94,7 @@ public record DeadLetterFiling(
     return false;
   }
 
-  /** Files a message, with a cause for people and the failures that were counted for it. */
+  /** Files a message, with a cause for the user and the failures that were counted for it. */
   public void file(GroupCursor cursor, Segment segment, long offset, String cause, int failures) {
 
     var partition = cursor.partition;
@@ -166,9 +166,7 @@ public record DeadLetterFiling(
     return looksUpTarget(cursor, policyOf(cursor), then);
   }
 
-  /**
-   * The same for any redrive, or null. A missing partition is created, to need no second lookup.
-   */
+  /** The same for any redrive, or null. Creates a missing partition, to spare a second lookup. */
   boolean looksUpTarget(GroupCursor cursor, Redrive redrive, Runnable then) {
     var queue = redrive != null && needsLookup(cursor, redrive) ? target(cursor, redrive) : null;
     if (queue != null) {

@@ -26,15 +26,15 @@ import java.util.stream.LongStream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * The <em>deferred</em> messages of one cursor: open messages that wait for their delay or their
- * retry in their rows alone. Each row has a copy of its message, so it keeps no segment. Memory
- * holds a compressed bitmap of their offsets, the number of those that are due, and the first row
- * of the due ones and of the others. A pop loads due rows; nothing is loaded for a group without
- * consumers.
+ * The <em>deferred</em> messages of one cursor: uncompleted messages that wait long for their delay
+ * or retry, and so are kept in database rows instead of memory. Each row has a copy of its message,
+ * so it pins no segment. Memory holds a compressed bitmap of their offsets, the number that are
+ * due, and the first due and first waiting row. A pop loads due rows; nothing is loaded for a group
+ * without consumers.
  *
- * <p>Rows are read beside the writer, in the order in which they fall due, behind two places: up to
+ * <p>Rows are read on another thread, in the order of their due times, from two positions: up to
  * {@link #counted} the due rows are counted, and up to {@link #loaded} none is deferred any more. A
- * message is deferred only until a later time, so none appears in front of these places; a {@link
+ * message is deferred only until a later time, so none appears before these positions; a {@link
  * Backfill} may have to rewind them.
  */
 public final class DeferredMessages {
@@ -60,13 +60,16 @@ public final class DeferredMessages {
   private long bytes;
   private int additions;
 
-  /** The {@link #bytes} that queue and budget know of; 0 while the partition is paged out. */
+  /** The {@link #bytes} charged to queue and budget; 0 while the partition is paged out. */
   private long chargedBytes;
 
   /** Null unless the partition was built from its paged-out rows, and is not paged in yet. */
   private PagedOutRows pagedOut;
 
-  /** The rows of a paged-out cursor; {@code ended} by a seek or a purge, but still stored. */
+  /**
+   * The open messages' rows of a cursor in a paged-out partition: those {@code kept}, and those
+   * that a seek or a purge has {@code ended} but not yet deleted.
+   */
   public record PagedOutRows(List<OpenRow> kept, List<OpenRow> ended) {}
 
   private DueKey loaded = DueKey.START;
@@ -90,7 +93,7 @@ public final class DeferredMessages {
   private boolean inReview;
   private long nextReviewMicros;
 
-  /** A read under way, and the messages that were deferred since it was asked for. */
+  /** A read in flight, with the messages deferred since it began, whose rows it may miss. */
   private final class Read {
     final Set<Long> added = new HashSet<>(0);
     OpenRow firstAdded;
@@ -104,7 +107,10 @@ public final class DeferredMessages {
     }
   }
 
-  /** What memory keeps of a cursor's stored rows, which may be millions; made beside the writer. */
+  /**
+   * A summary (offsets, bytes, first due row) of a cursor's deferred rows, which may be millions.
+   * Built outside the writer thread while a tenant loads.
+   */
   public static final class Stored {
     private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
     private long bytes;
@@ -336,7 +342,7 @@ public final class DeferredMessages {
     }
   }
 
-  /** Keeps a message that was added as due at once from standing in front of the two places. */
+  /** Rewinds the two read positions if a message was added that is due before them. */
   void rewindTo(long dueMicros) {
     if (dueMicros <= cursor.nowMicros() && (dueMicros <= counted.dueMicros() || !reads.isEmpty())) {
       loaded = DueKey.START;
@@ -509,7 +515,7 @@ public final class DeferredMessages {
     return inReview || count == 0 ? next : Math.min(next, Math.max(review, nextReviewMicros));
   }
 
-  /** When the oldest message may expire by age. Retention can't tell: the segment may be gone. */
+  /** When the oldest message may expire by age. Retention misses it if its segment is gone. */
   long expiryMicros() {
     return count == 0 ? Long.MAX_VALUE : cursor.expiryMicros(oldestMicros);
   }

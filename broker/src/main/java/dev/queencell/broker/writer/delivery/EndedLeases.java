@@ -11,9 +11,10 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The span leases that have ended with messages which only a later message's acknowledgement
- * completed. A consumer that works on a batch side by side may still send a transaction for each of
- * those messages, and the lease tells that transaction from a repetition.
+ * Remembers ended leases on message ranges in which some messages were completed only implicitly,
+ * by the acknowledgement of a later one. A consumer that processes a batch in parallel may still
+ * send a transaction for each of those messages, and the lease distinguishes that transaction from
+ * a duplicate.
  *
  * <p>A lease is kept in memory until a minute after its deadline, within its tenant's share of a
  * small budget.

@@ -15,9 +15,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Gives a {@link Backfill} or a {@link Requeue} its partitions, a few at a time: first those in
- * memory, then the paged-out ones with delayed jobs, a page at a time. A partition stays in memory
- * until its turn has ended, whichever request has paged it in. So the walk misses none.
+ * Iterates over a queue's partitions for a {@link Backfill} or a {@link Requeue}, a few at a time:
+ * first those in memory, then, page by page, the paged-out ones with delayed messages. A partition
+ * stays in memory until it has been processed, whichever request has paged it in. So the walk
+ * misses none.
  */
 final class JobWalk implements IdlePartitions.Holder {
 
@@ -29,7 +30,7 @@ final class JobWalk implements IdlePartitions.Holder {
   private static final int TURNS_MAX = 32;
   private static final long RETRY_MICROS = 100_000;
 
-  /** What the walk does with each partition. */
+  /** The asynchronous action that the walk runs on each partition. */
   interface Turn {
     /**
      * Handles a partition in any number of steps, and then runs {@code done}.
@@ -156,7 +157,7 @@ final class JobWalk implements IdlePartitions.Holder {
     if (after == null || isOver() || pagedOutSkippedUntilMicros == Long.MAX_VALUE) {
       return false;
     }
-    // A replay may never give up its idle partitions, so the walk has some room beyond theirs.
+    // A replay may never give up its idle partitions, so the walk may load some beyond theirs.
     if (queue.idle.admitsPage()) {
       idleMax = Integer.MAX_VALUE;
     } else {

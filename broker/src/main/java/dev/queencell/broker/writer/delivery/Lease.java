@@ -17,9 +17,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The span (cursor, {@link #end}] of a partition that one consumer holds until a deadline, with the
- * keys of its messages, so that an acknowledgement finds its offset without a read. The deadline is
- * monotonic: a jump of the wall clock neither ends a lease early nor holds it for ever.
+ * One consumer's exclusive hold, until a deadline, on the range (cursor, {@link #end}] of a
+ * partition. It has the keys of its messages, so that an acknowledgement finds its offset without a
+ * read. The deadline is monotonic: a jump of the wall clock neither ends a lease early nor holds it
+ * for ever.
  *
  * <p>A lease that was loaded after a crash has no keys until they are read back.
  */
@@ -41,7 +42,7 @@ public final class Lease {
   long deadlineNanos;
   Alarms.Alarm<Runnable> alarm;
 
-  /** The {@link #heapBytes} that the ledger knows of. */
+  /** The {@link #heapBytes} that the memory accounting has been charged. */
   int chargedBytes;
 
   /** Who popped; null after a crash. */
@@ -50,10 +51,7 @@ public final class Lease {
   /** The lease is relaxed and not stored yet, see {@link Leases}. */
   public boolean unwritten;
 
-  /**
-   * The number of the pop that it was given to, since pops may name the same lease; 0 after a
-   * crash.
-   */
+  /** The number of the lease's pop, since pops may share a lease id; 0 after a crash. */
   public long popNumber;
 
   /** The highest offset that acknowledgements have completed during this lease; or -1. */

@@ -3,10 +3,10 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
- * The rule for a lease that expires, perhaps because its consumer crashed on a poison message. By
- * default an expiry costs no retry. A queue that counts expiries gives the message up in the end,
- * so that later messages are delivered. The messages of a larger lease come again one by one, since
- * only the expiry of a lease for one message shows which is at fault.
+ * The decision on the messages of a lease that has expired, perhaps because its consumer crashed on
+ * a poison message. By default an expiry costs no retry. A queue that counts expiries gives the
+ * message up in the end, so that later messages are delivered. The messages of a larger lease come
+ * again one by one, since only the expiry of a lease for one message shows which is at fault.
  *
  * @param retries counted towards {@code retryLimit}
  * @param unanswered leases in a row that have expired
@@ -17,9 +17,7 @@ public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean
   /** One expiry is ordinary: a killed worker causes it for all of its healthy jobs. */
   private static final int SUSPECT_EXPIRIES = 2;
 
-  /**
-   * The counts after the expiry of a lease, which was for a {@code single} message or for several.
-   */
+  /** The counts after the expiry of a lease on a {@code single} message or on several. */
   static LeaseExpiry decide(QueueOptions options, boolean single, int retries, int unanswered) {
     if (options.countsDeliveries()) {
       boolean spent = retries >= options.retryLimit();

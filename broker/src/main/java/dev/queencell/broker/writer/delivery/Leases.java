@@ -47,7 +47,10 @@ public final class Leases {
   private final EndedLeases ended;
   private final Map<UUID, Covered> byId = new HashMap<>();
 
-  /** The cursors under a lease id. The first cursor's tenant is charged the id and its caller. */
+  /**
+   * The cursors with messages under one lease id. The first cursor's tenant is charged the heap of
+   * the id and its caller.
+   */
   private record Covered(List<GroupCursor> cursors, int bytes) {}
 
   public Leases(
@@ -138,7 +141,7 @@ public final class Leases {
       cursor.singlyUpTo = lease.end;
     }
     cursor.retries = decision.retries();
-    // A load takes a lease that is still in its row for one whose expiry has not been counted.
+    // A load treats a lease that is still in its row as one whose expiry was not counted.
     cursor.markDirty();
     cursor.markReady();
   }
@@ -200,7 +203,7 @@ public final class Leases {
     cursor.suspend(why, clock.at(untilNanos, cursor.partition.id, cursor::resume));
   }
 
-  /** Reads the keys of a lease that was loaded without them; one answer has held these messages. */
+  /** Reads the keys of a lease that was loaded without them; its messages fit one response. */
   public void readKeys(SpanCursor cursor, Runnable then) {
     var lease = cursor.lease;
     var source = cursor.partition.source();
@@ -254,7 +257,7 @@ public final class Leases {
     }
   }
 
-  /** What the ledger holds for all lease ids, by a count. Slow. */
+  /** Recounts the memory that is charged for all lease ids. Slow. */
   public long recounted() {
     return byId.values().stream().mapToLong(Covered::bytes).sum();
   }
@@ -286,12 +289,12 @@ public final class Leases {
     return new ExtendOutcome(renewed, renewed == 0 ? null : instantIn(earliest));
   }
 
-  /** Releases what was leased to a pop whose answer never reached its consumer. */
+  /** Releases what was leased to a pop whose response never reached its consumer. */
   public void giveBack(UUID tenant, UUID leaseId, long popNumber) {
     held(tenant, leaseId).forEach(cursor -> cursor.giveBack(leaseId, popNumber));
   }
 
-  /** Releases the leases of an id that a pop repeats: the first answer was lost. */
+  /** Releases the leases of an id that a pop repeats: the first response was lost. */
   public void releaseRepeated(PopRequest pop) {
     for (var cursor : held(pop.tenant(), pop.leaseId())) {
       if (cursor.group.name.equals(pop.group())) {

@@ -8,16 +8,13 @@ import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 
 /**
- * Defers the delayed messages at the head of a {@code shared} partition without waiting for a pop.
- * The cursor then stands at its oldest due message, whose age is the group's lag, also when all
- * consumers are dead.
+ * Moves the delayed messages at the head of a {@code shared} queue's partition out of the way, into
+ * deferred rows, without waiting for a pop. The cursor then stands at its oldest due message, whose
+ * age is the group's lag, also when all consumers are dead.
  */
 final class LookAhead {
 
-  /**
-   * The usual pause after a look. It is about as long as a commit, so that lists follow a pop at
-   * once.
-   */
+  /** The usual pause after a look: about one commit, so that lists follow a pop at once. */
   private static final long LOOK_MICROS = 5_000;
 
   /** After so many looks in a row have missed the cache, the pause is a second. */
@@ -30,7 +27,7 @@ final class LookAhead {
 
   private long stoppedAtDueMicros;
 
-  /** The head for whose deferral the last look has found no room, and when that job is due. */
+  /** The head whose deferral was refused at the last look, and when that job is due. */
   private long refusedAt = -1;
 
   private long refusedDueMicros;
@@ -42,10 +39,7 @@ final class LookAhead {
     this.cursor = cursor;
   }
 
-  /**
-   * When the next look is due; {@link Long#MAX_VALUE} while the head is known, or can't be read
-   * yet.
-   */
+  /** When the next look is due; {@link Long#MAX_VALUE} while the head is known or unreadable. */
   long dueMicros() {
     if (reading
         || isBlocked()
@@ -61,12 +55,12 @@ final class LookAhead {
     return refusedDueMicros() == 0 && (reading || dueMicros() != Long.MAX_VALUE);
   }
 
-  /** When the head is due if there was no room to defer it; else 0. */
+  /** When the head is due if its deferral was refused; else 0. */
   long refusedDueMicros() {
     return cursor.nextWanted() == refusedAt ? refusedDueMicros : 0;
   }
 
-  /** Whether the head is a job for which neither a look nor a pop has found room. */
+  /** Whether the head is a job that neither a look nor a pop could set aside. */
   boolean isRefused() {
     return refusedDueMicros() > cursor.nowMicros() && cursor.headDueMicros != 0;
   }

@@ -28,19 +28,18 @@ import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A cursor with a lease for each message. It knows the highest offset that was handed out, and the
- * {@link OpenMessages}; what was handed out and is not open is completed. Open messages that wait
- * long leave memory, see {@link OffloadedMessages}. {@link #committed} stays the offset up to which
- * no segment is needed.
+ * A consumer group's position in one partition of a queue with a lease for each message. It holds
+ * the highest offset that was handed out, and the {@link OpenMessages}; what was handed out and is
+ * not open is completed. Open messages that wait long leave memory, see {@link OffloadedMessages}.
+ * {@link #committed} is the offset up to which no segment is needed.
  *
- * <p>In a {@code shared} queue any number of consumers work on a partition at once, and messages
- * that came back are delivered before new ones. In an {@code ordered} queue no message is delivered
- * while an earlier one is leased or waits.
+ * <p>In a {@code shared} queue any number of consumers work on a partition at once, and
+ * redeliveries come before new messages. In an {@code ordered} queue no message is delivered while
+ * an earlier one is leased or waits.
  *
- * <p>Whoever changes open messages calls {@link #settle} after the last change. The cursor has one
- * alarm, at the earliest instant at which something changes by itself; {@link CursorSchedule}
- * decides on that. {@link CursorSeek} says what a seek does to the open messages, and {@link
- * StoredCursor} writes and loads them.
+ * <p>Call {@link #settle} after the last change of open messages. The cursor has one timer, which
+ * {@link CursorSchedule} sets. {@link CursorSeek} decides what a seek does to the open messages,
+ * and {@link StoredCursor} writes and loads them.
  */
 public final class MessageCursor extends GroupCursor {
   public static final long MICROS = 1_000_000;
@@ -50,16 +49,13 @@ public final class MessageCursor extends GroupCursor {
   /** No new message is due before this time; 0 when nothing is known. */
   public long headDueMicros;
 
-  /** New messages wait for room in the {@link OpenBudget}. */
+  /** New messages wait for capacity in the {@link OpenBudget}. */
   public boolean starved;
 
   /** {@link MessageTimeouts} is reading messages of this cursor, and starts no second read. */
   boolean awaitsRead;
 
-  /**
-   * Deadlines have passed that {@link MessageTimeouts} handles with a later commit, without an
-   * alarm.
-   */
+  /** {@link MessageTimeouts} handles passed deadlines in a later commit, without an alarm. */
   boolean overdue;
 
   /** No waiting message is deferred before this time, after a refusal or a load. */
@@ -68,10 +64,10 @@ public final class MessageCursor extends GroupCursor {
   /** Null while no message is deferred. */
   DeferredMessages deferred;
 
-  /** Null while no message is shelved. */
+  /** Null while no redelivery is offloaded. */
   OffloadedRedeliveries redeliveries;
 
-  /** When the visible messages are shelved; the largest number while there are none. */
+  /** When the visible messages are offloaded; the largest number while there are none. */
   long offloadsAtMicros = Long.MAX_VALUE;
 
   /** Null until the queue has had a message with a delay. */
@@ -86,7 +82,7 @@ public final class MessageCursor extends GroupCursor {
   private Alarms.Alarm<Runnable> alarm;
   private long alarmMicros;
 
-  /** The {@link #heldBytes} that the ledger knows of. */
+  /** The {@link #heldBytes} that the memory accounting has been charged. */
   private int chargedBytes;
 
   private final boolean ordered;
@@ -141,7 +137,7 @@ public final class MessageCursor extends GroupCursor {
     return open.visibleBelow(offloaded().offloadedFrom(0), ordered);
   }
 
-  /** Whether shelved messages follow the last of the {@link #returned} ones; -1 for none. */
+  /** Whether offloaded redeliveries follow the last {@link #returned} message; -1 for none. */
   public boolean reachesOffloaded(long lastReturned) {
     var next = ordered ? open.after(lastReturned) : null;
     return offloaded().offloadedFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
@@ -201,8 +197,8 @@ public final class MessageCursor extends GroupCursor {
   }
 
   /**
-   * Whether a call may lease a message again, or make it wait. Calls load shelved messages whatever
-   * the budget says, and only a visible message leaves memory again.
+   * Whether a call may lease a message again, or make it wait. Calls load offloaded redeliveries
+   * whatever the budget says, and only a visible message leaves memory again.
    */
   public boolean mayHide(OpenMessage message) {
     return message.state() != State.VISIBLE || !budget.isOverdrawn(group);
@@ -347,7 +343,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long deliverableAfterRead() {
-    // New messages may follow once the shelved ones are in memory.
+    // New messages may follow once the offloaded redeliveries are in memory.
     return Math.min(
         deliverable() + (offloaded().offloadedCount() > 0 ? undelivered() : 0), concurrencyLeft());
   }
@@ -385,9 +381,7 @@ public final class MessageCursor extends GroupCursor {
     changed(message);
   }
 
-  /**
-   * Defers a message of a {@link Backfill}, which the cursor has passed or whose segment is gone.
-   */
+  /** Defers a {@link Backfill}'s message, which the cursor has passed or which has no segment. */
   void addBackfilled(OpenMessage message, Segment alone) {
     handedOut = Math.max(passed(), partition.firstOffset - 1);
     offloaded().addDeferred(message, alone);
@@ -446,7 +440,7 @@ public final class MessageCursor extends GroupCursor {
     return starved;
   }
 
-  /** Ends the wait for room in the {@link OpenBudget}. */
+  /** Ends the wait for capacity in the {@link OpenBudget}. */
   void unstarve() {
     budget.unstarve(this);
   }
@@ -688,7 +682,7 @@ public final class MessageCursor extends GroupCursor {
     return open.at(offset) == null ? 0 : open.at(offset).failures;
   }
 
-  /** Completes a message that a person has made a dead letter. */
+  /** Completes a message that a user has made a dead letter. */
   public void giveUp(long offset) {
     if (!complete(offset)) {
       headDueMicros = 0;

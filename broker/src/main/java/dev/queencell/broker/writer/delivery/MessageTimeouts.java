@@ -17,15 +17,15 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * What happens to open messages without an acknowledgement: leases and waits end, a spent message
- * becomes a dead letter, a straggler's row takes a copy, a message that waits long is deferred, a
- * redrive moves a message to another queue. For the last four the messages are read beside the
- * writer, some at a time, and may be closed by the time they arrive.
+ * Handles the timeouts of open (delivered or delayed, but uncompleted) messages: expires leases and
+ * delays, dead-letters a message without retries left, copies a straggler, defers a message that
+ * waits long, and redrives a message to another queue. For the last four, messages are read on
+ * another thread in batches, and may be completed by the time they arrive.
  *
- * <p>Retention frees only the head of a partition, so one open message would keep all segments
- * behind it. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
- * copy of its frame, and the committed offset passes it. A queue that deletes no completed messages
- * needs no copies, nor does an {@code ordered} one.
+ * <p>Retention frees only the head of a partition, so one open message would keep all later
+ * segments. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
+ * copy of the message, and the committed offset passes it. A queue that deletes no completed
+ * messages needs no copies, nor does an {@code ordered} one.
  */
 public final class MessageTimeouts {
   static final long STRAGGLER_MICROS = 300 * MessageCursor.MICROS;
@@ -92,7 +92,7 @@ public final class MessageTimeouts {
         : message.openedAtMicros + STRAGGLER_MICROS;
   }
 
-  /** When the oldest straggler expires by age. Retention can't tell: the segment may be gone. */
+  /** When the oldest straggler expires by age; retention misses it if its segment is gone. */
   private static long copyEnd(MessageCursor cursor) {
     var oldest = cursor.partition.queue.retention.allSeconds() == 0 ? null : cursor.open.after(-1);
     return oldest == null || oldest.copyBytes == 0
@@ -236,7 +236,7 @@ public final class MessageTimeouts {
         found -> {
           for (int i = 0; i < found.size(); i++) {
             var message = messages.get(i);
-            // The message may have been closed, deferred or shelved during the read.
+            // The message may have been closed or offloaded during the read.
             boolean isOpen = message.equals(cursor.open.at(message.offset));
             if (isOpen && found.get(i).count() == 0) {
               cursor.close(message);
@@ -299,7 +299,7 @@ public final class MessageTimeouts {
 
   /**
    * Begins to move those of a pop's next messages that have had all their deliveries; false when
-   * there are none. The cursor is held meanwhile, so the pop is answered no sooner than the move.
+   * there are none. The cursor is held meanwhile, so the pop's response follows the move.
    *
    * @param redrive null for none
    */

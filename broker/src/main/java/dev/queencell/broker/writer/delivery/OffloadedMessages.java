@@ -10,10 +10,11 @@ import java.util.function.Predicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * The open messages of a {@link MessageCursor} that exist only as rows: counts them, takes them out
- * of memory and loads them again. Those of a {@code shared} queue that wait long are {@link
- * DeferredMessages}. Those that came back and that no pop takes are {@link OffloadedRedeliveries}.
- * This view is made on demand, so that it costs a cursor no heap.
+ * A view of the uncompleted messages of a {@link MessageCursor} that exist only as database rows:
+ * counts them, moves them out of memory and loads them again. Those of a {@code shared} queue that
+ * wait long for a delay or retry are {@link DeferredMessages}. Those that are due again but that no
+ * pop takes are {@link OffloadedRedeliveries}. Created on demand, so that it costs a cursor no
+ * heap.
  */
 public record OffloadedMessages(MessageCursor cursor) {
   /**
@@ -44,9 +45,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     return row == null ? null : new OpenMessage(row);
   }
 
-  /**
-   * Whether all open messages are deferred, and the first waits for its delay, and not for a retry.
-   */
+  /** Whether all open messages are deferred, and the first waits for a delay, not a retry. */
   public boolean startsWithJob() {
     return deferredCount() > 0
         && deferredCount() == cursor.openCount()
@@ -55,7 +54,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   /**
-   * Whether the rows of the open messages tell all that memory knows. A copy that is not deferred
+   * Whether the open messages can be rebuilt from their rows alone. A copy that is not deferred
    * needs the cursor's alarm to expire.
    */
   public boolean isAllInRows() {
@@ -74,7 +73,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     return cursor.redeliveries == null ? 0 : cursor.redeliveries.count();
   }
 
-  /** The first shelved offset from one on; {@link Long#MAX_VALUE} for none. */
+  /** The first offloaded redelivery from an offset on; {@link Long#MAX_VALUE} for none. */
   public long offloadedFrom(long offset) {
     return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstFrom(offset);
   }
@@ -83,12 +82,12 @@ public record OffloadedMessages(MessageCursor cursor) {
     return cursor.redeliveries != null && cursor.redeliveries.contains(offset);
   }
 
-  /** The first shelved message, as a copy; null without one. */
+  /** The first offloaded redelivery, as a copy; null without one. */
   public OpenMessage firstOffloaded() {
     return cursor.redeliveries == null ? null : cursor.redeliveries.first();
   }
 
-  /** Whether an open message is deferred or shelved, and must be loaded before it can change. */
+  /** Whether an open message is only in its row, and must be loaded before it can change. */
   public boolean contains(long offset) {
     return isDeferred(offset) || isOffloaded(offset);
   }
@@ -102,7 +101,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     }
   }
 
-  /** Loads some of the messages: the shelved ones, else the deferred ones. */
+  /** Loads some of the messages: the redeliveries, else the deferred ones. */
   public void loadAt(List<Long> offsets, Runnable then) {
     if (offsets.stream().anyMatch(this::isOffloaded)) {
       cursor.redeliveries.loadAt(offsets, then);
@@ -111,7 +110,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     }
   }
 
-  /** Loads the deferred and the shelved messages that have some transaction keys. */
+  /** Loads the offloaded messages that have some transaction keys. */
   public void loadByKeys(List<TransactionKey> keys, Runnable then) {
     Runnable ofOffloaded = () -> cursor.redeliveries().loadByKeys(keys, then);
     if (deferredCount() == 0) {
@@ -141,7 +140,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     cursor.deferred().add(message.toRow(cursor));
   }
 
-  /** Shelves some of the visible messages that a commit has taken, unless a read is under way. */
+  /** Offloads some of the visible messages that a commit has taken, unless a read is under way. */
   void offloadReturned() {
     new CursorSchedule(cursor).pauseOffloading();
     if (cursor.gone || cursor.fetching || cursor.redeliveries().isReading()) {
@@ -152,14 +151,11 @@ public record OffloadedMessages(MessageCursor cursor) {
       cursor.redeliveries.add(message.toRow(cursor));
       cursor.release(message);
     }
-    // Shelved messages are redelivered even at the plan's limit, so a starved cursor tries again.
+    // Offloaded redeliveries ignore the plan's limit, so a starved cursor tries again.
     cursor.unstarve();
   }
 
-  /**
-   * Whether the deferred rows have to be read for a seek, because {@link #close} alone would not be
-   * exact.
-   */
+  /** Whether a seek must read the deferred rows, because {@link #close} would not be exact. */
   public boolean needsSweep(long newCommitted, Seek seek) {
     int count = deferredCount();
     if (count == 0) {

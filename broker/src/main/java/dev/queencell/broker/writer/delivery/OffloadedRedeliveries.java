@@ -20,13 +20,14 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * The <em>shelved</em> messages of one cursor: open messages that have come back, that no pop has
- * taken, and that are left in their rows. Memory holds runs of their offsets, and the first row, by
- * which lag is judged. Unlike {@link DeferredMessages} they are all due and keep their order by
- * offset, and shelving writes nothing, so it also works at a full quota or disk.
+ * The messages of one cursor that are due for redelivery, but that no pop has taken, and that
+ * therefore stay only in their database rows. Memory holds the ranges of their offsets, and the
+ * first row, by which lag is measured. Unlike {@link DeferredMessages} they are all due and keep
+ * their order by offset, and offloading them writes nothing, so it also works at a full quota or
+ * disk.
  *
- * <p>Rows are read beside the writer. No message is shelved and no row changes while a read is
- * under way, so a row that was read is current if its message is still shelved.
+ * <p>Rows are read on another thread. No message is offloaded and no row changes during a read, so
+ * a row that was read is current if its message is still offloaded.
  */
 public final class OffloadedRedeliveries {
   private static final int EXPIRY_ROWS_MAX = 500;
@@ -36,7 +37,7 @@ public final class OffloadedRedeliveries {
   private static final int RUN_BYTES = 90;
 
   /**
-   * Consecutive offsets.
+   * A range of consecutive offsets of offloaded messages.
    *
    * @param copied their rows have copies, so they keep no segment
    */
@@ -134,7 +135,7 @@ public final class OffloadedRedeliveries {
     return runsFrom(offset).flatMapToLong(Run::offsets);
   }
 
-  /** Shelves the message of a durable row. */
+  /** Offloads the message of a durable row. */
   void add(OpenRow row) {
     first = row.offset() < firstFrom(0) ? row : first;
     if (row.copyBytes() == 0) {
@@ -152,7 +153,7 @@ public final class OffloadedRedeliveries {
     runs.put(to, new Run(from, to, copied));
   }
 
-  /** Takes a shelved offset out of its run. */
+  /** Takes an offloaded offset out of its run. */
   private void take(long offset) {
     var run = runs.remove(runs.ceilingKey(offset));
     if (run.first < offset) {
@@ -179,7 +180,7 @@ public final class OffloadedRedeliveries {
 
   /**
    * Completes the messages in a range without reading their rows. The bytes of their copies stay
-   * counted until the cursor has no shelved message.
+   * counted until the cursor has no offloaded redelivery.
    */
   void closeBetween(long from, long to) {
     for (long offset = firstFrom(from); offset < to; offset = firstFrom(offset)) {
@@ -300,7 +301,7 @@ public final class OffloadedRedeliveries {
     return first.offset() == firstFrom(0) ? Math.min(expiryMicros(first), copyMicros()) : 0;
   }
 
-  /** When a message expires by age. Retention can't tell: the segment may be gone. */
+  /** When a message expires by age; retention misses it if its segment is gone. */
   private long expiryMicros(OpenRow row) {
     return row.offset() > cursor.committed
         ? Long.MAX_VALUE

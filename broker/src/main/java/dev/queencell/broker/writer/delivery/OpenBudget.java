@@ -19,21 +19,21 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Bounds the number of open messages: of a group, of a tenant by its plan, and of all tenants by
- * the heap that is left for them, which tenants share as a {@link Budget}. A bound keeps new
- * messages from being opened; open ones are delivered again and completed. Only leased messages
- * count towards the plan, so that failed ones keep no other partition or queue waiting. {@link
- * OffloadedRedeliveries} count towards their group, and need room in the heap only when a pop loads
+ * Bounds the number of open (leased, retrying or delayed) messages in memory: for a consumer group,
+ * for a tenant by its plan, and for all tenants by the heap, which they share as a {@link Budget}.
+ * At a bound no new message is delivered; open ones are still redelivered and completed. Only
+ * leased messages count towards the plan, so that failed ones block no other partition or queue.
+ * {@link OffloadedRedeliveries} count towards their group, and need heap only when a pop loads
  * them.
  *
  * <p>A stuck group stops only itself: a group that holds few messages may open some more when the
  * tenant's other groups have used up its plan or its share of the heap.
  *
  * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
- * since each group makes rows of its own, and are written at a pace for each tenant.
+ * since each group makes rows of its own, and their writes are throttled for each tenant.
  *
- * <p>A cursor without room <em>starves</em>: it leaves its group's turns until one of its tenant's
- * leases ends, and then goes first.
+ * <p>A cursor at a bound <em>starves</em>: it is not served until one of its tenant's leases ends,
+ * and then goes first.
  */
 public final class OpenBudget {
   /** A tenant may open this many messages even when other tenants have taken the memory. */
@@ -42,7 +42,7 @@ public final class OpenBudget {
   /** A group may lease this part of the plan's limit while its tenant is below twice the limit. */
   private static final int GROUP_PARTS = 20;
 
-  /** How often starved cursors try again, since other tenants and a new plan make room too. */
+  /** How often starved cursors retry, since other tenants and a new plan free capacity too. */
   private static final long RETRY_NANOS = 100_000_000;
 
   private static final int RETRY_CURSORS = 64;
@@ -55,7 +55,7 @@ public final class OpenBudget {
   /** The bound until a pop of the group has named the tenant's quota. */
   private static final long DEFERRED_BYTES_WITHOUT_TERMS = 256L * 1024 * 1024;
 
-  /** Whether a message may be deferred. */
+  /** Whether a waiting message may be moved from memory to a database row: now, later or not. */
   public enum Deferral {
     NOW(0),
     /** The tenant is ahead of its pace, or a seek is under way. */
@@ -82,13 +82,13 @@ public final class OpenBudget {
   private final Budget<UUID> open;
   private final Map<UUID, Account> accounts = new HashMap<>();
 
-  /** What is kept for a tenant beside the number of its open messages. */
+  /** One tenant's counts of leased, loading and deferred messages, and its starved cursors. */
   private static final class Account {
     final Map<Group, SequencedSet<MessageCursor>> starved = new LinkedHashMap<>();
 
     int leased;
 
-    /** Deferred and shelved messages that are being read into memory. */
+    /** Offloaded messages that are being read into memory. */
     int loading;
 
     long deferredBytes;
@@ -148,7 +148,7 @@ public final class OpenBudget {
     return (int) Math.max(0, Math.min(ofGroup, ofTenant));
   }
 
-  /** How many shelved messages a group may load. */
+  /** How many offloaded redeliveries a group may load. */
   public int capacityToLoad(Group group) {
     var tenant = group.queue.key.tenant();
     var account = accounts.get(tenant);
@@ -211,12 +211,12 @@ public final class OpenBudget {
     return bytes >= bytesMax || lacksDisk.test(tenant);
   }
 
-  /** Whether a recount may show that a full quota has room. */
+  /** Whether a recount may show that the quota is not full. */
   boolean isCounting(Group group) {
     return directory.isCountingDeferred(group.queue.key.tenant());
   }
 
-  /** Keeps room for messages that are being read; a negative number gives it back. */
+  /** Reserves capacity for messages that are being read; a negative number releases it. */
   public void loading(MessageCursor cursor, int more) {
     var account = account(cursor);
     account.loading += more;

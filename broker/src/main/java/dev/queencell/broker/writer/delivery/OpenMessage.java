@@ -7,9 +7,10 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import java.util.UUID;
 
 /**
- * A message that a group has been handed, or has set aside until its delay is over, and has not
- * completed. Times are microseconds of the {@code WriterClock}. State, lease and due time place the
- * message in its {@link OpenMessages}, and change only through {@link MessageCursor}.
+ * The delivery state of a message that a consumer group has received, or has set aside until its
+ * delay is over, and has not completed. Times are microseconds of the {@code WriterClock}. State,
+ * lease and due time place the message in its {@link OpenMessages}, and change only through {@link
+ * MessageCursor}.
  */
 public final class OpenMessage {
   public enum State {

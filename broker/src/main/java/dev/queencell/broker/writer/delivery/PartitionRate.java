@@ -5,8 +5,8 @@ import dev.queencell.broker.store.QueueOptions;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Applies a queue's {@code partitionRate} to one cursor. Immutable, so that all cursors without a
- * rate limit share {@link #UNUSED}.
+ * Limits a consumer group's deliveries from one partition to the queue's {@code partitionRate}.
+ * Immutable, so that all cursors without a rate limit share {@link #UNUSED}.
  *
  * @param isUnwritten the log has changed since a commit last stored it
  */

@@ -17,10 +17,11 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Saves the messages that would be lost with a group's rows, before the group is deleted. A message
- * that no other group holds or has completed is appended to its partition again, with its ids and
- * the rest of its delay. The same commit deletes the message's row, so a crash neither loses nor
- * doubles it. The stored bytes do not grow, so neither a quota nor a full disk stops the work.
+ * Before a consumer group is deleted, saves the uncompleted messages that would be lost with its
+ * rows. A message that no other group holds or has completed is appended to its partition again,
+ * with its ids and the rest of its delay. The same commit deletes the message's row, so a crash
+ * neither loses nor doubles it. The stored bytes do not grow, so neither a quota nor a full disk
+ * stops the requeue.
  *
  * <p>An idle group also collects messages that long-deleted groups have completed. So where other
  * groups remain, a due message that the deleted group never ran becomes a dead letter instead.
@@ -197,10 +198,7 @@ public final class Requeue {
         .noneMatch(group -> holds(group, partition, offset) && !earlier.contains(group));
   }
 
-  /**
-   * Whether another group inherits the jobs of the deleted one, which then still counts as the
-   * last.
-   */
+  /** Whether another group inherits the deleted one's jobs; that one then counts as the last. */
   private static boolean hasHeir(Group deleted, List<Group> others) {
     return deleted.hasOrphaned()
         && others.stream().anyMatch(one -> one.inherits() && !one.isBeingDeleted());

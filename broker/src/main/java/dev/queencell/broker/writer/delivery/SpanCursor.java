@@ -14,13 +14,12 @@ import dev.queencell.broker.writer.state.StateOutput;
 import java.util.UUID;
 
 /**
- * Delivery {@code span}: one consumer at a time holds the messages that follow the cursor, and an
- * acknowledgement completes all messages before its own.
+ * A consumer group's position in one partition under the delivery mode {@code span}: one consumer
+ * at a time leases the consecutive messages after the cursor, and an acknowledgement completes all
+ * messages up to its own.
  */
 public final class SpanCursor extends GroupCursor {
-  /**
-   * With so many messages pending, a partition is delivered before its {@code windowBuffer} ends.
-   */
+  /** A partition with this many pending messages ignores its {@code windowBuffer}. */
   public static final int WINDOW_MESSAGES = 100;
 
   /** The live lease, or null. */

@@ -1,5 +1,6 @@
 /**
- * Decides who holds which message: the cursors of the modes of delivery, leases and their expiry,
- * open and deferred messages, dead letters. Knows no pop and no acknowledgement.
+ * Tracks which consumer holds which message: the cursors of the delivery modes, leases and their
+ * expiry, uncompleted and delayed messages, and dead letters. Does not depend on the packages for
+ * pops and acknowledgements.
  */
 package dev.queencell.broker.writer.delivery;

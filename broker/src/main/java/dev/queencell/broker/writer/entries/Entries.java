@@ -20,9 +20,10 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * Values by key, changed in memory and in the open commit at once: key-value state, timers, and the
- * queries and state of streams. A {@code TransactionParticipant} names its keys beforehand, and
- * finds them here. Used by the writer's thread, but for what says otherwise.
+ * The writer's store of keyed entries: key-value state, timers, and the queries and state of
+ * streams. A change goes to the cache and to the current commit at once. A {@code
+ * TransactionParticipant} declares its keys beforehand, so that they are cached when it runs. Used
+ * by the writer thread, unless a method says otherwise.
  */
 public final class Entries {
   /** The number and the stored bytes of each holder's entries; read from anywhere. */
@@ -45,7 +46,7 @@ public final class Entries {
   /** How far versions are ahead of broker time. */
   private long versionLead;
 
-  /** A tenant's entries of a kind; without a tenant, everybody's. */
+  /** The key of a total: one tenant's entries of a kind, or with a null tenant those of all. */
   private record Holder(UUID tenant, EntryKey.Kind kind) {}
 
   public Entries(
@@ -73,8 +74,8 @@ public final class Entries {
   }
 
   /**
-   * Forgets all of a tenant whose rows have come or gone beside the writer, and takes its sums.
-   * Does nothing and returns false while some of its keys are being read.
+   * Drops a tenant's cached entries after its rows were imported or deleted outside the writer, and
+   * takes its new sums. Does nothing and returns false while some of its keys are being read.
    */
   public boolean replace(UUID tenant, List<Snapshot.EntrySum> rows) {
     if (!cache.forget(tenant) || !timerDestinations.forget(tenant)) {
@@ -106,15 +107,12 @@ public final class Entries {
     return kind == EntryKey.Kind.KV || kind == EntryKey.Kind.TIMER || kind == EntryKey.Kind.SQS;
   }
 
-  /** Whether all keys are cached; if not, the work is resumed once they are. */
+  /** Whether all keys are cached; if not, the command is resumed once they are. */
   public boolean knows(List<EntryKey> keys, WriterCommand<?> command) {
     return cache.knows(keys, command);
   }
 
-  /**
-   * The same for keys of the kind {@code SQS}, which need no read while all such entries are
-   * cached.
-   */
+  /** The same for {@code SQS} keys, which need no read while all such entries are cached. */
   public boolean knowsSqs(List<EntryKey> keys, WriterCommand<?> command) {
     cache.inferAbsent(command.tenant, keys, sum(command.tenant, EntryKey.Kind.SQS).entries());
     return knows(keys, command);
@@ -126,7 +124,7 @@ public final class Entries {
     return stored == null ? null : stored.on(commit.timeline());
   }
 
-  /** Whether an entry that was read beside the writer is unchanged since. */
+  /** Whether an entry that was read outside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
     var now = cache.get(read.key());
     return now != null

@@ -20,20 +20,20 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * The entries that the writer knows, and the keys that it knows to be absent, under one byte
- * budget. The rows are the truth.
+ * An LRU cache of entries (key-value pairs, timers, stream state), and of keys that have no entry,
+ * under one byte budget. The database rows are authoritative.
  *
- * <p>A work may look at or change only keys that are known here. Unknown keys are read beside the
- * writer, for many works at once. A read adds only keys that have been unknown since it was asked
- * for, so it never brings an outdated row. Keys leave only between commits.
+ * <p>A command may read or change only cached keys. Missing keys are read on another thread, for
+ * many commands at once. A read adds only keys that have been uncached since it began, so it never
+ * brings a stale row. Keys are evicted only between commits.
  *
- * <p>A read brings the smallest values first, up to a bound. A work whose values were left out gets
- * a read of its own, in its tenant's turn. Works that need more than that go on one at a time, so
- * the cache exceeds its budget by the values of one such work at most.
+ * <p>A read brings the smallest values first, up to a bound. A command whose values were left out
+ * gets a read of its own, in its tenant's turn. Commands that need more than that proceed one at a
+ * time, so the cache exceeds its budget by the values of one such command at most.
  */
 public final class EntryCache {
 
-  /** Keys of a read that serves several works. */
+  /** Keys of a read that serves several commands. */
   private static final int READ_KEYS = 256;
 
   private static final long READ_BYTES = 1024 * 1024;
@@ -49,16 +49,16 @@ public final class EntryCache {
 
   private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
 
-  /** The works whose values are too many for one read. */
+  /** The commands whose values are too many for one read. */
   private final FairQueue<UUID, PendingRead> large = new FairQueue<>(read -> read.command.tenant);
 
-  /** All keys of the works whose shared read is under way. */
+  /** All keys of the commands whose shared read is under way. */
   private final Set<EntryKey> sharedKeys = new HashSet<>();
 
-  /** All keys of the work that is read alone. */
+  /** All keys of the command that is read alone. */
   private final Set<EntryKey> largeKeys = new HashSet<>();
 
-  /** The keys that works' first reads of their own look for, each with the number of its reads. */
+  /** The keys of commands' first reads of their own, each with the number of its reads. */
   private final Map<EntryKey, Integer> leftOutKeys = new HashMap<>();
 
   /** Those of them that were here and have left: such a read may bring an outdated row of them. */
@@ -77,7 +77,7 @@ public final class EntryCache {
     this.share = share;
   }
 
-  /** Whether all keys are known; if not, the work is resumed once they are. */
+  /** Whether all keys are known; if not, the command is resumed once they are. */
   boolean knows(List<EntryKey> keys, WriterCommand<?> command) {
     boolean all = known.keySet().containsAll(keys);
     if (!all) {
@@ -139,7 +139,7 @@ public final class EntryCache {
         + (entry == null || entry.value() == null ? 0 : entry.value().length);
   }
 
-  /** Asks for the next reads and evicts down to the budget; call this as each commit closes. */
+  /** Starts the next reads and evicts down to the budget; call this as each commit closes. */
   void closed() {
     if (sharedKeys.isEmpty() && !waiting.isEmpty()) {
       readShared();
@@ -228,7 +228,7 @@ public final class EntryCache {
         });
   }
 
-  /** Reads on until a work has all its values, or its request has timed out. */
+  /** Reads on until a command has all its values, or its request has timed out. */
   private void readAlone(PendingRead read) {
     read(
         read.command.tenant,

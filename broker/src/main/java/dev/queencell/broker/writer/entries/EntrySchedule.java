@@ -13,13 +13,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * For each tenant the earliest instant at which an entry of one kind may be due. Pending timers and
- * expiries cost no other memory. The writer brings an instant forward; one other thread waits for
- * the first one and reads the due rows. Thread-safe.
+ * Holds, for each tenant, the earliest time at which one of its timers or expiring keys may be due.
+ * Pending timers and expiries cost no other memory. The writer brings an instant forward; one other
+ * thread waits for the first one and reads the due rows. Thread-safe.
  */
 public final class EntrySchedule {
   /**
-   * @param leftBehind the tenant has had a turn, and still had due entries after it
+   * A tenant's next due time.
+   *
+   * @param leftBehind the tenant still had due entries after its last turn
    */
   private record Slot(long atMicros, UUID tenant, boolean leftBehind) {}
 

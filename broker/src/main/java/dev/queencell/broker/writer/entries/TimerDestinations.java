@@ -18,9 +18,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * A cache of the queues and partitions that pending timers name, for tenants near a cap. A new
- * timer adds its names at once. A removed timer only marks them as stale, and stale names are read
- * again before they refuse a request. Used by the writer's thread.
+ * Caches the names of the queues and partitions that pending timers will push to, since these count
+ * towards a tenant's plan limits. A new timer adds its names at once. A removed timer only marks
+ * them as stale, and stale names are read again before they refuse a request. Used by the writer's
+ * thread.
  */
 public final class TimerDestinations {
   private static final int NAME_BYTES = 80;
@@ -44,7 +45,7 @@ public final class TimerDestinations {
 
   private long weight;
 
-  /** A queue's partitions; with a null queue, the tenant's queues. */
+  /** A cache key: the partition names of a queue, or for a null queue a tenant's queue names. */
   private record Scope(UUID tenant, String queue) {}
 
   public TimerDestinations(ColdReader reader, WriterClock clock) {
@@ -54,7 +55,7 @@ public final class TimerDestinations {
 
   /**
    * The partitions that the timers of a queue name, or for null the queues that have timers.
-   * Returns null while they are read, and resumes the work afterwards.
+   * Returns null while they are read, and resumes the command afterwards.
    */
   public Names of(WriterCommand<?> command, String queue) {
     var scope = new Scope(command.tenant, queue);
@@ -126,7 +127,10 @@ public final class TimerDestinations {
     }
   }
 
-  /** The names of one scope, as hashes, so that long names take no more memory than short ones. */
+  /**
+   * The destination names of a tenant's or a queue's timers, as hashes, so that long names take no
+   * more memory than short ones.
+   */
   public final class Names {
     private final Scope scope;
     private final List<WriterCommand<?>> waiting = new ArrayList<>(0);
@@ -147,7 +151,7 @@ public final class TimerDestinations {
       return hashes.isEmpty() || !hashes.contains(TransactionKey.of(Slice.utf8(name)));
     }
 
-    /** Reads stale names again, at most once for a work; true when the work waits for that. */
+    /** Rereads stale names, at most once for a command; true when the command waits for that. */
     public boolean refresh(WriterCommand<?> command) {
       boolean isDue =
           isStale

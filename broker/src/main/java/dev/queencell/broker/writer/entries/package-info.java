@@ -1,5 +1,5 @@
 /**
- * Holds the values by key that change with a commit: key-value state, timers, streams and SQS
- * deduplication ids. Does not interpret a value.
+ * Stores the keyed entries that change atomically with a commit: key-value state, timers, stream
+ * state and SQS deduplication ids. Does not interpret their values.
  */
 package dev.queencell.broker.writer.entries;

@@ -6,25 +6,26 @@ import dev.queencell.broker.store.Disk;
 import java.util.UUID;
 
 /**
- * One request's work on the writer, which decides it and answers it after the commit that makes it
- * durable; or refuses it when the ownership ends before.
+ * A request as the writer thread processes it. The writer decides the command in memory, and
+ * responds after the commit that makes it durable. If this broker stops owning the database before
+ * that, the command is refused.
  */
 public abstract class Command {
   public final UUID tenant;
 
-  /** The number of refused commits that carried the work. */
+  /** The number of commits with this command that the database has refused. */
   public int strikes;
 
-  /** The step of eviction at which the work last lacked room in the ledger; negative for never. */
+  /** The eviction step at which the command last lacked memory; negative for never. */
   public long lackedAtStep = -1;
 
-  /** When the work first waited for the destinations of timers, in broker time. */
+  /** When the command first waited for the destinations of timers, in broker time. */
   public long awaitedTimersAtMicros = Long.MAX_VALUE;
 
-  /** Identifies the term that has looked the work's partitions up; null before. */
+  /** Identifies the term that has looked up the command's partitions; null before. */
   public Object lookedUpIn;
 
-  /** When the work entered the inbox. */
+  /** When the command entered the inbox. */
   long arrivedNanos;
 
   private final CommandKind kind;
@@ -36,44 +37,44 @@ public abstract class Command {
     this.kind = kind;
   }
 
-  /** The kind under which the metrics count the work. */
+  /** The kind under which the metrics count the command. */
   public final CommandKind kind() {
     return kind;
   }
 
-  /** The messages that the work stores, delivers or acknowledges; valid once it is decided. */
+  /** The messages that the command stores, delivers or acknowledges, once it is decided. */
   public final int messages() {
     return messages;
   }
 
-  /** The bytes that the waiting work holds; they decide how much one commit gathers. */
+  /** The heap of the waiting command in bytes, which limits the size of a commit. */
   public final long bytes() {
     return bytes;
   }
 
   /**
-   * Names every partition that the work finds by name or id. Those that are paged out are paged in
-   * first, and all stay in memory while the work waits.
+   * Names every partition that the command finds by name or id. Those that are paged out are paged
+   * in first, and all stay in memory while the command waits.
    */
   public void namePartitions(PartitionNames names) {}
 
-  /** Whether a disk in this state has no room for what the work would store. */
+  /** Whether the disk is too full for what the command would store. */
   public boolean lacksCapacity(Disk disk) {
     return false;
   }
 
-  /** Lets the work leave out what the ledger has no room for; false when it is all or nothing. */
+  /** Lets the command skip what exceeds the memory budget; false if it is all or nothing. */
   public boolean settleForLess() {
     return false;
   }
 
-  /** Answers the request; the work's commit is durable. */
+  /** Responds to the request, after the command's commit is durable. */
   public abstract void respond();
 
-  /** Refuses the request: the work was not done, or its commit is in doubt. */
+  /** Refuses the request: the command was not applied, or its commit is in doubt. */
   public abstract void refuse(EngineUnavailableException why);
 
-  /** Prepares a repeat in the next term, after a refused commit; false when none is possible. */
+  /** Prepares a retry in the next term, after a refused commit; false if none is possible. */
   public boolean again() {
     return false;
   }

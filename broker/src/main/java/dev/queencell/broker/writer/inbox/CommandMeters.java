@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts by kind how long works wait for the writer, and how many share a commit. Thread-safe. */
+/**
+ * Metrics for each kind of command (push, pop, acknowledgement, maintenance): how long commands
+ * wait for the writer thread, and how many share a commit. Thread-safe.
+ */
 public final class CommandMeters {
   private final Map<CommandKind, Counters> byKind = new EnumMap<>(CommandKind.class);
 
@@ -28,25 +31,24 @@ public final class CommandMeters {
     }
   }
 
-  /** Counts a work that enters the inbox. */
   void arrived(Command command, long nanoTime) {
     command.arrivedNanos = nanoTime;
     byKind.get(command.kind()).arrived.increment();
   }
 
-  /** Counts a work that the writer has taken from the inbox. */
+  /** Counts a command that the writer has taken from the inbox. */
   void admitted(Command command, long nanoTime) {
     var counters = byKind.get(command.kind());
     counters.admitted.increment();
     counters.waitNanos.add(Math.max(0, nanoTime - command.arrivedNanos));
   }
 
-  /** Counts a work that was left in a closed inbox. */
+  /** Counts a command that was left in a closed inbox. */
   void refused(Command command) {
     byKind.get(command.kind()).refused.increment();
   }
 
-  /** Counts the works of a durable commit. */
+  /** Counts the commands of a durable commit. */
   public void committed(List<Command> commands) {
     var kinds = EnumSet.noneOf(CommandKind.class);
     for (var command : commands) {

@@ -4,13 +4,13 @@ import dev.queencell.broker.engine.PaceConfig;
 import dev.queencell.platform.share.Throttle;
 
 /**
- * Decides how long the writer waits before its next commit. A commit costs far more than a request
- * in it, so under steady traffic the writer lets requests gather until commits take no more than a
- * share of the cell's CPU.
+ * Decides how long the writer thread waits before its next group commit. A commit costs far more
+ * than a request in it, so under steady traffic the writer lets requests accumulate until commits
+ * take no more than a share of the CPU.
  *
- * <p>The writer does not wait after a quiet moment, which leaves credit for a run of commits. It
- * also stops waiting when nothing gathers, since every client then waits for an answer before it
- * sends more. The {@link Inbox} ends a wait early for pressing work.
+ * <p>The writer does not wait after an idle period, which earns credit for a run of commits. It
+ * also stops waiting when no requests accumulate, since every client then waits for a response
+ * before it sends more. The {@link Inbox} ends a wait early for urgent commands.
  */
 public final class CommitPace {
   /** The longest idle time that is saved up for later commits. */
@@ -65,7 +65,7 @@ public final class CommitPace {
    * Judges a wait that ran to its end: it was useful if more writes arrived in its second half.
    * After several futile waits in a row, commits don't wait for a while.
    *
-   * @param commands the number of works in the inbox
+   * @param commands the number of commands in the inbox
    * @param lastWriteNanos when the last push or acknowledgement came
    */
   void waited(long startNanos, long endNanos, int commands, long lastWriteNanos) {

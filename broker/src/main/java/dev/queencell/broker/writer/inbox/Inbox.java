@@ -16,20 +16,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * The works that wait for the writer. Tenants take turns: each gather takes a share of every
- * tenant's queue in rotation, so that one tenant's flood can't starve another's acknowledgement;
- * within a tenant, {@link TenantCommands} has the order. Thread-safe for many producers and the
- * writer's thread.
+ * The queue of commands that wait for the writer thread. Each batch takes commands from all tenants
+ * in round robin, so that one tenant's flood can't starve another's acknowledgement; {@link
+ * TenantCommands} orders the commands of one tenant. Thread-safe for many producers and one
+ * consumer.
  *
- * <p>Turns end when the commit has about one large body. It then takes the small commands of every
- * tenant too, so these wait for one commit, however many tenants send large bodies.
+ * <p>The round robin stops when the batch has about one large request body. The batch then takes
+ * the small commands of every tenant too, so these wait for one commit, however many tenants send
+ * large bodies. The commands of an unloaded tenant stay here, in order, until the tenant is loaded.
  *
- * <p>The works of a tenant that is not in memory stay here, in their order, until it is loaded.
- *
- * <p>It is no {@code FairQueue}: a turn takes many works, a tenant's works may overtake its pushes,
- * and every request passes here.
- *
- * <p>Its memory is bounded by those who fill it: HTTP admits request bodies under one byte budget.
+ * <p>This is not a {@code FairQueue}, because a turn takes many commands, a tenant's commands may
+ * overtake its pushes, and every request passes here. The HTTP server bounds its memory, by
+ * admitting request bodies under one byte budget.
  */
 public final class Inbox {
   /** The bounds of one tenant's turn. */
@@ -48,7 +46,7 @@ public final class Inbox {
 
   private static final long ENOUGH_BYTES = 512 * 1024;
 
-  /** The least to decide during a commit: each work that comes after them waits a commit longer. */
+  /** The fewest commands to decide during a commit; any later command waits a commit longer. */
   private static final int OVERLAP_COMMANDS_MIN = 16;
 
   /** How long a lagging tenant ends pauses; a slower consumer loses little by a paced commit. */
@@ -57,7 +55,7 @@ public final class Inbox {
   private final Clock clock;
   private final CommandMeters meters;
 
-  /** Is asked before each turn whether the writer can take the tenant's works now. */
+  /** Tested before each turn: whether the writer can take the tenant's commands now. */
   private final Predicate<UUID> admits;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -66,7 +64,7 @@ public final class Inbox {
   private final Map<UUID, TenantCommands> byTenant = new HashMap<>();
   private final ArrayDeque<UUID> turns = new ArrayDeque<>();
 
-  /** The works of tenants that were not admitted. They are in no count until {@link #resume}. */
+  /** The commands of tenants that were not admitted. They are uncounted until {@link #resume}. */
   private final Map<UUID, TenantCommands> held = new LinkedHashMap<>();
 
   /** For each lagging tenant: until when its pops and acknowledgements end a pause early. */
@@ -81,7 +79,7 @@ public final class Inbox {
   private boolean waiting;
   private boolean woken;
 
-  /** The works that end {@link #awaitEnough}; 0 while the writer does not wait there. */
+  /** The commands that end {@link #awaitEnough}; 0 while the writer does not wait there. */
   private int awaitedCommands;
 
   /** The number of open bursts, see {@link #beginBurst}. */
@@ -99,7 +97,7 @@ public final class Inbox {
     this.meters = meters;
   }
 
-  /** Appends a work to its tenant's queue; false once the inbox is closed. */
+  /** Appends a command to its tenant's queue; false once the inbox is closed. */
   public boolean put(Command command) {
     try (var _ = locked()) {
       if (closed) {
@@ -171,7 +169,7 @@ public final class Inbox {
     }
   }
 
-  /** Waits as long as the pace asks, so that works gather; urgent or ample work ends the wait. */
+  /** Waits as long as the pace requires; urgent or enough commands end the wait early. */
   public void pause(CommitPace pace) throws InterruptedException {
     long start = clock.nanoTime();
     long left = pace.waitNanos(start);
@@ -194,10 +192,10 @@ public final class Inbox {
   }
 
   /**
-   * Waits for the end of the commit under way, or until about as much work waits as that commit
+   * Waits for the end of the commit under way, or until about as many commands wait as that commit
    * carries. Under steady traffic that is just in time for the next commit.
    *
-   * @param hasEnded is asked again after each {@link #commitEnded}
+   * @param hasEnded is tested again after each {@link #commitEnded}
    */
   public void awaitEnough(int carriedCommands, BooleanSupplier hasEnded)
       throws InterruptedException {
@@ -220,18 +218,17 @@ public final class Inbox {
     }
   }
 
-  /** Begins a burst of works: the writer is not woken until {@link #endBurst}. */
+  /** Begins a burst of commands: the writer is not woken until {@link #endBurst}. */
   public void beginBurst() {
     try (var _ = locked()) {
       openBursts++;
     }
   }
 
-  /** Ends the burst that {@link #beginBurst} began. */
   public void endBurst() {
     try (var _ = locked()) {
       openBursts--;
-      // Other bursts may still be open, but a work waits only for the burst that it is part of.
+      // Other bursts may still be open, but a command waits only for its own burst.
       if (shouldWakeWriter()) {
         filled.signal();
       }
@@ -239,8 +236,8 @@ public final class Inbox {
   }
 
   /**
-   * Moves waiting work to the empty list {@code into}, up to the bounds; waits for the first at
-   * most {@code waitNanos} and returns empty-handed after that or when woken.
+   * Moves waiting commands to the empty list {@code into}, up to the bounds. Waits at most {@code
+   * waitNanos} for the first, and moves none after a timeout or a {@link #wake}.
    */
   public void gather(List<Command> into, long waitNanos, int commandsMax, long bytesMax)
       throws InterruptedException {
@@ -332,14 +329,14 @@ public final class Inbox {
     }
   }
 
-  /** Whether works of a tenant wait for its turn. */
+  /** Whether commands of a tenant wait for its turn. */
   public boolean hasTurn(UUID tenant) {
     try (var _ = locked()) {
       return byTenant.containsKey(tenant);
     }
   }
 
-  /** Ends the writer's wait without work. */
+  /** Ends the writer's wait without a command. */
   public void wake() {
     try (var _ = locked()) {
       woken = true;
@@ -347,7 +344,7 @@ public final class Inbox {
     }
   }
 
-  /** Closes the inbox, and returns the works that were waiting. */
+  /** Closes the inbox, and returns the commands that were waiting. */
   public List<Command> close() {
     try (var _ = locked()) {
       closed = true;

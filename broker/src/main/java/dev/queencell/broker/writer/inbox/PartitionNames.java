@@ -3,7 +3,10 @@ package dev.queencell.broker.writer.inbox;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 
-/** Hears which partitions of its tenant a work uses. They need not exist. */
+/**
+ * Collects the names of the partitions that a command uses, so that the paged-out ones are loaded
+ * before the command runs. The partitions need not exist.
+ */
 public interface PartitionNames {
   /** Names nothing if either name is null. */
   void add(String queue, String partition);

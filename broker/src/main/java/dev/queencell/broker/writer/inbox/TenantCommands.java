@@ -5,10 +5,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * One tenant's commands in the {@link Inbox}. They leave in the order of their arrival, except that
- * pops and acknowledgements pass the pushes that the next commit can't take. Pushes beyond a bound
- * wait at the side, so that no commit has to search them. Pushes keep their order among themselves.
- * Guarded by the inbox's lock.
+ * One tenant's commands in the writer's {@link Inbox}. They leave in FIFO order, except that pops
+ * and acknowledgements overtake the pushes that don't fit into the next commit. Those pushes wait,
+ * in order, in a second queue, so that no commit has to scan them. Guarded by the inbox's lock.
  */
 final class TenantCommands {
   private static final int PUSHES_AHEAD_MAX = 256;
@@ -28,7 +27,7 @@ final class TenantCommands {
     }
   }
 
-  /** Takes the next work; null when there is none. */
+  /** Takes the next command; null when there is none. */
   Command poll() {
     var command = line.poll();
     if (command != null) {
@@ -78,7 +77,7 @@ final class TenantCommands {
     }
   }
 
-  /** Pushes wait at the side only behind others in the line. */
+  /** The second queue has pushes only while the first has commands. */
   boolean isEmpty() {
     return line.isEmpty();
   }

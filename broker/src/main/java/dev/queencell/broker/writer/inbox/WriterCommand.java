@@ -6,21 +6,19 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Work that is decided on the writer's thread, and answered with a value. The writer calls the
- * subclass's {@code process} method with the parts that it uses. That method either {@link
- * #finish}es the work, or starts a read whose end {@link #resume}s or finishes it.
+ * A command that the writer thread decides, and whose future completes with a value after the
+ * commit. The writer calls the subclass's {@code process} method with the components that it uses.
+ * That method either {@link #finish}es the command, or starts a database read whose callback {@link
+ * #resume}s or finishes it.
  */
 public abstract class WriterCommand<T> extends Command {
   public final CompletableFuture<T> future = new CompletableFuture<>();
   private T value;
 
-  /**
-   * Null unless the work is undecided, so that a work which outlives its term keeps no memory of
-   * it.
-   */
+  /** Null unless the command is undecided, so that it keeps no ended term's memory reachable. */
   private Processor processor;
 
-  /** The writer that has taken the work from its inbox. */
+  /** The callbacks by which a command has the writer finish, resume or abandon it. */
   public interface Processor {
     void finished(WriterCommand<?> command);
 
@@ -41,12 +39,12 @@ public abstract class WriterCommand<T> extends Command {
     return processor != null;
   }
 
-  /** Processes the waiting work again from its start. */
+  /** Processes the waiting command again from its start. */
   public final void resume() {
     processor.resume(this);
   }
 
-  /** The same unless the request has timed out, for a work that may need any number of reads. */
+  /** The same unless the request has timed out, for a command that may need many reads. */
   public final void resumeInTime() {
     if (future.isDone()) {
       abandon();
@@ -55,13 +53,13 @@ public abstract class WriterCommand<T> extends Command {
     }
   }
 
-  /** Gives up the work, whose request has timed out or was refused. */
+  /** Gives up the command, whose request has timed out or was refused. */
   public final void abandon() {
     processor.abandon(this);
     processor = null;
   }
 
-  /** Ends the processing; the value is given out once the open commit is durable. */
+  /** Ends the processing; the value is returned once the open commit is durable. */
   public final void finish(T value) {
     this.value = value;
     processor.finished(this);
@@ -84,7 +82,7 @@ public abstract class WriterCommand<T> extends Command {
     return true;
   }
 
-  /** Refused rows of management are the broker's fault, so its caller gets no refusal to retry. */
+  /** Refused rows of a management command are the broker's fault, so the error is not retryable. */
   @Override
   public void fail() {
     if (kind() == CommandKind.MAINT) {

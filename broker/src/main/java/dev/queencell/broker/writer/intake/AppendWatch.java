@@ -11,12 +11,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 
 /**
- * Readers that wait for the next append to a partition. A woken reader asks the writer again, so it
- * sees the append only after its commit. While nobody waits, a sealed segment costs one test for an
- * empty map. Thread-safe.
+ * Wakes long-polling fetch requests when a message is appended to a partition that they wait for. A
+ * woken request queries the writer again, so it sees the append only after its commit. With no
+ * waiting request, a sealed segment costs one test for an empty map. Thread-safe.
  */
 public final class AppendWatch {
-  /** A partition by its name, since a reader may come before the first message. */
+  /** Identifies a partition by name, because a fetch may wait before the partition exists. */
   public record Name(UUID tenant, String queue, String partition) {}
 
   private final Map<Name, Set<Runnable>> readers = new ConcurrentHashMap<>();

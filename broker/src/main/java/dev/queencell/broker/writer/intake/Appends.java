@@ -25,7 +25,9 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The one way of a new message into a partition, for pushes, transactions, timers, replays and SQS.
+ * Appends messages to partitions in the commit that is being built. Pushes, transactions, timers,
+ * replays and SQS sends all append through this class, which encrypts the messages and looks up and
+ * records their deduplication keys.
  */
 public record Appends(
     WriterClock clock,
@@ -37,7 +39,7 @@ public record Appends(
     Disk disk,
     StorageQuota quota) {
 
-  /** Why a queue can't store messages as its options ask; null when it can. */
+  /** The reason why a queue can't encrypt messages as its options require; null when it can. */
   public String refusal(Queue queue) {
     return encryption.refusal(queue.options);
   }
@@ -111,9 +113,7 @@ public record Appends(
     history.pushed(queue, messages);
   }
 
-  /**
-   * Appends a message that leaves another queue. An encrypted message stays encrypted in any queue.
-   */
+  /** Appends a message from another queue. An encrypted message stays encrypted in any queue. */
   public void move(Queue source, Queue target, UUID id, PushItem opened) {
     var item =
         target.options.encryptionEnabled() ? opened : encryption.stored(opened, source.options);
@@ -123,8 +123,8 @@ public record Appends(
   }
 
   /**
-   * The item to append for a message that was stored encrypted and has been opened. The message
-   * stays encrypted, also in a queue that does not ask for it.
+   * The item to append for a message that was stored encrypted and has been decrypted. The message
+   * stays encrypted, also in a queue without encryption.
    */
   public PushItem keptEncrypted(UUID tenant, PushItem opened) {
     var queue = directory.queueForEncrypted(tenant, opened.queue());
@@ -146,8 +146,8 @@ public record Appends(
 
   /**
    * For each item the offset of the message that has its key in the deduplication window, or {@link
-   * DedupWindow#ABSENT}. Null when some keys must be read first; the work is resumed after the last
-   * read.
+   * DedupWindow#ABSENT}. Null when some keys must be read first; the command is resumed after the
+   * last read.
    *
    * @param keys null for an item that is not looked at
    */

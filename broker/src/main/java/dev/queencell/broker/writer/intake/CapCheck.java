@@ -20,10 +20,10 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Holds a request to its plan's caps on queues and partitions, before the request changes anything.
- * Only new names are checked, so existing queues and partitions keep working under a lowered cap.
- * The destination of a pending timer counts as if it existed, because a timer's message is never
- * refused.
+ * Checks a request against its plan's limits on queues and partitions, before the request changes
+ * anything. Only new names are checked, so existing queues and partitions keep working under a
+ * lowered limit. The destination of a pending timer counts as if it existed, because a timer's
+ * message is never refused.
  */
 public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries entries) {
   private static final int SAMPLE_PARTITIONS = 100;
@@ -35,9 +35,9 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
   }
 
   /**
-   * Checks all destinations of a work together.
+   * Checks all destinations of a command together.
    *
-   * @return false when pending timers must be read first; the work is resumed afterwards
+   * @return false when pending timers must be read first; the command is resumed afterwards
    * @throws HttpProblem 403 when the destinations exceed an enforced cap
    */
   public boolean admit(WriterCommand<?> command, QueueCaps caps, List<Destination> destinations) {
@@ -162,10 +162,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     return unpromised == 0 ? Verdict.FITS : Verdict.EXCEEDS;
   }
 
-  /**
-   * Has the destinations of a command looked up, if a quota has to tell new partitions from
-   * paged-out ones.
-   */
+  /** Has destinations paged in, if a quota must distinguish new partitions from paged-out ones. */
   public static void name(QueueCaps caps, List<Destination> destinations, PartitionNames names) {
     if (caps.hasPartitionQuota()) {
       destinations.forEach(to -> names.add(to.queue(), to.partition()));

@@ -6,14 +6,14 @@ import dev.queencell.broker.host.CpuGauge;
 import dev.queencell.broker.writer.inbox.CommandMeters;
 
 /**
- * Tells whether the cell was full between two readings: its CPU was used up, or its one writer
- * could not keep up, as happens with many CPUs or a busy database.
+ * Detects whether the broker was saturated between two measurements: either its CPU was used up, or
+ * the single writer thread could not keep up, as happens with many CPUs or a busy database.
  */
 public final class CellLoad {
-  /** The writer is full when pushes wait so long for it, although its commits are large. */
+  /** The writer is saturated when pushes wait this long on average despite large commits. */
   private static final long WAIT_NANOS_FULL = 20_000_000;
 
-  /** Large commits tell a full writer from a slow disk, where fewer pushes would help nobody. */
+  /** Large commits rule out a slow disk, where throttling pushes would not help. */
   private static final int COMMIT_PUSHES_FULL = 256;
 
   private static final int COMMIT_MESSAGES_FULL = 4_096;
@@ -27,13 +27,13 @@ public final class CellLoad {
     this.meters = meters;
   }
 
-  /** Takes the first reading after a time without any. */
+  /** Takes the first measurement after a pause. */
   void begin() {
     var _ = cpu.wasFull();
     before = meters.read(CommandKind.PUSH);
   }
 
-  /** Whether the cell was full since the last reading. */
+  /** Whether the cell was saturated since the last measurement. */
   boolean wasFull() {
     var now = meters.read(CommandKind.PUSH);
     long commits = now.commits() - before.commits();

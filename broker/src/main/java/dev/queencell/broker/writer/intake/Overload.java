@@ -17,29 +17,29 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Keeps deliveries going when more is pushed than the cell can carry. Producers have many requests
- * under way and consumers few, so a full cell would spend its CPU on pushes, and the backlog would
- * grow without bound. This class finds the queues where that happens, and has {@link PushHolds}
- * slow their producers.
+ * Throttles producers when pushes saturate the broker, so that deliveries keep up. Producers have
+ * many requests in flight and consumers few, so a saturated broker would spend its CPU on pushes,
+ * and the backlog would grow without bound. This class finds the queues where that happens, and has
+ * {@link PushHolds} delay the responses to their pushes.
  *
- * <p>A queue is watched from the moment that a pop takes a late message; without one, nothing runs
- * here. Five times a second each {@link QueueFlow} gets a new rate. The rate falls only while the
- * queue's consumers fall behind, the {@link CellLoad} is full, and the queue is one of those that
- * fill it.
+ * <p>A queue is monitored once a pop takes one of its messages late; until then nothing runs here.
+ * Five times a second each {@link QueueFlow} gets a new rate limit. The limit falls only while the
+ * queue's consumers fall behind, {@link CellLoad} reports saturation, and the queue causes a large
+ * share of the load.
  */
 public final class Overload {
   /** A pop that takes a message which has been due for longer is late. */
   private static final long LATE_MICROS = 100_000;
 
   /**
-   * The same for a pop that has room for more, and finds only a few messages in a partition. A
+   * The same for a pop that could take more, and finds only a few messages in a partition. A
    * backlog makes such pops larger and their messages cheaper, so it may well end by itself.
    */
   private static final long SMALL_POP_LATE_MICROS = 4_000_000;
 
   private static final int FEW_MESSAGES = 32;
 
-  /** Two periods of a control group's cap, so that a reading covers throttled time too. */
+  /** Two periods of a control group's cap, so that a measurement covers throttled time too. */
   private static final long REVIEW_NANOS = 200_000_000;
 
   private static final long RELEASE_NANOS = 10_000_000;
@@ -47,7 +47,7 @@ public final class Overload {
   /** A segment's row and request cost about as much CPU as so many bytes of messages. */
   private static final int SEGMENT_WEIGHT_BYTES = 2 * 1024;
 
-  /** A tenant fills the cell when it pushes at least this part of what the heaviest one does. */
+  /** A tenant is throttled only if it pushes at least this fraction of the heaviest tenant. */
   private static final double TENANT_SHARE_MIN = 0.5;
 
   /** The same for a queue among those of its tenant. */
@@ -97,7 +97,7 @@ public final class Overload {
   /**
    * Counts the messages that a pop has taken from one partition.
    *
-   * @param popIsFull the pop has no room for more
+   * @param popIsFull the pop can take no more messages
    * @param lagMicros for how long the first message had been due
    */
   public void taken(Group group, int messages, boolean popIsFull, long lagMicros, long nanoTime) {
@@ -174,7 +174,7 @@ public final class Overload {
     }
   }
 
-  /** How the appends between two reviews divide among tenants and queues. */
+  /** The share of each tenant and queue in the bytes that were appended between two reviews. */
   private static final class PushShares {
     private final Map<Queue, Long> ofQueue;
     private final Map<UUID, Long> heaviestQueue = new HashMap<>();

@@ -25,11 +25,12 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Appends the items of one request.
+ * The command for a push request: appends its messages, and returns an outcome for each.
  *
- * <p>Deduplication, exact within (partition, window), in the order of the items: against the
- * request's own earlier items always, against the window when the queue has one. Where memory does
- * not know a key it is read first; the whole work waits for that and then starts anew, in order.
+ * <p>Deduplication is exact within a partition and its time window. Each message is checked, in
+ * order, against the earlier messages of the request, and against the window if the queue has one.
+ * A key that is not in memory is read from the database first; the whole command waits for that
+ * read and then restarts.
  */
 public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
@@ -46,25 +47,25 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   private int unreadOriginals;
   private boolean committed;
 
-  /** The ledger has no room for all new partitions, so each item asks for its own. */
+  /** The memory budget does not cover all new partitions, so each item is checked alone. */
   private boolean asksByItem;
 
-  /** Knows the tries of repeated pushes. */
+  /** Tracks the attempts of retried pushes, so that only the latest attempt appends messages. */
   public interface Tries {
-    /** Its cause keeps the item out of the spool. */
+    /** The failure of a superseded item. Its cause keeps the item out of the spool. */
     Failure SUPERSEDED =
         new Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another attempt has begun");
 
-    /** The refusal of a try that is superseded; nobody waits for its answer. */
+    /** The refusal of a superseded attempt, whose client has stopped waiting. */
     static EngineUnavailableException superseded() {
       return EngineUnavailableException.inDoubt(SUPERSEDED.text());
     }
 
-    /** Whether a later try of an item's push has begun. */
+    /** Whether a later attempt of an item's push has begun. */
     boolean isSuperseded(UUID tenant, PushItem item);
   }
 
-  /** A key already used by this request; the same key in another partition is another message. */
+  /** A deduplication key that this request has used, with its partition: keys are per partition. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
   public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Tries repeats) {
@@ -83,7 +84,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     }
   }
 
-  /** What a message adds to the {@link #bytes} of a work. */
+  /** The bytes that a message adds to a command's {@link #bytes}. */
   public static long bytesOf(PushItem item) {
     return (long) item.contentBytes() + ITEM_OVERHEAD_BYTES;
   }
@@ -94,7 +95,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     return key == null && item.id() != null ? TransactionKey.of(item.id()) : key;
   }
 
-  /** Spooled items were accepted earlier, and wait only at the second mark. */
+  /** Spooled items were accepted earlier, so only the disk's second watermark stops them. */
   @Override
   public boolean lacksCapacity(Disk disk) {
     return disk.refuses(tenant)
@@ -227,9 +228,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     return duplicate(item, id == null ? PushOutcome.UNKNOWN_ID : id);
   }
 
-  /**
-   * A message that an earlier try has stored is no duplicate to its producer, and is billed now.
-   */
+  /** A message that an earlier attempt stored counts as queued, and is billed now. */
   private static PushOutcome duplicate(PushItem item, UUID original) {
     var status = PushTag.isOwn(item, original) ? Status.QUEUED : Status.DUPLICATE;
     return new PushOutcome(status, original, item.transactionId());

@@ -5,14 +5,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What goes into a watched queue, what its groups take out, and the rate to which {@link Overload}
- * slows its producers.
+ * Computes the rate limit that {@link Overload} applies to one queue's producers, from the messages
+ * that are appended and those that each consumer group takes.
  *
  * <p>A group <em>falls behind</em> when its pops are late and its backlog has grown since they
  * became late. A group that drains an old backlog is late, but does not fall behind. While a group
- * falls behind in a full cell, the rate follows what the group takes, and keeps a short backlog:
- * that fills the pops' batches, and leaves no CPU idle. At all other times the rate rises, so
- * consumers that are slow by themselves set no rate: their producers keep whatever CPU is left.
+ * falls behind in a saturated broker, the limit follows the group's delivery rate, and keeps a
+ * short backlog: that fills the pops' batches, and leaves no CPU idle. At all other times the limit
+ * rises, so consumers that are slow by themselves throttle no producer.
  */
 final class QueueFlow {
   /** The growth of a backlog that counts, in seconds of the group's deliveries and in messages. */
@@ -37,17 +37,17 @@ final class QueueFlow {
   /** No queue is slowed below this. */
   private static final double MESSAGES_PER_SECOND_MIN = 50;
 
-  /** After so many reviews in a row with room in the cell, the rate rises faster. */
+  /** After this many reviews in a row without saturation, the rate rises faster. */
   private static final int ROOMY_REVIEWS = 3;
 
   private static final double FAST_RISE_FACTOR = 2;
 
-  /** A rate of so many times what is pushed slows nobody, and ends. */
+  /** A limit of this multiple of the push rate throttles nothing, and is lifted. */
   private static final double SLACK_FACTOR = 2;
 
   private static final double UNLIMITED = Double.POSITIVE_INFINITY;
 
-  /** The deliveries to a group whose pops have been late. */
+  /** The delivery rate and backlog growth of a consumer group whose pops have been late. */
   private static final class Reader {
     long taken;
     double takenPerSecond = Double.NaN;
@@ -107,7 +107,7 @@ final class QueueFlow {
    *
    * @param full the cell had no CPU to spare
    * @param fillsCell the queue's pushes are a large part of all
-   * @param holding answers to the queue's pushes are held now
+   * @param holding responses to the queue's pushes are being delayed
    */
   void review(double seconds, long nanoTime, boolean full, boolean fillsCell, boolean holding) {
     readers.values().removeIf(reader -> nanoTime - reader.lateAtNanos > ABSENT_NANOS);

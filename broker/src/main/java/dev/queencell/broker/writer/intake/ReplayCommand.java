@@ -19,9 +19,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One step of a replay job. One commit appends the messages of some dead letters, removes the
- * letters and writes the job's row, so a crash loses and doubles nothing. The caller holds the
- * term's turn for dead letters, and so the work is never repeated in another term.
+ * One step of a job that moves dead letters back into a queue. One commit appends the messages,
+ * removes their dead letters and writes the job's progress, so a crash loses and duplicates
+ * nothing. The caller holds the tenant's dead-letter lock, which ends with the writer's term, so
+ * this command is never retried in a later term.
  */
 public final class ReplayCommand extends WriterCommand<Step> {
 
@@ -80,8 +81,8 @@ public final class ReplayCommand extends WriterCommand<Step> {
   }
 
   /**
-   * What a new job needs of the plan's caps: its queue, and a place for one more partition with
-   * work. For further places the job waits.
+   * What a new job needs under the plan's limits: its queue, and one more partition with
+   * uncompleted messages. The job waits for any further partitions.
    */
   private Destination firstDestination(Queue source, Queue destination) {
     var partitions =

@@ -8,11 +8,11 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Packs the segments of a commit. Other processors share a large commit with the writer's thread,
- * which alone calls this.
+ * Compresses the segments (batches of messages) of a commit. Only the writer thread calls this; a
+ * large commit is compressed on several processors in parallel.
  */
 public final class SegmentPacker implements AutoCloseable {
-  /** Less is packed sooner than another thread is woken. */
+  /** Fewer bytes are compressed in less time than it takes to wake another thread. */
   private static final long BYTES_PER_THREAD = 128 * 1024;
 
   private static final int THREADS_MAX = 8;

@@ -1,5 +1,5 @@
 /**
- * Decides whether a new message is appended, and whose producers a full cell slows. Knows no
- * consumer.
+ * Decides whether a new message is appended (deduplication, limits, quotas), and which producers
+ * are throttled under overload. Does not depend on consumers.
  */
 package dev.queencell.broker.writer.intake;

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.SequencedSet;
 import java.util.Set;
 
-/** The pops that are parked in one group. */
+/** The pop requests of one consumer group that wait for messages of a queue or a partition. */
 public final class GroupPops implements Group.Consumers {
   final Group group;
 
@@ -19,13 +19,13 @@ public final class GroupPops implements Group.Consumers {
   /** Pops on one partition, by its name. */
   final Map<String, SequencedSet<PopCommand>> pinned = new HashMap<>();
 
-  /** Of the pinned pops, those that want an answer now. */
+  /** Those pinned pops that are no long polls. */
   final Map<String, Set<PopCommand>> impatientPinned = new HashMap<>();
 
   /** The partitions whose pinned pops the next match must try. */
   private final Set<String> pinnedDue = new LinkedHashSet<>();
 
-  /** Pops on the whole queue that want an answer now, and wait only for a read. */
+  /** Pops on the whole queue that are no long polls, and wait only for a read. */
   final Set<PopCommand> impatient = new LinkedHashSet<>();
 
   /** Holds waiting pops for fuller batches. */

@@ -21,21 +21,21 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * What one {@link MessageCursor} has for one pop: first the open messages that came back, shelved
- * or not, then deferred ones that are due, then new ones, within the partition's limits and the
- * {@link OpenBudget}. Nothing is leased before {@link #take}.
+ * Selects the messages that one pop can take from one partition of a queue with a lease for each
+ * message: first redeliveries, then delayed messages that have fallen due, then new ones, within
+ * the partition's limits and the {@link OpenBudget}. Nothing is leased before {@link #take}.
  */
 public final class MessageOffer implements PopClaims.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */
   private static final int READ_AHEAD_MESSAGES = 1_024;
 
-  /** The wait before the next try, when the budget has no room to set a delayed message aside. */
+  /** The wait before a retry, when the budget is too full to set a delayed message aside. */
   private static final long NO_CAPACITY_MICROS = MessageCursor.MICROS;
 
   /** A redelivered message at this index of its segment or beyond gets a copy of its frame. */
   private static final int WALK_FRAMES_MAX = 64;
 
-  /** Messages that are loaded from their rows for the next pops, while half of the room is free. */
+  /** Messages that are loaded ahead for the next pops, while half of the budget is free. */
   private static final int LOAD_AHEAD_MESSAGES = 32;
 
   private final MessageCursor cursor;
@@ -68,7 +68,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private record Piece(OpenMessage message, Segment segment, boolean isNew) {}
 
-  /** How a search for messages has ended. */
+  /** How the selection of a partition's messages for a pop has ended. */
   private enum End {
     /** No returned message is left, so the search may go on with new messages. */
     EXHAUSTED,
@@ -171,7 +171,7 @@ public final class MessageOffer implements PopClaims.Offer {
       }
       claims.count(frame.sizeBytes());
       claims.redelivering += autoAck ? 0 : 1;
-      // The answer would scan the segment from its start for each redelivered message.
+      // The response would scan the segment from its start for each redelivered message.
       boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
       add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
       if (alone) {
@@ -245,7 +245,7 @@ public final class MessageOffer implements PopClaims.Offer {
         - claims.opening;
   }
 
-  /** Loads shelved messages if the pop will get as far as these; true when it waits for that. */
+  /** Loads offloaded redeliveries if the pop will reach them; true when it waits for that. */
   private boolean loadsOffloaded() {
     if (cursor.offloaded().offloadedCount() == 0 || !claims.hasCapacity()) {
       return false;
@@ -306,7 +306,7 @@ public final class MessageOffer implements PopClaims.Offer {
   private End addNew() {
     places = available();
     if (!autoAck && claims.coming() > 0 && places <= claims.coming()) {
-      // Only the results of the pop's other reads can show whether any room is left.
+      // Only the results of the pop's other reads can show whether any capacity is left.
       keepTurn();
       return End.COMPLETE;
     }
@@ -386,7 +386,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   /**
    * Passes a message whose own delay is not over, or stops before it. A short wait is spent in
-   * memory while half of the room is free, so that it never keeps due messages from a lease.
+   * memory while half of the budget is free, so that it never keeps due messages from a lease.
    */
   private boolean setsAside(OpenMessage delayed, Segment segment, Frames.Reader frame) {
     long now = visible.nowMicros();

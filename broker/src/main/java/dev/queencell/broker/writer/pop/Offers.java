@@ -11,7 +11,8 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 
 /**
- * Asks a cursor for its offer to a pop, by the cursor's mode of delivery.
+ * Collects the messages that a pop could take from one partition (an <em>offer</em>), by the
+ * queue's delivery mode.
  *
  * <p>Messages that have been due for longer than their queue's {@code ttl} are skipped when a pop
  * reaches them. They count as completed for the group, durably, so that raising the option later
@@ -73,7 +74,7 @@ public record Offers(
     // A segment that is not in memory is fetched by the offer, and checked by the next pass.
     if (offset > start) {
       cursor.completeBelow(offset);
-      // Only its segment knows a message's own delay: then each segment is looked at.
+      // Only its segment records a message's own delay, so with delays each segment is read.
       if (cold && !cursor.options().delaysMessages()) {
         lookFor(cursor, offset, visible.aliveFromMicros());
       }

@@ -20,11 +20,11 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Begins and ends the waits of pops.
+ * Parks pop requests until messages are available, and ends their waits at a timeout.
  *
- * <p>A pop whose tenant has no room for one more answer leases nothing until its clients have taken
- * some answers. A long poll then ends empty at its time; any other pop is refused after a while,
- * since its queue is not empty.
+ * <p>A pop whose tenant has used up its memory for responses leases nothing until its clients have
+ * read some responses. A long poll then ends empty at its timeout; any other pop is refused after a
+ * while, since its queue is not empty.
  */
 public final class ParkedPops {
   /** The grace in which a timed-out pop takes what is there, after waiting for reads or a batch. */
@@ -44,7 +44,7 @@ public final class ParkedPops {
   private final Map<UUID, Set<PopCommand>> withoutCapacity = new HashMap<>();
   private boolean checkScheduled;
 
-  /** The number of pops without room at the last check; read from anywhere. */
+  /** The number of pops that lacked response memory at the last check; for any thread. */
   public volatile int countWithoutCapacity;
 
   public ParkedPops(
@@ -145,8 +145,8 @@ public final class ParkedPops {
   }
 
   /**
-   * A pop that does not wait is answered in the pass it came in, unless a read is under way for it
-   * or its answer has no room yet.
+   * A pop that is no long poll ends in the pass in which it arrived, unless it waits for a read or
+   * for response memory.
    */
   void endIfImpatient(PopCommand pop, boolean readUnderWay) {
     if (pop.waits || readUnderWay || pop.isOver() || awaitsCapacity(pop)) {
@@ -167,7 +167,7 @@ public final class ParkedPops {
     }
   }
 
-  /** Answers waiting pops without messages. */
+  /** Ends waiting pops with empty responses. */
   public void endEmpty(List<PopCommand> pops) {
     for (var pop : pops) {
       leave(pop);
@@ -175,7 +175,7 @@ public final class ParkedPops {
     }
   }
 
-  /** Answers the pops that are parked in a group without messages. */
+  /** Ends the pops that are parked in a group with empty responses. */
   public void endEmpty(Group group) {
     endEmpty(GroupPops.of(group).waiting());
     // A discovery pop may wait for a page of this group, which will never come.
@@ -189,7 +189,7 @@ public final class ParkedPops {
     return all;
   }
 
-  /** Has a pop wait until its tenant has room for another answer. */
+  /** Has a pop wait until its tenant has memory for another response. */
   void waitForCapacity(PopCommand pop) {
     // Segments that were read for this pop may be what fills the tenant's budget.
     pop.reads.end(reader);

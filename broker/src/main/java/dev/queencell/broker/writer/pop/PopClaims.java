@@ -25,13 +25,13 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The claims of one pop: what cursors offer it, within the pop's budget of messages and the
- * answer's budget of bytes. First they are only offered, so that a pop that has to wait for a read
- * leaves them to others. Taking leases them (or, with auto-ack, completes them) in memory and marks
- * the cursors for the open commit. Used by the writer's thread, for one pop.
+ * Collects the messages for one pop from several partitions, within the pop's batch size and the
+ * response's byte limit. Messages are only offered at first, so that a pop that has to wait for a
+ * database read leaves them to other pops. Taking an offer leases its messages (or, with auto-ack,
+ * completes them) in the current commit. Used by the writer thread.
  */
 public final class PopClaims {
-  /** An answer ends with the message that exceeds this, or its tenant's allowance. */
+  /** A response ends with the message that exceeds this, or its tenant's allowance. */
   private static final long RESPONSE_BYTES_MAX = 32L * 1024 * 1024;
 
   /** The cold reads that one pop may start in one pass, beside one batch of short ones. */
@@ -68,16 +68,16 @@ public final class PopClaims {
   private int messages;
   private long bytes;
 
-  /** The bytes that the tenant's heap budget allows this answer; 0 without room. */
+  /** The bytes that the tenant's heap budget allows this response; 0 when it is used up. */
   private final long allowance;
 
-  /** The allowance, or more for segments that were read for the pop and hold their room already. */
+  /** The allowance, or more for segments that were read for the pop and are charged already. */
   private long bytesMax;
 
   private boolean lacksCapacity;
   private boolean closed;
 
-  /** Messages of one partition that may be taken. */
+  /** Messages of one partition that the pop may take, and that are not leased yet. */
   sealed interface Offer permits SpanOffer, MessageOffer {
     GroupCursor cursor();
 
@@ -139,7 +139,7 @@ public final class PopClaims {
     return pop.request.width() == Width.SHADOW;
   }
 
-  /** Partitions that may be claimed in all, when this group is asked. */
+  /** The partitions that the pop may claim in all, when it reads this group. */
   private int partitionsMax(Group group) {
     var request = pop.request;
     int sent = request.partitions() <= 0 ? Integer.MAX_VALUE : request.partitions();
@@ -197,7 +197,6 @@ public final class PopClaims {
     return Visibility.of(cursor.options(), timeline, pop.reads.sinceMicros(nowMicros));
   }
 
-  /** See {@link Offers#skipExpired}. */
   void skipExpired(GroupCursor cursor) {
     source.skipExpired(cursor, this);
   }
@@ -226,7 +225,7 @@ public final class PopClaims {
     return messages + coming > 0;
   }
 
-  /** Whether the answer takes one more message. */
+  /** Whether the response takes one more message. */
   boolean hasCapacity() {
     return bytes < bytesMax;
   }
@@ -236,14 +235,12 @@ public final class PopClaims {
     return patient && bytes < allowance;
   }
 
-  /** Counts a message into the answer. */
+  /** Counts a message into the response. */
   void count(int frameBytes) {
     bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
   }
 
-  /**
-   * Counts messages of a segment into the answer until it is full; returns how many, at least one.
-   */
+  /** Adds a segment's messages to the response until it is full; returns how many, at least 1. */
   int fit(Segment segment, int skip, int count) {
     var frames = new Frames.Reader(segment.frames());
     frames.skip(skip);
@@ -255,7 +252,7 @@ public final class PopClaims {
     return taken;
   }
 
-  /** Asks no further partition in this round. */
+  /** Claims no further partition in this round. */
   void close() {
     closed = true;
   }
@@ -281,7 +278,7 @@ public final class PopClaims {
     return true;
   }
 
-  /** Whether only its tenant's budget of answers keeps messages from the pop. */
+  /** Whether only its tenant's budget for responses keeps messages from the pop. */
   boolean awaitsCapacity() {
     return lacksCapacity && reading.isEmpty();
   }

@@ -18,16 +18,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A pop, waiting or served. The writer serves it while its client may end or cancel it: one atomic
- * state decides who was first.
+ * A pop request inside the writer, from its arrival to its response. The writer thread may serve it
+ * while its client ends or cancels it; one atomic state decides which comes first.
  */
 public final class PopCommand extends Command implements PopTicket {
-  /** How long before the client's own deadline a long poll is answered. */
+  /** How long before the client's own deadline a long poll ends. */
   private static final long RESPONSE_EARLY_NANOS = 10_000_000;
 
   private static final AtomicLong NUMBERS = new AtomicLong();
 
-  /** Connects a pop to whichever term serves. */
+  /** Connects a pop to the current writer, which is replaced when the broker reloads its state. */
   public interface Calls {
     Clock clock();
 
@@ -40,7 +40,7 @@ public final class PopCommand extends Command implements PopTicket {
     /** Unparks a pop whose consumer has disconnected. */
     void forget(PopCommand pop);
 
-    /** Releases the lease of an answer that did not reach its consumer; does nothing for null. */
+    /** Releases the lease of a response that did not reach its consumer; ignores null. */
     void giveBack(PopCommand pop, UUID leaseId);
   }
 
@@ -54,7 +54,7 @@ public final class PopCommand extends Command implements PopTicket {
 
   public final PopRequest request;
 
-  /** Tells pops apart that name the same lease; from 1. Two pops may come at the same instant. */
+  /** Distinguishes pops that name the same lease, also at the same instant; from 1. */
   public final long number = NUMBERS.incrementAndGet();
 
   public final long cameNanos;
@@ -162,14 +162,14 @@ public final class PopCommand extends Command implements PopTicket {
   /** The bound of open messages has kept messages from the pop. */
   volatile boolean limited;
 
-  /** Notes a group's conflation policy and its lack of room, which the pop's answer shows. */
+  /** Notes a group's conflation policy and whether it is at its limit, for the pop's response. */
   void asks(Group asked) {
     policy = policy.and(asked.conflation, request);
     limited |= asked.starvedCursors > 0;
     asked.terms = request.terms();
   }
 
-  /** The answer without messages. */
+  /** The response without messages. */
   PopResult nothing() {
     if (limited) {
       return PopResult.LIMITED;
@@ -214,7 +214,7 @@ public final class PopCommand extends Command implements PopTicket {
     state.set(State.SERVED);
   }
 
-  /** Keeps the messages' share of the tenant's heap budget until the pop is answered. */
+  /** Keeps the messages' share of the tenant's heap budget until the response. */
   void holds(Share messagesShare) {
     share = messagesShare;
   }

@@ -12,8 +12,8 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * The parked discovery pops, which name no queue but a namespace or a task, and the changes that
- * may serve them.
+ * Tracks the waiting discovery pops, which name a namespace or a task instead of a queue, and the
+ * changes to queues that may give them messages.
  */
 public final class PopDiscovery {
 
@@ -22,7 +22,7 @@ public final class PopDiscovery {
   /** The changes since the last match, for each tenant with parked discovery pops. */
   private final Map<UUID, Due> due = new TreeMap<>();
 
-  /** What may have changed for the pops of one tenant. */
+  /** The changes since the last match that may give one tenant's discovery pops messages. */
   private static final class Due {
     boolean everything;
     final Set<PopCommand> pops = new LinkedHashSet<>();

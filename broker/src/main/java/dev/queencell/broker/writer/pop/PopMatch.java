@@ -25,9 +25,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Brings ready partitions and waiting consumers together, once per pass: whoever waits longest gets
- * the partitions that have been ready longest. Among the queues of a discovery pop the higher
- * {@code priority} comes first, and of equal ones that which was served longest ago.
+ * Assigns partitions with deliverable messages to waiting pops, once per pass of the writer's loop:
+ * the pop that has waited longest gets the partitions that have been ready longest. A pop on
+ * several queues reads those of higher {@code priority} first, and among equals the least recently
+ * served.
  */
 public final class PopMatch {
   private static final Comparator<Group> BY_RANK =
@@ -99,7 +100,7 @@ public final class PopMatch {
       return;
     }
     var group = directory.group(queue, request.group());
-    // Conflation is stored with the subscription, so a pinned pop that asks for it subscribes.
+    // Conflation is stored with the subscription, so a pinned pop that requests it subscribes.
     if (request.partition() == null || request.conflation()) {
       register(group, pop);
     } else {
@@ -114,9 +115,7 @@ public final class PopMatch {
     cursors.register(group, pop.request);
   }
 
-  /**
-   * A group that goes on popping completes the messages that its unfinished deletion has requeued.
-   */
+  /** A group that still pops completes the messages that its unfinished deletion requeued. */
   private void forgetAbandonedDeletion(Group group) {
     if (group.isDeletionAbandoned()) {
       directory.orphan(group.queue, 0);
@@ -127,7 +126,7 @@ public final class PopMatch {
     return request.autoAck() || queue.charge.admitsLeases(request.group());
   }
 
-  /** What a pop adds to the ledger; for a discovery pop, the least on any of its queues. */
+  /** The memory that a pop adds; for a discovery pop, the least on any of its queues. */
   private long bytesToSubscribe(PopRequest request) {
     if (request.queue() == null) {
       return growth.isShortOfCapacity(request.tenant())
@@ -203,7 +202,7 @@ public final class PopMatch {
       served = serves(waiting.getFirst(), cursor, nanoTime);
     }
     if (cursor.isReady()) {
-      // The first pop has ended, or its tenant has no room for an answer.
+      // The first pop has ended, or its tenant has no memory for a response.
       List.copyOf(waiting).forEach(pop -> serves(pop, cursor, nanoTime));
     }
   }
@@ -282,9 +281,7 @@ public final class PopMatch {
     }
   }
 
-  /**
-   * A lap may read any number of delayed partitions, so a pop that is no long poll stops waiting.
-   */
+  /** A lap may read any number of delayed partitions, so only a long poll keeps waiting. */
   private boolean givesUpSearch(PopCommand pop, Group group, long nanoTime) {
     return !pop.waits
         && !parked.awaitsCapacity(pop)
@@ -319,9 +316,7 @@ public final class PopMatch {
     }
   }
 
-  /**
-   * Whether a queue matches a discovery pop, and the limits allow the pop's group and leases there.
-   */
+  /** Whether a queue matches a discovery pop, and the limits allow its group and leases. */
   private boolean mayServe(Queue queue, PopRequest request) {
     return queue.matches(request)
         && admitsLeases(queue, request)

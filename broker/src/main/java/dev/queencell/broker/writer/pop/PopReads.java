@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The cold reads that a pop waits for, so that it does not get a small batch while more is stored.
- * The pop takes nothing until all its segments are in memory. After a bounded number of rounds, or
- * at its deadline, it takes what is there.
+ * Tracks the database reads that a pop waits for, so that it does not return a small batch while
+ * more is stored. The pop takes nothing until all its segments are in memory. After a bounded
+ * number of rounds, or at its deadline, it takes what is there.
  */
 final class PopReads {
   private static final int ROUNDS_MAX = 64;
@@ -25,10 +25,7 @@ final class PopReads {
   /** For each group, the width that autopilot chose before the pop had to wait. */
   private Map<Group, Integer> widths = Map.of();
 
-  /**
-   * The groups that were unseeded, or at the limit of open messages, when a discovery pop began its
-   * reads.
-   */
+  /** The groups that were unseeded or starved when a discovery pop began its reads. */
   List<Group> skipped = List.of();
 
   /** The broker time of the first round. */
@@ -93,9 +90,7 @@ final class PopReads {
     return waited;
   }
 
-  /**
-   * Forgets all rounds, and releases the segments that were read; they may stay in the tail cache.
-   */
+  /** Forgets all rounds, and releases their segments, which may stay in the tail cache. */
   void end(ColdReader reader) {
     if (haveBegun()) {
       cursors.stream().filter(each -> !each.fetching).forEach(reader::drop);

@@ -10,7 +10,10 @@ import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.ArrayList;
 
-/** Serves a pop: takes the offers that its {@link PopClaims} have collected, and counts them. */
+/**
+ * Completes a pop: leases the messages that its {@link PopClaims} have collected, builds the
+ * result, and updates the metrics.
+ */
 public record PopServer(
     OpenCommit commit,
     ColdReader reader,

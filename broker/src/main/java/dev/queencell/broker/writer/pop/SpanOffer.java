@@ -15,8 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one {@link SpanCursor} has for one pop: the messages from the cursor on, without gaps; for a
- * conflating group only the newest. Nothing is leased before {@link #take}.
+ * Selects the messages that one pop can take from one partition of a queue that leases ranges: the
+ * consecutive messages from the cursor on, or for a conflating group only the newest. Nothing is
+ * leased before {@link #take}.
  */
 final class SpanOffer implements PopClaims.Offer {
   /** The delayed segments that a conflating pop skips one by one, in memory or in a read. */

@@ -22,9 +22,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Schedules each partition for retention, by the age of its oldest segment. A partition in which
- * nothing can expire is not scheduled. One whose old segments wait for a slow group is scheduled
- * again when that group completes a message.
+ * Decides when each partition's old segments (batches of messages) are deleted, by the age of the
+ * oldest one, and when an empty partition is removed. A partition in which nothing can expire is
+ * not scheduled. One whose old segments wait for a slow group is scheduled again when that group
+ * completes a message.
  *
  * <p>The writer alone decides which segments go. Retention's thread reads the oldest segments
  * before, and deletes their rows afterwards. The new first offset is durable before the first row

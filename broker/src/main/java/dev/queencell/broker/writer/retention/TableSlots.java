@@ -6,7 +6,10 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Which slot of each ring the writer writes to. */
+/**
+ * Tracks which table partition (slot) new rows go to, for each ring of slots. Retention rotates
+ * through a ring's slots, so that it can truncate old ones.
+ */
 public final class TableSlots {
   private final Map<Ring, Short> slots = new EnumMap<>(Ring.class);
   private final Set<Ring> written = EnumSet.noneOf(Ring.class);

@@ -1,5 +1,5 @@
 /**
- * Decides when segments and empty partitions go. Reads and deletes no row; retention's own thread
- * does that.
+ * Decides when old segments and empty partitions are deleted. Reads and deletes no row; the
+ * retention thread does that.
  */
 package dev.queencell.broker.writer.retention;

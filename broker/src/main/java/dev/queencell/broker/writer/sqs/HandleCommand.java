@@ -18,9 +18,9 @@ import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.List;
 
 /**
- * Completes or hides delivered messages by their {@link Handle}, in queue mode, with one outcome
- * for each handle. Unlike an acknowledgement, a handle outlives its lease where the queue keeps no
- * order.
+ * The base of SQS's DeleteMessage and ChangeMessageVisibility commands, which address delivered
+ * messages by receipt {@link Handle} and return one outcome for each. Unlike an acknowledgement, a
+ * handle stays valid after its lease on a queue that keeps no order.
  */
 public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   private final String queueName;
@@ -60,7 +60,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     finish(List.of(outcomes));
   }
 
-  /** Loads the shelved messages of one partition that handles name; true when the work waits. */
+  /** Loads one partition's offloaded messages that handles name; true when the command waits. */
   private boolean loadsOffloaded(QueueDirectory directory, Queue queue) {
     for (var handle : handles) {
       var cursor = cursor(directory, queue, handle);
@@ -92,7 +92,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     return !message.isHeld(nowMicros) && message.dueMicros != message.leasedAtMicros;
   }
 
-  /** Completes messages. A message that is gone counts as completed. */
+  /** Deletes SQS messages by their receipt handles. A message that is gone counts as deleted. */
   public static final class Completion extends HandleCommand {
     public Completion(SqsQueue queue, List<Handle> handles) {
       super(queue, handles);
@@ -115,7 +115,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
     }
   }
 
-  /** Gives messages new deadlines, sooner or later ones, up to a time after their delivery. */
+  /** Changes SQS messages' visibility timeouts, up to a maximum time after their delivery. */
   public static final class DeadlineChange extends HandleCommand {
     private final List<VisibilityChange> changes;
     private final long sinceDeliveryMicrosMax;

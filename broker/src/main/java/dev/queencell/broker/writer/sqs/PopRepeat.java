@@ -27,12 +27,12 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Answers a pop once more: the messages of its lease get a new deadline, and no delivery is
- * counted. That a message of the lease was completed or changed is known in memory only; a new term
- * repeats what is left of the lease.
+ * The command for a retried SQS receive: returns the messages of the first attempt's lease again,
+ * with a new deadline and without counting a delivery. Only memory records that one of them was
+ * deleted or changed; after a reload, the rest of the lease is returned.
  *
- * <p>The messages count in their tenant's memory for answers from before their read. A tenant
- * without room gets no repeat, and its receive waits for room like any pop.
+ * <p>The messages are charged to their tenant's response memory before they are read. If that is
+ * used up, nothing is repeated, and the receive waits for memory like any pop.
  */
 public final class PopRepeat extends WriterCommand<Repeated> {
   /** What a message counts until it has been read: the largest that SQS takes. */
@@ -93,7 +93,7 @@ public final class PopRepeat extends WriterCommand<Repeated> {
         && (!read.containsKey(message) || read.get(message).count() > 0);
   }
 
-  /** Takes a cursor's messages from the cache; true when the work waits for a read instead. */
+  /** Takes a cursor's messages from the cache; true when the command waits for a read. */
   private boolean reads(ColdReader reader, MessageCursor cursor, List<OpenMessage> messages) {
     messages.forEach(m -> read.computeIfAbsent(m, _ -> cursor.partition.cachedAt(m.offset)));
     var missing = messages.stream().filter(message -> !read.containsKey(message)).toList();

@@ -14,10 +14,10 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 
 /**
- * Counts the messages of an SQS queue from its watermarks, on the writer's thread. All messages of
- * a partition count with the partition's delay, so the delayed ones are its tail. Where that tail
- * begins is searched beside the writer, and only in partitions that hold both due and delayed
- * messages.
+ * Counts the visible, in-flight and delayed messages of an SQS queue from its offsets, on the
+ * writer thread. All messages of a partition count with the partition's delay, so the delayed ones
+ * are its tail. Where that tail begins is searched on the caller's thread, and only in partitions
+ * that hold both due and delayed messages.
  */
 public final class SqsCounts {
   /** The most partitions searched; in the others all undelivered messages count as delayed. */
@@ -32,7 +32,7 @@ public final class SqsCounts {
   private long inFlight;
   private long delayed;
 
-  /** A range of offsets, in which messages written at {@code sinceMicros} or later are delayed. */
+  /** A partition's range of offsets, in which messages since {@code sinceMicros} are delayed. */
   private record Tail(SegmentReader.Source source, long from, long to, long sinceMicros) {}
 
   /**

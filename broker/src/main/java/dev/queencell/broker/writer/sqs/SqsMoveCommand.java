@@ -20,9 +20,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * One step of a move task. One commit appends the new messages, deletes the received ones, and
- * writes the task's progress. A message that is no longer open is skipped, so the step can be
- * repeated after a commit in doubt. The value says whether the step got through all its messages.
+ * One step of an SQS move task, which moves messages out of a dead-letter queue. One commit appends
+ * the new messages, deletes the received ones, and writes the task's progress. A message that is no
+ * longer open is skipped, so the step can be repeated after a commit in doubt. The value says
+ * whether the step got through all its messages.
  */
 public final class SqsMoveCommand extends WriterCommand<Boolean> {
   private final SqsQueue addressed;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Creates and changes SQS queues. An entry keeps the name of a deleted queue for {@link
+ * Creates and changes SQS queues. A stored entry reserves the name of a deleted queue for {@link
  * SqsCommands#COOL_DOWN_MICROS}, so that no queue of that name is created meanwhile.
  */
 public record SqsQueues(

@@ -50,7 +50,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private final Map<Long, UUID> stored;
   private final List<EntryKey> keys = new ArrayList<>(0);
 
-  /** The first message with a deduplication id, which its entry's attributes hold as a list. */
+  /** The first message sent with a deduplication id, as the id's stored entry records it. */
   private record Original(UUID id, long offset, boolean byGroup) {
     static Original of(Entry entry) {
       var list = Json.mapper().readTree(entry.attributes());
@@ -70,7 +70,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
    * Prepares a send.
    *
    * @param groupsMax the partitions that the tenant's FIFO queues may have together
-   * @param stored the ids of the messages that an earlier try has stored, by their tags
+   * @param stored the ids of the messages that an earlier attempt has stored, by their tags
    */
   public SqsSendCommand(
       SqsQueue queue,

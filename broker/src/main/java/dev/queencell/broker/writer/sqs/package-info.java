@@ -1,5 +1,5 @@
 /**
- * Decides the calls of the SQS front that native clients don't have: sends, receipt handles, move
- * tasks, and the names of queues.
+ * The writer's commands that only the SQS-compatible API needs: sends, receipt handles, move tasks,
+ * and the creation of SQS queues.
  */
 package dev.queencell.broker.writer.sqs;
