@@ -10,10 +10,10 @@ public final class EngineUnavailableException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
   private final String ownerUrl;
-  private final Work work;
+  private final Reason reason;
 
   /** Why a command was refused, and whether it may have been applied all the same. */
-  private enum Work {
+  private enum Reason {
     NOT_DONE,
     /** Not done, and the next term may do it. */
     LEFT_TO_THE_NEXT_TERM,
@@ -26,7 +26,7 @@ public final class EngineUnavailableException extends RuntimeException {
     /** Not done: its tenant's queues can't be loaded. */
     NOT_LOADED,
     /** Not done: tenants that are in use leave no memory for its tenant's queues. */
-    NO_ROOM_TO_LOAD,
+    NO_MEMORY_TO_LOAD,
     /** Not done: its tenant may have no new queue, group or partition, for lack of memory. */
     MEMORY_FULL,
     IN_DOUBT
@@ -38,30 +38,30 @@ public final class EngineUnavailableException extends RuntimeException {
    * @param ownerUrl where the owner serves, when another broker owns the database; null otherwise
    */
   public EngineUnavailableException(String why, String ownerUrl) {
-    this(why, ownerUrl, Work.NOT_DONE);
+    this(why, ownerUrl, Reason.NOT_DONE);
   }
 
-  private EngineUnavailableException(String why, String ownerUrl, Work work) {
+  private EngineUnavailableException(String why, String ownerUrl, Reason reason) {
     super(why, null, false, false);
     this.ownerUrl = ownerUrl;
-    this.work = work;
+    this.reason = reason;
   }
 
   /** The command was sent to the database, and its outcome is unknown. */
   public static EngineUnavailableException inDoubt(String why) {
-    return new EngineUnavailableException(why, null, Work.IN_DOUBT);
+    return new EngineUnavailableException(why, null, Reason.IN_DOUBT);
   }
 
   /** The term ended before the command had any effect. */
   public static EngineUnavailableException termOver() {
     return new EngineUnavailableException(
-        "the broker is reloading its state", null, Work.LEFT_TO_THE_NEXT_TERM);
+        "the broker is reloading its state", null, Reason.LEFT_TO_THE_NEXT_TERM);
   }
 
   /** The command's tenant moves to or from another cell, or is gone for good. */
   public static EngineUnavailableException moving(boolean gone) {
     return new EngineUnavailableException(
-        "the cluster is moving to another cell", null, gone ? Work.MOVED : Work.MOVING);
+        "the cluster is moving to another cell", null, gone ? Reason.MOVED : Reason.MOVING);
   }
 
   /** The command would store more, and the disk is too full for its tenant. */
@@ -69,37 +69,37 @@ public final class EngineUnavailableException extends RuntimeException {
     return new EngineUnavailableException(
         "the cell's disk is full; pops, acknowledgements and deletions still work",
         null,
-        Work.DISK_FULL);
+        Reason.DISK_FULL);
   }
 
   /** The command's tenant is not in memory, and its last load has failed. */
   public static EngineUnavailableException notLoaded() {
     return new EngineUnavailableException(
-        "the broker can't load the cluster's queues; its log says why", null, Work.NOT_LOADED);
+        "the broker can't load the cluster's queues; its log says why", null, Reason.NOT_LOADED);
   }
 
   /** The command's tenant is not in memory, and no other tenant can be unloaded now. */
   public static EngineUnavailableException noCapacityToLoad() {
     return new EngineUnavailableException(
-        "the broker has no memory for the cluster's queues now", null, Work.NO_ROOM_TO_LOAD);
+        "the broker has no memory for the cluster's queues now", null, Reason.NO_MEMORY_TO_LOAD);
   }
 
   /** Whether the command's tenant is not in memory, for either reason. */
   public boolean isForLoad() {
-    return work == Work.NOT_LOADED || work == Work.NO_ROOM_TO_LOAD;
+    return reason == Reason.NOT_LOADED || reason == Reason.NO_MEMORY_TO_LOAD;
   }
 
   public boolean isForFailedLoad() {
-    return work == Work.NOT_LOADED;
+    return reason == Reason.NOT_LOADED;
   }
 
   /** The command would create a queue, a group or a partition beyond the memory budget. */
   public static EngineUnavailableException memoryFull() {
-    return new EngineUnavailableException(PushOutcome.MEMORY_FULL.text(), null, Work.MEMORY_FULL);
+    return new EngineUnavailableException(PushOutcome.MEMORY_FULL.text(), null, Reason.MEMORY_FULL);
   }
 
   public boolean isForMemory() {
-    return work == Work.MEMORY_FULL;
+    return reason == Reason.MEMORY_FULL;
   }
 
   /** Whether the cell works, and only lacks the disk space or memory for the command. */
@@ -108,27 +108,27 @@ public final class EngineUnavailableException extends RuntimeException {
   }
 
   public boolean isForDisk() {
-    return work == Work.DISK_FULL;
+    return reason == Reason.DISK_FULL;
   }
 
   /** Whether a move of the command's tenant is the cause. */
   public boolean isForMove() {
-    return work == Work.MOVING || work == Work.MOVED;
+    return reason == Reason.MOVING || reason == Reason.MOVED;
   }
 
   /** Whether the command's tenant has left this cell for good. */
   public boolean hasMoved() {
-    return work == Work.MOVED;
+    return reason == Reason.MOVED;
   }
 
   /** Whether the command may have been applied all the same. */
   public boolean inDoubt() {
-    return work == Work.IN_DOUBT;
+    return reason == Reason.IN_DOUBT;
   }
 
   /** Whether the command may be retried unchanged in the next term. */
   public boolean isForNextTerm() {
-    return work == Work.LEFT_TO_THE_NEXT_TERM;
+    return reason == Reason.LEFT_TO_THE_NEXT_TERM;
   }
 
   public String ownerUrl() {

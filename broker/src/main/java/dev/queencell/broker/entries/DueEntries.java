@@ -205,7 +205,7 @@ public final class DueEntries implements AutoCloseable {
    * correction of the clock has postponed their first expiry.
    */
   private Set<UUID> process(Term term, List<UUID> tenants) {
-    var failed = new HashSet<>(new EntryCalls(term).stillAbsent(tenants, LOAD_WAIT_MS_MAX));
+    var failed = new HashSet<>(new EntryCalls(term).stillUnloaded(tenants, LOAD_WAIT_MS_MAX));
     long now = term.nowMicros();
     int rows = Limits.ENTRY_REMOVALS_MAX / tenants.size();
     long bytes = STEP_BYTES / tenants.size();

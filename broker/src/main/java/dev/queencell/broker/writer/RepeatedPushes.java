@@ -33,7 +33,7 @@ import java.util.concurrent.locks.ReentrantLock;
  * may still be in flight or in a spool, so from then on only the latest attempt may append.
  * Survives reloads of the writer. Thread-safe.
  */
-public final class RepeatedPushes implements PushCommand.Tries {
+public final class RepeatedPushes implements PushCommand.Attempts {
 
   /** Twice the time within which a proxy retries a push. */
   private static final int SEARCH_SECONDS = 60;

@@ -31,7 +31,7 @@ import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.PushCommand;
-import dev.queencell.broker.writer.intake.PushCommand.Tries;
+import dev.queencell.broker.writer.intake.PushCommand.Attempts;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.StorageQuota;
@@ -140,14 +140,16 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
 
   void process(WriterParts parts) {
     if (repeats != null && pushes().anyMatch(item -> repeats.isSuperseded(tenant, item))) {
-      refuse(Tries.superseded());
+      refuse(Attempts.superseded());
       abandon();
       return;
     }
     requireStorage(parts.appends.quota());
     var context = new ParticipantContext(parts, this);
     var step =
-        parts.capCheck.admit(this, caps, destinations) ? prepareRiders(context) : Step.READING;
+        parts.capCheck.admit(this, caps, destinations)
+            ? prepareParticipants(context)
+            : Step.READING;
     if (step == Step.READY) {
       step = preparePushes(context, parts.appends);
     }
@@ -214,7 +216,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     return Outcome.done(List.of(results));
   }
 
-  private Step prepareRiders(ParticipantContext context) {
+  private Step prepareParticipants(ParticipantContext context) {
     if (!context.knows(entryKeys)) {
       return Step.READING;
     }

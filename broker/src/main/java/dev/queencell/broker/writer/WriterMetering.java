@@ -37,14 +37,14 @@ final class WriterMetering implements Metering {
     var term = calls.termNow();
     var depths = new ArrayList<QueueDepth>();
     if (term != null) {
-      var absent = term.tenants.summariesById();
+      var unloaded = term.tenants.summariesById();
       for (var queue : term.queues.all()) {
         // A tenant that is being loaded or unloaded has both queues and a summary.
-        if (queue.deadLetters.get() > 0 && !absent.containsKey(queue.key.tenant())) {
+        if (queue.deadLetters.get() > 0 && !unloaded.containsKey(queue.key.tenant())) {
           depths.add(new QueueDepth(queue.key.tenant(), queue.key.name(), queue.deadLetters.get()));
         }
       }
-      absent.forEach(
+      unloaded.forEach(
           (tenant, summary) ->
               depths.addAll(term.parts.backlogs.deadLetters(tenant, summary.deadLetters())));
     }

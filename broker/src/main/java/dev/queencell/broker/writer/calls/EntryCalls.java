@@ -41,7 +41,7 @@ public record EntryCalls(Term term) {
   }
 
   /** Starts to load tenants, and returns those that are still unloaded after a wait. */
-  public Set<UUID> stillAbsent(List<UUID> tenants, long waitMs) {
+  public Set<UUID> stillUnloaded(List<UUID> tenants, long waitMs) {
 
     var loads =
         tenants.stream()

@@ -140,38 +140,38 @@ public record QueueCalls(WriterCalls calls) {
           load(term, tenants, namesMax >= 0);
           var listed =
               term.call(null, writer -> writer.inventories.list(tenants, namesMax, rowsMax));
-          var absent =
+          var unloaded =
               listed.stream()
                   .filter(
                       one -> one.queues() == null && term.tenants.moveRefusal(one.tenant()) == null)
                   .collect(toMap(Inventory::tenant, one -> one, (first, _) -> first));
-          var stored = absent.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, absent);
+          var stored = unloaded.isEmpty() ? Map.<UUID, Inventory>of() : stored(term, unloaded);
           return listed.stream().map(one -> stored.getOrDefault(one.tenant(), one)).toList();
         });
   }
 
   /** Loads some unloaded tenants, or only those without a summary, if that is quick. */
   private static void load(Term term, List<UUID> tenants, boolean all) {
-    var absent = new ArrayList<UUID>();
+    var unloaded = new ArrayList<UUID>();
     for (var tenant : tenants) {
       var summary = term.tenants.summary(tenant);
       if (summary != null && (all || !summary.isKnown())) {
-        absent.add(tenant);
+        unloaded.add(tenant);
       }
     }
-    if (!absent.isEmpty()) {
+    if (!unloaded.isEmpty()) {
       var loads =
-          term.call(null, writer -> absent.stream().map(writer.residency::loadIfQuick).toList());
+          term.call(null, writer -> unloaded.stream().map(writer.residency::loadIfQuick).toList());
       WriterCalls.joined(CompletableFuture.allOf(loads.toArray(CompletableFuture[]::new)));
     }
   }
 
-  private Map<UUID, Inventory> stored(Term term, Map<UUID, Inventory> absent) {
-    var tenants = List.copyOf(absent.keySet());
+  private Map<UUID, Inventory> stored(Term term, Map<UUID, Inventory> unloaded) {
+    var tenants = List.copyOf(unloaded.keySet());
     Tx.Row<Inventory> inventory =
         row ->
             term.parts.inventories.ofUnloaded(
-                absent.get(row.getObject(1, UUID.class)), row.getString(2));
+                unloaded.get(row.getObject(1, UUID.class)), row.getString(2));
     return calls.read(SQL, tx -> tx.list("unloaded_inventories", inventory, tenants)).stream()
         .collect(toMap(Inventory::tenant, one -> one));
   }

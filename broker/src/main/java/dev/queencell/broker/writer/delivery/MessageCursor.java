@@ -459,7 +459,7 @@ public final class MessageCursor extends GroupCursor {
   /** Gives an open message another state, lease or due time. */
   public void place(OpenMessage message, State state, UUID leaseId, long dueMicros) {
     if (message.state() == State.LEASED && state != State.LEASED) {
-      budget.madeRoom(this);
+      budget.capacityFreed(this);
     }
     unlist(message);
     message.become(state);

@@ -244,11 +244,11 @@ public final class OpenBudget {
   void closed(MessageCursor cursor) {
     open.giveBack(cursor.tenant(), 1);
     cursor.group.openMessages--;
-    madeRoom(cursor);
+    capacityFreed(cursor);
   }
 
   /** Wakes a starved cursor of each group with the next pass. */
-  void madeRoom(MessageCursor cursor) {
+  void capacityFreed(MessageCursor cursor) {
     var account = accounts.get(cursor.tenant());
     if (account == null) {
       return;

@@ -35,7 +35,7 @@ import java.util.UUID;
 public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   private static final int ITEM_OVERHEAD_BYTES = 128;
 
-  private final Tries repeats;
+  private final Attempts repeats;
   private final QueueCaps caps;
   private final List<PushItem> items;
   private final PushOutcome[] outcomes;
@@ -48,10 +48,10 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   private boolean committed;
 
   /** The memory budget does not cover all new partitions, so each item is checked alone. */
-  private boolean asksByItem;
+  private boolean checksEachItem;
 
   /** Tracks the attempts of retried pushes, so that only the latest attempt appends messages. */
-  public interface Tries {
+  public interface Attempts {
     /** The failure of a superseded item. Its cause keeps the item out of the spool. */
     Failure SUPERSEDED =
         new Failure(PushOutcome.Cause.REFUSED, "in_doubt", "another attempt has begun");
@@ -68,7 +68,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
   /** A deduplication key that this request has used, with its partition: keys are per partition. */
   private record OwnKey(long partitionId, TransactionKey key) {}
 
-  public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Tries repeats) {
+  public PushCommand(UUID tenant, List<PushItem> items, QueueCaps caps, Attempts repeats) {
     super(tenant, CommandKind.PUSH);
     this.caps = caps;
     this.repeats = repeats;
@@ -104,7 +104,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
 
   @Override
   public boolean settleForLess() {
-    asksByItem = true;
+    checksEachItem = true;
     return true;
   }
 
@@ -119,7 +119,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     if (!caps.isUnlimited() && !capCheck.admit(this, caps, Destination.of(items))) {
       return;
     }
-    if (!asksByItem) {
+    if (!checksEachItem) {
       growth.requireCapacity(tenant, newBytes);
     }
     originalOffsets = appends.originals(this, items, keys);
@@ -133,7 +133,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
-      if (asksByItem && !fits(growth, item)) {
+      if (checksEachItem && !fits(growth, item)) {
         outcomes[i] = PushOutcome.failed(item.transactionId(), PushOutcome.MEMORY_FULL);
         continue;
       }
@@ -173,7 +173,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     if (repeats.isSuperseded(tenant, item)) {
       return item.wasSpooled()
           ? new PushOutcome(Status.DUPLICATE, item.id(), item.transactionId())
-          : PushOutcome.failed(item.transactionId(), Tries.SUPERSEDED);
+          : PushOutcome.failed(item.transactionId(), Attempts.SUPERSEDED);
     }
     OwnKey ownKey = null;
     if (key != null && keys.length > 1) {

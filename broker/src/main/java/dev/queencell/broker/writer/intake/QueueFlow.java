@@ -21,7 +21,7 @@ final class QueueFlow {
   private static final int GROWTH_MESSAGES_MIN = 100;
 
   /** A group without a pop for so long is paused or gone, and no producer waits for it. */
-  private static final long ABSENT_NANOS = 2_000_000_000L;
+  private static final long INACTIVE_NANOS = 2_000_000_000L;
 
   /** The time in which the rate corrects a backlog that is too long or too short. */
   private static final double CORRECTION_SECONDS = 1;
@@ -38,7 +38,7 @@ final class QueueFlow {
   private static final double MESSAGES_PER_SECOND_MIN = 50;
 
   /** After this many reviews in a row without saturation, the rate rises faster. */
-  private static final int ROOMY_REVIEWS = 3;
+  private static final int UNSATURATED_REVIEWS = 3;
 
   private static final double FAST_RISE_FACTOR = 2;
 
@@ -85,7 +85,7 @@ final class QueueFlow {
   private long appended;
   private double appendedPerSecond = Double.NaN;
   private double limit = UNLIMITED;
-  private int roomyReviews;
+  private int unsaturatedReviews;
 
   void appended(int messages) {
     appended += messages;
@@ -110,7 +110,7 @@ final class QueueFlow {
    * @param holding responses to the queue's pushes are being delayed
    */
   void review(double seconds, long nanoTime, boolean full, boolean fillsCell, boolean holding) {
-    readers.values().removeIf(reader -> nanoTime - reader.lateAtNanos > ABSENT_NANOS);
+    readers.values().removeIf(reader -> nanoTime - reader.lateAtNanos > INACTIVE_NANOS);
     double wanted = UNLIMITED;
     for (var reader : readers.values()) {
       reader.review(appended, seconds);
@@ -120,14 +120,14 @@ final class QueueFlow {
     }
     appendedPerSecond = smoothed(appendedPerSecond, appended / seconds);
     appended = 0;
-    roomyReviews = full ? 0 : roomyReviews + 1;
+    unsaturatedReviews = full ? 0 : unsaturatedReviews + 1;
     if (full && fillsCell && wanted != UNLIMITED) {
       double cut = CUT_FACTOR * Math.min(limit, appendedPerSecond);
       limit = Math.max(MESSAGES_PER_SECOND_MIN, Math.max(cut, wanted));
     } else if (!holding && limit > SLACK_FACTOR * appendedPerSecond) {
       limit = UNLIMITED;
     } else {
-      limit *= roomyReviews < ROOMY_REVIEWS ? RISE_FACTOR : FAST_RISE_FACTOR;
+      limit *= unsaturatedReviews < UNSATURATED_REVIEWS ? RISE_FACTOR : FAST_RISE_FACTOR;
     }
   }
 

@@ -18,7 +18,7 @@ import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.intake.Appends;
 import dev.queencell.broker.writer.intake.PushCommand;
-import dev.queencell.broker.writer.intake.PushCommand.Tries;
+import dev.queencell.broker.writer.intake.PushCommand.Attempts;
 import dev.queencell.broker.writer.state.GrowthLimits;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
@@ -46,7 +46,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private final List<Send> sends;
   private final int groupsMax;
   private final QueueCaps caps;
-  private final Tries repeats;
+  private final Attempts repeats;
   private final Map<Long, UUID> stored;
   private final List<EntryKey> keys = new ArrayList<>(0);
 
@@ -77,7 +77,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       List<Send> sends,
       int groupsMax,
       QueueCaps caps,
-      Tries repeats,
+      Attempts repeats,
       Map<Long, UUID> stored) {
     super(queue.tenant(), CommandKind.PUSH);
     this.addressed = queue;
@@ -119,7 +119,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
       return;
     }
     if (!sends.isEmpty() && repeats.isSuperseded(tenant, sends.getFirst().item())) {
-      refuse(Tries.superseded());
+      refuse(Attempts.superseded());
       abandon();
       return;
     }
