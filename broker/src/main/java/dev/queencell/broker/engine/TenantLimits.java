@@ -7,11 +7,7 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 
@@ -27,15 +23,16 @@ public final class TenantLimits {
   private static final long NOT_NAMED = -1;
   private static final String PLAN = "plan";
 
-  /** By the storage quota up to which they hold; those of the stock plans. */
-  private static final NavigableMap<Long, Integer> INCLUDED_PARTITIONS =
-      Collections.unmodifiableNavigableMap(
-          new TreeMap<>(
-              Map.of(1L << 30, 2_000, 3L << 30, 3_000, 20L << 30, 5_000, UNLIMITED, 10_000)));
+  /** A stock plan's storage quota, and the partitions per queue that it includes for free. */
+  private record StockPlan(String code, long retainedBytesMax, int partitions) {}
 
-  /** A stock plan includes its partitions also under a lower storage quota. */
-  private static final Map<String, Integer> INCLUDED_BY_PLAN =
-      Map.of("dev", 3_000, "pro", 5_000, "dedicated-s", 10_000);
+  /** Smallest first. */
+  private static final List<StockPlan> STOCK_PLANS =
+      List.of(
+          new StockPlan("free", 1L << 30, 2_000),
+          new StockPlan("dev", 3L << 30, 3_000),
+          new StockPlan("pro", 20L << 30, 5_000),
+          new StockPlan("dedicated-s", UNLIMITED, 10_000));
 
   /** The limits that a proxy sends together. A further row needs no migration. */
   private static final List<InternalHeader> HEADERS =
@@ -142,8 +139,16 @@ public final class TenantLimits {
     if (!capsPartitions() || cap < QueueCaps.BEYOND_STORAGE) {
       return cap;
     }
-    int byStorage = INCLUDED_PARTITIONS.ceilingEntry(get(PlanLimit.MAX_RETAINED_BYTES)).getValue();
-    return Math.max(byStorage, INCLUDED_BY_PLAN.getOrDefault(plan, 0));
+    // The smallest stock plan with enough storage counts, but none below the tenant's own plan.
+    int included = 0;
+    long smallerPlanBytes = -1;
+    for (var stock : STOCK_PLANS) {
+      if (get(PlanLimit.MAX_RETAINED_BYTES) > smallerPlanBytes || stock.code.equals(plan)) {
+        included = stock.partitions;
+      }
+      smallerPlanBytes = stock.retainedBytesMax;
+    }
+    return included;
   }
 
   /** The code that names the plan in metrics; empty while no proxy has sent it. */
