@@ -109,6 +109,10 @@ public final class TimerDestinations {
     return true;
   }
 
+  private long nowMicros() {
+    return clock.now();
+  }
+
   private void readPage(Names names, String afterKey) {
     var scope = names.scope;
     reader.ask(
@@ -156,7 +160,7 @@ public final class TimerDestinations {
       boolean isDue =
           isStale
               && readAtMicros < command.awaitedTimersAtMicros
-              && clock.now() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
+              && nowMicros() >= readAtMicros + fullPages * PAGE_BACKOFF_MICROS;
       if (isDue) {
         await(command);
       }
@@ -175,7 +179,7 @@ public final class TimerDestinations {
     }
 
     private void await(WriterCommand<?> command) {
-      command.awaitedTimersAtMicros = Math.min(command.awaitedTimersAtMicros, clock.now());
+      command.awaitedTimersAtMicros = Math.min(command.awaitedTimersAtMicros, nowMicros());
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();
@@ -193,7 +197,7 @@ public final class TimerDestinations {
         fullPages++;
         readPage(this, page.getLast().key());
       } else {
-        readAtMicros = clock.now();
+        readAtMicros = nowMicros();
         var resumed = List.copyOf(waiting);
         waiting.clear();
         resumed.forEach(WriterCommand::resumeInTime);
