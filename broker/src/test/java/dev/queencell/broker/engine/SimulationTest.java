@@ -41,11 +41,11 @@ class SimulationTest {
   @CsvSource({
     "CURSOR_SKIPS, span, skipped",
     "LEASE_GIVEN_TWICE, span, held by two consumers",
-    "ANSWER_BEFORE_COMMIT, span, delivered after its acknowledgement",
+    "RESPONSE_BEFORE_COMMIT, span, delivered after its acknowledgement",
     "CURSOR_SKIPS, shared, lost",
     "LEASE_GIVEN_TWICE, shared, held by two consumers",
-    "ANSWER_BEFORE_COMMIT, ordered, delivered after its acknowledgement",
-    "ANSWER_WITHOUT_ROWS_LEAVES_EARLY, span, lost",
+    "RESPONSE_BEFORE_COMMIT, ordered, delivered after its acknowledgement",
+    "RESPONSE_WITHOUT_ROWS_LEAVES_EARLY, span, lost",
     "RATE_FORGOTTEN, shared, above the rate"
   })
   void aPlantedFaultIsFoundWithASeedThatRepeatsIt(
