@@ -9,6 +9,7 @@ import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
 import dev.queencell.loader.pace.Aim;
+import dev.queencell.loader.pace.Alternation;
 import dev.queencell.loader.pace.Crowd;
 import dev.queencell.loader.pace.RoundOfProducers;
 import dev.queencell.loader.pace.TwoRates;
@@ -27,7 +28,6 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Gatherers;
-import java.util.stream.IntStream;
 
 /**
  * Runs the load mode {@code cloud}: many tenants push at a fixed rate and consume, through the
@@ -59,14 +59,22 @@ public final class CloudMode {
 
   private final RunFrame frame;
   private final Options options;
+  private final List<String> sides;
+
+  /** With two sides, the proxy if one of them is: the run takes its TLS settings from this one. */
   private final Target target;
+
   private final boolean isCrowd;
   private final Crowd crowd;
 
   private CloudMode(RunFrame frame) {
     this.frame = frame;
     options = frame.options;
-    target = new Target(frame);
+    sides = RunOptions.sides(options);
+    target =
+        sides.isEmpty()
+            ? new Target(frame)
+            : new Target(frame, sides.contains("proxy") ? "proxy" : "broker");
     isCrowd = options.get(RunOptions.CROWD);
     crowd =
         new Crowd(
@@ -86,14 +94,15 @@ public final class CloudMode {
     var tenants = target.tenants();
     check(tenants.size());
     checkCrowd();
+    checkSides();
     int partitions = trackedPartitions(tenants.size());
     int consumersEach = options.get(CloudOptions.CONSUMERS);
     int connections = options.get(RunOptions.MAX_INFLIGHT) + tenants.size() * consumersEach;
     var transport = target.open(tenants, connections);
     var members =
-        IntStream.range(0, tenants.size())
-            .mapToObj(i -> member(i, tenants.get(i), transport))
-            .toList();
+        sides.isEmpty()
+            ? members(tenants, target, transport, 0, "")
+            : membersOfSides(tenants, transport, connections);
     configureQueues(members);
     if (isCrowd) {
       members = members.stream().map(member -> isolated(member, tenants, transport)).toList();
@@ -108,7 +117,7 @@ public final class CloudMode {
     if (isStaggered()) {
       stagger(consumers, members.size());
     }
-    frame.load(load(bench, partitions), consumers);
+    frame.load(load(bench, tenants.size(), partitions), consumers);
     return frame.conclude(verify);
   }
 
@@ -129,11 +138,15 @@ public final class CloudMode {
     }
   }
 
-  private PacedLoad load(Bench bench, int trackedPartitions) {
-    int tenants = bench.members.size();
+  private PacedLoad load(Bench bench, int tenants, int trackedPartitions) {
     var usual =
         aim(tenants, options.get(CloudOptions.PRODUCERS), options.get(CloudOptions.PARTITIONS));
     var aim = isCrowd ? crowd.aim(usual, aim(tenants, 1, trackedPartitions)) : usual;
+    if (!sides.isEmpty()) {
+      long rampNanos = TimeUnit.SECONDS.toNanos(options.get(RunOptions.RAMP_SEC));
+      long sliceNanos = TimeUnit.SECONDS.toNanos(RunOptions.sliceSeconds(options));
+      aim = new Alternation(aim, tenants, rampNanos, sliceNanos);
+    }
     return PacedLoad.of(bench, busyRate() + othersRate(tenants), aim);
   }
 
@@ -216,7 +229,7 @@ public final class CloudMode {
           "-fault-tenant is '%d'; it takes the number of one of the %d tenants, from 0"
               .formatted(victim, tenants));
     }
-    if (!target.toProxy
+    if ((!target.toProxy || sides.contains("broker"))
         && !options.get(CloudOptions.BROKER_TENANT_HEADER)
         && options.get(CloudOptions.SHARED_QUEUE)
         && tenants > 1) {
@@ -241,11 +254,38 @@ public final class CloudMode {
     }
   }
 
-  private Member member(int index, BenchTenant tenant, QueenTransport transport) {
-    var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
-    var queue = options.get(RunOptions.QUEUE) + suffix;
-    var client = transport.client(target.caller(tenant));
-    return new Member(index, tenant.tenant(), client, queue, options.get(RunOptions.GROUP));
+  private void checkSides() {
+    if (!sides.isEmpty() && (isCrowd || options.isGiven(CloudOptions.URL))) {
+      throw new BadOptionException("-sides can't be combined with -crowd or -url");
+    }
+  }
+
+  /**
+   * Each tenant twice, first for side A and then for side B. A side has its own connections and
+   * queues, so a message is pushed, popped and acknowledged through one target.
+   */
+  private List<Member> membersOfSides(
+      List<BenchTenant> tenants, QueenTransport opened, int connections) {
+    var a = new Target(frame, sides.getFirst());
+    var b = new Target(frame, sides.getLast());
+    boolean isOpenedForA = a.toProxy == target.toProxy;
+    var second = (isOpenedForA ? b : a).openSecond(connections);
+    var members = new ArrayList<>(members(tenants, a, isOpenedForA ? opened : second, 0, "-a"));
+    members.addAll(members(tenants, b, isOpenedForA ? second : opened, tenants.size(), "-b"));
+    return members;
+  }
+
+  private List<Member> members(
+      List<BenchTenant> tenants, Target to, QueenTransport transport, int first, String side) {
+    var members = new ArrayList<Member>();
+    for (var tenant : tenants) {
+      var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
+      var queue = options.get(RunOptions.QUEUE) + suffix + side;
+      var client = transport.client(to.caller(tenant));
+      int index = first + members.size();
+      members.add(new Member(index, tenant.tenant(), client, queue, options.get(RunOptions.GROUP)));
+    }
+    return members;
   }
 
   /** The member as a program of its own, with separate connections for pushes and for consumers. */

@@ -126,7 +126,8 @@ final class CloudOptions {
           .with(RunOptions.FAULT, RunOptions.FAULT_TENANT, RunOptions.OUT, RunOptions.RUN_ID)
           .with(RunOptions.NOTE, RunOptions.SEND, ACTIVE_TENANTS, BUSY_TENANTS, BUSY_RATE, STAGGER)
           .with(RunOptions.ACK_AND_POP, RunOptions.CROWD, RECONNECT_FRACTION, PAUSE_FRACTION)
-          .with(PAUSE_SEC, NEW_PARTITION_FRACTION, RunOptions.WHILE_LOCKED);
+          .with(PAUSE_SEC, NEW_PARTITION_FRACTION, RunOptions.WHILE_LOCKED)
+          .with(RunOptions.SIDES, RunOptions.SLICE_SEC);
 
   private CloudOptions() {}
 }

@@ -27,9 +27,14 @@ final class Target {
   private final URI url;
 
   Target(RunFrame frame) {
+    this(frame, frame.options.get(RunOptions.TARGET));
+  }
+
+  /** The target of this name, {@code proxy} or {@code broker}. */
+  Target(RunFrame frame, String name) {
     this.frame = frame;
     options = frame.options;
-    toProxy = options.get(RunOptions.TARGET).equals("proxy");
+    toProxy = name.equals("proxy");
     var proxy = frame.home.get("QUEENCELL_PROXY_URL", "http://127.0.0.1:6711");
     var broker = frame.home.get("QUEENCELL_BROKER_URL", "http://127.0.0.1:6632");
     url = URI.create(options.get(CloudOptions.URL, toProxy ? proxy : broker));
@@ -54,6 +59,11 @@ final class Target {
     frame.recordPlans(TenantPlans.count(frame.home, tenants));
     var brokerUrl = toProxy ? frame.home.get("QUEENCELL_BROKER_URL", null) : url.toString();
     return frame.open(url.toString(), brokerUrl, proxyUrl(), connections, tls());
+  }
+
+  /** Opens the connections of a second side, after the first side's {@link #open}. */
+  QueenTransport openSecond(int connections) {
+    return frame.openSecond(url.toString(), connections);
   }
 
   Caller caller(BenchTenant tenant) {

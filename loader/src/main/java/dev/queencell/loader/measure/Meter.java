@@ -23,6 +23,7 @@ public final class Meter {
   public final Tally<Counter> steady = new Tally<>(Counter.class);
   public final Latencies latencies = new Latencies();
   public final TenantLatencies steadyByTenant = new TenantLatencies();
+  public final Slices slices;
   private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
 
   private final LongAccumulator rampMaxNanos = new LongAccumulator(Math::max, -1);
@@ -35,6 +36,12 @@ public final class Meter {
   }
 
   public Meter(Window window, boolean latencyIncludesRamp) {
+    this(window, latencyIncludesRamp, 0);
+  }
+
+  /** A meter that also measures time slices of this length, unless it is 0. */
+  public Meter(Window window, boolean latencyIncludesRamp, int sliceSeconds) {
+    slices = new Slices(window, sliceSeconds);
     this.window = window;
     this.latencyIncludesRamp = latencyIncludesRamp;
   }
@@ -44,10 +51,16 @@ public final class Meter {
     if (window.contains(atNanos)) {
       steady.add(counter, count);
     }
+    if (counter == Counter.DELIVERED) {
+      slices.delivered(count, atNanos);
+    }
   }
 
   public void time(Series series, long nanos, long atNanos) {
     latencies.record(series, nanos, countsLatencyAt(atNanos));
+    if (series == Series.END_TO_END) {
+      slices.latency(nanos, atNanos);
+    }
     if (window.isInRamp(atNanos) && (series == Series.END_TO_END || series == Series.PUSH)) {
       rampMaxNanos.accumulate(nanos);
     }

@@ -26,7 +26,7 @@ final class Histograms {
   }
 
   /** Percentiles in ms of a histogram in µs; null where it is empty. */
-  private static ObjectNode percentiles(Histogram micros) {
+  static ObjectNode percentiles(Histogram micros) {
     var node = Json.object();
     boolean empty = micros.getTotalCount() == 0;
     node.put("mean", empty ? null : micros.getMean() / 1000.0);

@@ -86,6 +86,7 @@ public final class RecordMerge {
     merged.put("steadyEndEpochMs", end).put("steadySeconds", (end - start) / 1000.0);
     // The records hold no histogram for each tenant, so the tenants' percentiles can't be joined.
     merged.putNull("tenantP99Ms");
+    merged.remove("slices");
     merged.put("verified", records.stream().allMatch(r -> r.path("verified").asBoolean(false)));
     Histograms.setPercentiles(
         merged, series -> Histograms.decode(merged.at("/histograms/" + series.tag()).asString()));

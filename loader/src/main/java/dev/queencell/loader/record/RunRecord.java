@@ -9,6 +9,7 @@ import dev.queencell.loader.measure.Meter;
 import dev.queencell.loader.measure.Series;
 import dev.queencell.platform.Json;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -71,6 +72,25 @@ public record RunRecord(ObjectNode json) {
     json.put("loaderCores", health.cores()).put("loaderSaturated", health.saturated());
     set("loader", health);
     json.withObjectProperty("loader").put("saturation", health.saturation());
+  }
+
+  /**
+   * Adds the time slices of a run that alternated between two sides.
+   *
+   * @param targets of side A and side B
+   * @param sideOf a slice's side by its index, 0 or 1
+   */
+  public void slices(Meter meter, List<String> targets, IntUnaryOperator sideOf) {
+    var rows = json.put("target", String.join(",", targets)).putArray("slices");
+    long seconds = meter.slices.seconds();
+    for (var slice : meter.slices.completed()) {
+      int side = sideOf.applyAsInt(rows.size());
+      var row =
+          rows.addObject().put("side", side == 0 ? "a" : "b").put("target", targets.get(side));
+      row.put("startEpochMs", meter.window.epochMs(slice.startNanos())).put("seconds", seconds);
+      row.put("deliveredPerSec", slice.delivered().doubleValue() / seconds);
+      row.set("latencyMs", Histograms.percentiles(slice.latencyMicros()));
+    }
   }
 
   private static Double rate(Meter meter, Counter counter) {

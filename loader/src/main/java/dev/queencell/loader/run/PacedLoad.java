@@ -56,7 +56,7 @@ public class PacedLoad extends Load {
     if (!aim.occurs(event, sinceStartNanos)) {
       return;
     }
-    int tenant = aim.tenant(event);
+    int tenant = aim.tenant(event, sinceStartNanos);
     offered(tenant, dueNanos);
     if (inFlight.incrementAndGet() > inFlightMax) {
       inFlight.decrementAndGet();

@@ -19,6 +19,7 @@ import dev.queencell.loader.options.Exit;
 import dev.queencell.loader.options.Home;
 import dev.queencell.loader.options.OptionSet;
 import dev.queencell.loader.options.Options;
+import dev.queencell.loader.pace.Alternation;
 import dev.queencell.loader.record.Builds;
 import dev.queencell.loader.record.HostSampler;
 import dev.queencell.loader.record.HostShape;
@@ -60,7 +61,7 @@ public final class RunFrame {
   public final Path out;
   public final String runId;
   QueenTransport transport;
-  private QueenTransport consumersTransport;
+  private QueenTransport secondTransport;
   private final RunRecord record = new RunRecord(Json.object());
   private ClientTls tls;
   private Bench bench;
@@ -104,8 +105,8 @@ public final class RunFrame {
       if (frame.transport != null) {
         frame.transport.close();
       }
-      if (frame.consumersTransport != null) {
-        frame.consumersTransport.close();
+      if (frame.secondTransport != null) {
+        frame.secondTransport.close();
       }
     }
     return Exit.SETUP_FAILED;
@@ -154,8 +155,13 @@ public final class RunFrame {
    * pushes would take the consumers' connections, as they can't from another program.
    */
   public QueenClient openBrokerForConsumers(int connections) {
-    consumersTransport = newTransport(brokerUrl(), connections);
-    return consumersTransport.client(Caller.ANONYMOUS);
+    return openSecond(brokerUrl(), connections).client(Caller.ANONYMOUS);
+  }
+
+  /** Opens the run's second connection pool, after {@link #open}. The frame closes it too. */
+  public QueenTransport openSecond(String url, int connections) {
+    secondTransport = newTransport(url, connections);
+    return secondTransport;
   }
 
   private String brokerUrl() {
@@ -230,7 +236,8 @@ public final class RunFrame {
             options.get(RunOptions.RAMP_SEC, 0),
             RunOptions.seconds(options));
     bench = load.bench;
-    bench.meter = new Meter(window, options.get(RunOptions.CROWD, false));
+    bench.meter =
+        new Meter(window, options.get(RunOptions.CROWD, false), RunOptions.sliceSeconds(options));
     try (var lock = new LoadLock(options);
         var files = new IntervalFiles(out, runId, bench.meter);
         var host = HostSampler.start()) {
@@ -276,6 +283,9 @@ public final class RunFrame {
     boolean partial = interruption.isRaised();
     record.verdict(verdict, partial, tenants);
     record.numbers(bench.meter, health);
+    if (!RunOptions.sides(options).isEmpty()) {
+      record.slices(bench.meter, RunOptions.sides(options), Alternation::sideOf);
+    }
     record.json().setAll(findings).set("faults", bench.judge.json());
     new FinalLines(console, record.json())
         .print(verdict, health, remark + (partial ? " (partial: interrupted)" : ""));

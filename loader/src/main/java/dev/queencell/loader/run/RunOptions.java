@@ -3,9 +3,11 @@ package dev.queencell.loader.run;
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.fault.FaultPlan;
 import dev.queencell.loader.fault.Judge;
+import dev.queencell.loader.measure.Slices;
 import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.Options;
+import java.util.List;
 
 /** The command-line options that several load modes share, with the same meaning in each. */
 public final class RunOptions {
@@ -17,6 +19,15 @@ public final class RunOptions {
 
   public static final Option<String> TARGET =
       Option.choice("target", "where the load goes", "proxy", "broker");
+  public static final Option<String> SIDES =
+      Option.text(
+          "sides",
+          null,
+          "(proxy|broker),(proxy|broker)",
+          "two targets, such as proxy,broker",
+          "alternate between two targets in time slices, instead of loading -target");
+  public static final Option<Integer> SLICE_SEC =
+      Option.integer("slice-sec", 4, 1, 3600, "s", "length of a time slice, with -sides");
   public static final Option<String> BROKER_URL =
       Option.url("url", "the broker's URL (default: from cell.env, else http://127.0.0.1:6632)");
   public static final Option<String> QUEUE = Option.name("queue", "orders", "queue name");
@@ -193,6 +204,18 @@ public final class RunOptions {
     return seconds == 0 ? YEAR_SECONDS : seconds;
   }
 
+  /** The targets of a run that alternates between two sides; empty for any other run. */
+  public static List<String> sides(Options options) {
+    var sides = options.get(SIDES, "");
+    return sides.isEmpty() ? List.of() : List.of(sides.split(",", -1));
+  }
+
+  /** The length of a time slice; 0 for a run without sides. */
+  public static int sliceSeconds(Options options) {
+    int seconds = options.get(SLICE_SEC, 0);
+    return sides(options).isEmpty() ? 0 : seconds;
+  }
+
   /** Whether the run is a paced one that is long enough to be worth a warm-up. */
   static boolean warmsUp(Options options) {
     return options.declares(PACERS) && seconds(options) >= WARMED_UP_SECONDS_MIN;
@@ -215,6 +238,12 @@ public final class RunOptions {
     if (ramp >= seconds(options)) {
       throw new BadOptionException(
           "-ramp-sec is '%d'; it takes less than -duration (%d)".formatted(ramp, seconds(options)));
+    }
+    int slice = sliceSeconds(options);
+    if (slice > 0 && (seconds(options) - ramp) / slice > Slices.COUNT_MAX) {
+      throw new BadOptionException(
+          "-slice-sec is '%d'; -duration may hold at most %d slices after the ramp"
+              .formatted(slice, Slices.COUNT_MAX));
     }
   }
 }
