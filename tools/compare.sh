@@ -1,11 +1,16 @@
 #!/usr/bin/env bash
-# Measures the same points on two sides in turn (A B A B), so that what drifts hits both, and says
-# what differs: by default what the proxy costs. The arithmetic is `measure.jar compare`'s.
+# Alternates the same load between two sides, so that the machine's drift affects both, and prints
+# their difference: by default the proxy's overhead. `measure.jar compare` does the arithmetic.
 # shellcheck source=/dev/null # checked on its own
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/lib/prelude.sh"
 
 RATES_DEFAULT=500,1000
 ROUNDS_DEFAULT=3
+PAIRED_RATE=300 PAIRED_ROUNDS=32 PAIRED_SECONDS=2 PAIRED_WARMUP=50
+# At a low rate, the JIT compilers would work for minutes of the measurement; at this one they finish before it.
+WARM_UP_RATE=1500
+# Warms up the measuring loader and its connections.
+PAIRED_RAMP_S=4
 
 usage() {
   cat <<END
@@ -20,6 +25,13 @@ LOADER-OPTIONS apply to both sides, and override the shapes' options.
   --rounds N          how often each point is measured                  (default $ROUNDS_DEFAULT)
   --resume            continue the interrupted run in --out, keeping its finished points
 
+  --paired            measure the running cell as it is, without restarts or deletions: one run for each
+                      rate, which alternates between the sides in slices of --seconds (A B B A B A A B …).
+                      Before the first run, both sides get $WARM_UP_RATE messages/s for --warmup seconds.
+                      Ends with the added CPU and latency, each with a 95% confidence interval, and writes
+                      report.html. Defaults: --rates $PAIRED_RATE --rounds $PAIRED_ROUNDS --seconds $PAIRED_SECONDS --warmup $PAIRED_WARMUP, under 4 minutes.
+                      --a and --b take only '-target proxy' or '-target broker', and may be equal
+
 To compare something else:
   --a 'OPTIONS' --b 'OPTIONS'  each side's loader options, which override those of shape s1
   --a-name, --b-name           the names of the sides                   (default a and b)
@@ -30,7 +42,8 @@ $(point_usage)
 Exit codes: 0 done, 1 error, 2 wrong command line, 3 no valid round (a verdict is not PASS, or a quota
 refused requests), 130 interrupted (finished points are kept).
 
-Example: tools/compare.sh --cell-cpus 1 --cell-mem 4 --rates 500,2000 --rounds 5
+Example: tools/compare.sh --paired --out out/compare
+         tools/compare.sh --cell-cpus 1 --cell-mem 4 --rates 500,2000 --rounds 5
 END
 }
 
@@ -53,6 +66,27 @@ choose_sides() {
   if [[ ${NAME_A:=a} == "${NAME_B:=b}" ]]; then wrong_use "both sides are called '$NAME_A'"; fi
 }
 
+# check_paired: one loader drives both sides, so they can differ only in their target.
+check_paired() {
+  local side
+  if [[ -n $HOME_B ]]; then wrong_use "--paired measures one cell, and can't be combined with --b-home"; fi
+  for side in "$OPT_A" "$OPT_B"; do
+    if [[ ! $side =~ ^(-target[\ =](proxy|broker))?$ ]]; then
+      wrong_use "with --paired, --a and --b take '-target proxy' or '-target broker', not '$side'"
+    fi
+  done
+  # The sampler needs two of its samples in a slice.
+  check_whole --seconds "$OPT_SECONDS" 2 400
+  refuse_loader_options 'sides|slice-sec|url|crowd'
+}
+
+# paired_defaults: series_options calls this before it applies the defaults of separate points.
+paired_defaults() {
+  if [[ -z $OPT_PAIRED ]]; then return 0; fi
+  : "${OPT_RATES:=$PAIRED_RATE}" "${OPT_ROUNDS:=$PAIRED_ROUNDS}" "${OPT_SECONDS:=$PAIRED_SECONDS}" "${OPT_WARMUP:=$PAIRED_WARMUP}"
+  WRITES_REPORT=1
+}
+
 begin() {
   # B's cell is somebody else's to bring up and down.
   if [[ -n $HOME_B ]]; then
@@ -60,13 +94,37 @@ begin() {
     QUEENCELL_PG='' refuse_live "$HOME_B"
   fi
   : "${HOME_B:=$QUEENCELL_HOME}"
-  begin_series --a-name "$NAME_A" --b-name "$NAME_B" --rates "$RATES" --rounds "$ROUNDS" \
+  begin_series --a-name "$NAME_A" --b-name "$NAME_B" --rates "$RATES" --rounds "$ROUNDS" ${OPT_PAIRED:+--paired} \
     --drain "$OPT_DRAIN" --warmup "$OPT_WARMUP" "${SIDE_A[@]/#/--a=}" "${SIDE_B[@]/#/--b=}"
 }
 
-# measure_next a|b RATE RUN-ID
+# load_both_sides RUN-ID LOADER-OPTION…: one run that alternates between the sides, on the broker as it is.
+load_both_sides() {
+  local sides
+  sides=$(last_option target '' "${SIDE_A[@]}"),$(last_option target '' "${SIDE_B[@]}")
+  measure "$1" "${SIDE_A[@]}" -sides "$sides" -drain "$OPT_DRAIN" "${@:2}"
+}
+
+# warm_up_sides: a slow cell sheds this load instead of queueing it. Only the log keeps the results.
+warm_up_sides() {
+  OUT=$WORK load_both_sides warm-up -slice-sec "$((OPT_WARMUP / 100 + 2))" -rate "$WARM_UP_RATE" -max-inflight 64 -duration "$OPT_WARMUP"
+  if ((STATUS != 0)); then SAID_STATUS=3 die_with_log 'the verdict of the warm-up is FAIL' "$POINT_LOG" less; fi
+}
+
+# paired_run RUN-ID RATE
+paired_run() {
+  load_both_sides "$1" -slice-sec "$OPT_SECONDS" -rate "$2" -ramp-sec "$PAIRED_RAMP_S" \
+    -duration "$((PAIRED_RAMP_S + 2 * 10#$ROUNDS * 10#$OPT_SECONDS))"
+  note_point "$1"
+}
+
+# measure_next a|b|paired RATE RUN-ID
 measure_next() {
-  if [[ $1 == a ]]; then
+  if [[ $1 == paired ]]; then
+    if ((OPT_WARMUP > 0)); then step 'warm up both sides' warm_up_sides; fi
+    OPT_WARMUP=0
+    step "$3" paired_run "$3" "$2"
+  elif [[ $1 == a ]]; then
     step "$3" measure_point "$3" "$2" "${SIDE_A[@]}"
   else
     POINT_HOME=$HOME_B step "$3" measure_point "$3" "$2" "${SIDE_B[@]}"
@@ -75,16 +133,17 @@ measure_next() {
 
 provision_all() {
   provision_tenants "$(tenants_wanted "${SIDE_A[@]}")"
-  if [[ $HOME_B != "$QUEENCELL_HOME" || "${SIDE_B[*]}" != "${SIDE_A[*]}" ]]; then
+  if [[ $HOME_B != "$QUEENCELL_HOME" || (-z $OPT_PAIRED && "${SIDE_B[*]}" != "${SIDE_A[*]}") ]]; then
     POINT_HOME=$HOME_B provision_tenants "$(tenants_wanted "${SIDE_B[@]}")" "$NAME_B"
   fi
 }
 
-series_options comparison 'rates= rounds= a= b= a-name= b-name= b-home= --' "$@"
+SERIES_DEFAULTS=paired_defaults series_options comparison 'paired rates= rounds= a= b= a-name= b-name= b-home= --' "$@"
 RATES=${OPT_RATES:-$RATES_DEFAULT} ROUNDS=${OPT_ROUNDS:-$ROUNDS_DEFAULT} NAME_A=$OPT_A_NAME NAME_B=$OPT_B_NAME HOME_B=$OPT_B_HOME
 check_list "$RATES" check_decimal --rates
 check_whole --rounds "$ROUNDS" 1 100
 if [[ -n $NAME_A ]]; then check_name --a-name "$NAME_A"; fi
 if [[ -n $NAME_B ]]; then check_name --b-name "$NAME_B"; fi
+if [[ -n $OPT_PAIRED ]]; then check_paired; fi
 choose_sides
 run_series compare compare

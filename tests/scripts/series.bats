@@ -185,6 +185,9 @@ points() { awk '$1 == "runpt.sh" {print $5}' "$CALLS" | paste -sd' '; }
   wrong "--a-name is 'a b'" compare --a-name 'a b'
   wrong "both sides are called 'x'" compare --a-name x --b-name x
   wrong 'is set by compare.sh' compare -- -rate 5
+  wrong "not '-payload 64'" compare --paired --b '-payload 64'
+  wrong "can't be combined with --b-home" compare --paired --b-home elsewhere
+  wrong "--seconds is '1'" compare --paired --seconds 1
   wrong "no option '--'" bench -- -rate 5
   wrong "no option '--factor'" compare --factor 2
   wrong "no option '--cases'" ceiling --cases s1:5
@@ -367,6 +370,20 @@ END
   tool compare --rates 500 --rounds 2 --warmup 0 --seconds 5 --drain 5 --resume
   exits 0
   [[ $(points) == broker-500-2 ]]
+}
+
+@test "a paired comparison is one run on the cell as it is, and ends in a sentence and a report" {
+  cell_up 1 4
+  script runpt.sh <<'END'
+slice() { printf '{"verdict": "PASS", "side": "%s", "target": "broker", "cellCpuMicrosPerMessage": %s, "latencyMs": {"p50": 4, "p99": 9}}' "$@"; }
+echo "{\"verdict\": \"PASS\", \"slices\": [$(slice a 310), $(slice b 300), $(slice b 310), $(slice a 300)]}" >"$3/$4.summary.json"
+END
+  tool compare --paired --rounds 2 --a '-target broker' --b '-target broker'
+  exits 0
+  [[ $(points) == 'warm-up paired-300' && $(calls reset-cell-db) == 0 ]]
+  grep -q -- '-sides broker,broker -drain 45 -slice-sec 2 -rate 300 -ramp-sec 4 -duration 12$' "$CALLS"
+  has 'At 300 messages/s, no difference found in CPU per message, median latency or p99 latency'
+  grep -q 'no difference found in CPU' "$OUT/report.html"
 }
 
 # bats test_tags=breadth

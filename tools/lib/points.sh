@@ -36,10 +36,12 @@ END
 POINT_OPTIONS='cell-cpus= cell-mem= cap= pg= home= port-base= build no-build keep-up destroy-data seconds= drain= warmup= force out= resume'
 
 # series_options KIND OPTIONS WORD…: reads the command line of a script that measures several points. OPTIONS
-# are those that it has beside the options of a point, as take_options has them.
+# are those that it has beside the options of a point, as take_options has them. SERIES_DEFAULTS may name
+# a function that sets the script's own defaults.
 series_options() {
   local kind=$1
   take_options "$POINT_OPTIONS $2" 0 "${@:3}"
+  "${SERIES_DEFAULTS:-true}"
   : "${OPT_SECONDS:=$SECONDS_DEFAULT}" "${OPT_DRAIN:=$DRAIN_DEFAULT}" "${OPT_WARMUP:=$WARMUP_DEFAULT}"
   check_whole --seconds "$OPT_SECONDS" 1 86400
   check_whole --drain "$OPT_DRAIN" 0 86400
@@ -145,6 +147,11 @@ run_series() {
 # measure_point RUN-ID RATE LOADER-OPTION…: a step of its own, with what came out.
 measure_point() {
   point "$@"
+  note_point "$1"
+}
+
+# note_point RUN-ID: reports a finished point to the conductor, whose reply becomes the step's note.
+note_point() {
   reply measured
   if ! next_request; then
     stop_if_interrupted

@@ -6,10 +6,11 @@ import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.Doubt;
 import dev.queencell.measure.series.Comparison;
 import dev.queencell.measure.series.Metric;
+import dev.queencell.measure.series.PairedEstimate;
 import dev.queencell.measure.series.Spread;
 import java.util.StringJoiner;
 
-/** A comparison as both pages show it. */
+/** The title, text and table of a comparison in the HTML and Markdown reports. */
 record Compared(Comparison sides) {
   String title() {
     var rate = Unit.PER_SECOND.text(sides.ratePerSec());
@@ -47,17 +48,36 @@ record Compared(Comparison sides) {
     return text.toString();
   }
 
-  /** Medians over the rounds, with the least and the largest where there are several. */
+  /** Both sides and their difference, all averaged over the same rounds. */
   Table<Measure> table() {
     int rounds = sides.rounds().size();
+    var mean = sides.estimate(Metric.CELL_CPU).isTrimmed() ? "trimmed mean" : "mean";
+    var first = rounds == 1 ? "of one round" : "%s of %d rounds".formatted(mean, rounds);
     var less = "%s − %s".formatted(sides.nameA(), sides.nameB());
-    return Table.of(ComparisonFigure.MEASURES)
-        .text(rounds == 1 ? "of one round" : "median of %d rounds".formatted(rounds), Measure::name)
-        .number(sides.nameB(), one -> spread(one.unit(), sides.b(one.metric())))
-        .number(sides.nameA(), one -> spread(one.unit(), sides.a(one.metric())))
-        .number(less, one -> one.unit().signed(sides.difference(one.metric()).median()))
-        .number("least", one -> one.unit().signed(sides.difference(one.metric()).min()))
-        .number("largest", one -> one.unit().signed(sides.difference(one.metric()).max()));
+    var table =
+        Table.of(ComparisonFigure.MEASURES)
+            .text(first, Measure::name)
+            .number(sides.nameA(), one -> estimate(one).text(estimate(one).a(), suffix(one)))
+            .number(sides.nameB(), one -> estimate(one).text(estimate(one).b(), suffix(one)))
+            .number(less, one -> estimate(one).differenceText(suffix(one)))
+            .text("± is 95% confidence", one -> estimate(one).remark());
+    return sides.isPaired()
+        ? table
+        : table
+            .number("least", one -> one.unit().signed(sides.difference(one.metric()).min()))
+            .number("largest", one -> one.unit().signed(sides.difference(one.metric()).max()));
+  }
+
+  private PairedEstimate estimate(Measure measure) {
+    return sides.estimate(measure.metric());
+  }
+
+  private static String suffix(Measure measure) {
+    return switch (measure.unit()) {
+      case MICROS -> " µs";
+      case MS -> " ms";
+      default -> "";
+    };
   }
 
   /** {@code 150 µs (130 µs to 900 µs)}; a single round has no spread. */

@@ -56,8 +56,12 @@ public final class Page {
             : List.<Comparison>of();
     findings = Findings.of(measured);
     var tenantGroups = Figures.ofTenants(measured);
-    var pointGroups = Figures.of(points, ladders, comparisons);
-    groups = Stream.concat(tenantGroups.stream(), pointGroups.stream()).toList();
+    var unpaired = comparisons.stream().filter(one -> !one.isPaired()).toList();
+    var pointGroups = Figures.of(points, ladders, unpaired);
+    var paired = PairedSection.of(comparisons);
+    var pairedGroups = paired.stream().map(PairedSection::group).toList();
+    groups = Stream.of(pairedGroups, tenantGroups, pointGroups).flatMap(List::stream).toList();
+    page.put("paired", paired);
     page.put("tenantGroups", tenantGroups);
     page.put(
         "tenants",
@@ -72,7 +76,7 @@ public final class Page {
     page.put("points", Tables.points(points));
     page.put("costs", Tables.costs(points));
     page.put("ladders", ladders.stream().filter(Climb::isJudged).map(Page::ladder).toList());
-    page.put("comparisons", comparisons.stream().map(Compared::new).toList());
+    page.put("comparisons", unpaired.stream().map(Compared::new).toList());
     page.put("groups", pointGroups);
     page.put("overTime", figures().stream().anyMatch(one -> one.axis() == Figure.Axis.SECONDS));
     page.put("single", points.size() == 1);

@@ -1,7 +1,9 @@
 package dev.queencell.measure.series;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.file.Numbers;
+import dev.queencell.measure.point.Point;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -9,8 +11,13 @@ import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.node.ObjectNode;
 
-/** {@code measure.jar compare}: what {@code tools/compare.sh} asks between its points. */
+/**
+ * {@code measure.jar compare}: plans the load tests of {@code tools/compare.sh}, and computes their
+ * result. A comparison has either a separate point for each side, rate and round, or one paired run
+ * for each rate, which alternates between the sides in time slices.
+ */
 @Command(
     name = "compare",
     description = "Plans a comparison of two sides, chooses the next point, and prints the result.")
@@ -45,7 +52,11 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
     }
   }
 
-  /** The plan of a comparison. */
+  /**
+   * The options of a comparison.
+   *
+   * @param seconds the length of a point's load, or of a slice if {@code paired}
+   */
   record Plan(
       Side a,
       Side b,
@@ -53,7 +64,8 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
       int rounds,
       int seconds,
       int drainSeconds,
-      int warmupSeconds) {}
+      int warmupSeconds,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean paired) {}
 
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
   void begin(
@@ -67,6 +79,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
       @Option(names = "--seconds", required = true) int seconds,
       @Option(names = "--drain", required = true) int drain,
       @Option(names = "--warmup", required = true) int warmup,
+      @Option(names = "--paired") boolean paired,
       @Option(names = "--resume") boolean resume)
       throws IOException {
     var sideA = new Side(nameA, a == null ? List.of() : a);
@@ -74,13 +87,19 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
     begin(
         out,
         resume,
-        () -> new Plan(sideA, sideB, Rates.listed(rates), rounds, seconds, drain, warmup));
+        () -> new Plan(sideA, sideB, Rates.listed(rates), rounds, seconds, drain, warmup, paired));
   }
 
   /** A B A B: round by round over all rates, so that what drifts hits both sides and every rate. */
   @Override
   Optional<Planned> next(SeriesFolder folder, Plan plan) throws IOException {
     var points = new ArrayList<Planned>();
+    if (plan.paired()) {
+      for (double rate : plan.rates()) {
+        points.add(new Planned("paired " + Rates.plain(rate), pairedName(rate)));
+      }
+      return missing(folder, points);
+    }
     for (int round = 1; round <= plan.rounds(); round++) {
       for (double rate : plan.rates()) {
         points.add(new Planned("a " + Rates.plain(rate), plan.a().pointName(rate, round)));
@@ -88,6 +107,10 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
       }
     }
     return missing(folder, points);
+  }
+
+  private static String pairedName(double rate) {
+    return "paired-" + Rates.plain(rate);
   }
 
   @Override
@@ -108,10 +131,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
       var result = results.addObject().put("ratePerSec", Numbers.exact(one.ratePerSec()));
       result.put("rounds", one.rounds().size()).put("discardedRounds", one.discarded());
       result.put("quotaRounds", one.overQuota());
-      var pairs = result.putArray("points");
-      for (var round : one.rounds()) {
-        pairs.addObject().put("a", round.a().runId()).put("b", round.b().runId());
-      }
+      addRuns(result, one);
       var metrics = result.putObject("metrics");
       for (var metric : METRICS) {
         var json = metrics.putObject(metric.key);
@@ -119,6 +139,9 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
         one.b(metric).writeTo(json.putObject("b"), csv, rate, metric.key, "b");
         one.difference(metric)
             .writeTo(json.putObject("difference"), csv, rate, metric.key, "difference");
+        if (one.isPaired()) {
+          one.estimate(metric).writeTo(json.putObject("estimate"));
+        }
       }
       var key = "cellCpuMicrosPerProxyRequest";
       var ofRequest = metrics.putObject(key).putObject("difference");
@@ -127,10 +150,27 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
     folder.write(plan, findings, csv);
   }
 
+  private static void addRuns(ObjectNode result, Comparison sides) {
+    var pairs = result.putArray("points");
+    if (sides.isPaired()) {
+      result.put("runId", sides.rounds().getFirst().a().runId());
+      result.put("text", PairedText.sentence(sides));
+      return;
+    }
+    for (var round : sides.rounds()) {
+      pairs.addObject().put("a", round.a().runId()).put("b", round.b().runId());
+    }
+  }
+
   /** For each rate the rounds of which both points are there. */
   private static List<Comparison> measured(SeriesFolder folder, Plan plan) throws IOException {
     var comparisons = new ArrayList<Comparison>();
     for (double rate : plan.rates()) {
+      var run = plan.paired() ? folder.point(pairedName(rate)) : Optional.<Point>empty();
+      if (run.isPresent()) {
+        comparisons.add(Comparison.paired(rate, plan.a().name(), plan.b().name(), run.get()));
+        continue;
+      }
       var rounds = new ArrayList<Comparison.Round>();
       for (int round = 1; round <= plan.rounds(); round++) {
         var a = folder.point(plan.a().pointName(rate, round));

@@ -13,14 +13,15 @@ final class CompareText {
     var text = new StringBuilder();
     for (var one : comparisons) {
       text.append(
-          "%s/s, %d of %d rounds, median (least..most)%s%n"
+          "%s/s, %d of %d rounds, %s%s%n"
               .formatted(
                   Rates.plain(one.ratePerSec()),
                   one.rounds().size(),
                   rounds,
+                  one.isPaired() ? "trimmed mean ± 95% confidence" : "median (least..most)",
                   Doubt.warning("; ", one.points())));
       if (!one.rounds().isEmpty()) {
-        text.append(table(one));
+        text.append(one.isPaired() ? PairedText.table(one) : table(one));
       }
       if (one.unverified() > 0) {
         text.append("%d rounds don't count: a verdict is not PASS%n".formatted(one.unverified()));
@@ -34,12 +35,18 @@ final class CompareText {
       }
       text.append('\n');
     }
-    comparisons.stream().filter(Comparison::isOfProxy).forEach(one -> text.append(proxyCost(one)));
+    for (var one : comparisons) {
+      if (one.isPaired()) {
+        text.append(PairedText.sentence(one)).append('\n');
+      } else if (one.isOfProxy()) {
+        text.append(proxyCost(one));
+      }
+    }
     return text.toString();
   }
 
   private static String table(Comparison one) {
-    var difference = one.nameA() + " − " + one.nameB();
+    var difference = one.nameA() + " − " + one.nameB() + " within a round";
     var table = new TextTable("", one.nameA(), one.nameB(), difference);
     for (var metric : CompareCommand.METRICS) {
       table.row(

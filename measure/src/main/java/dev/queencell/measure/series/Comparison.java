@@ -1,6 +1,7 @@
 package dev.queencell.measure.series;
 
 import dev.queencell.measure.point.Point;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -62,6 +63,19 @@ public record Comparison(
         measured.size());
   }
 
+  /** The rounds of a paired run: each two consecutive slices, which are one of each side. */
+  static Comparison paired(double ratePerSec, String nameA, String nameB, Point run) {
+    var slices = run.summary().path("slices");
+    var rounds = new ArrayList<Round>();
+    for (int i = 0; i + 1 < slices.size(); i += 2) {
+      var first = Point.of(run.runId(), slices.get(i));
+      var second = Point.of(run.runId(), slices.get(i + 1));
+      boolean inOrder = first.text("side").equals("a");
+      rounds.add(inOrder ? new Round(first, second) : new Round(second, first));
+    }
+    return of(ratePerSec, nameA, nameB, rounds);
+  }
+
   /** Those of the rounds that no quota has skewed, out of {@code measured} rounds in all. */
   static Comparison withoutQuotas(
       double ratePerSec, String nameA, String nameB, List<Round> rounds, int measured) {
@@ -88,6 +102,18 @@ public record Comparison(
   /** Whether the difference is what the proxy costs. */
   public boolean isOfProxy() {
     return !rounds.isEmpty() && rounds.stream().allMatch(Round::isOfProxy);
+  }
+
+  /** Whether there are valid rounds, and they consist of slices of one run. */
+  public boolean isPaired() {
+    return !rounds.isEmpty() && !rounds.getFirst().a().text("side").isEmpty();
+  }
+
+  /** The difference A − B with its confidence interval. */
+  public PairedEstimate estimate(Metric metric) {
+    return PairedEstimate.of(
+        rounds.stream().map(Round::a).mapToDouble(metric::of).toArray(),
+        rounds.stream().map(Round::b).mapToDouble(metric::of).toArray());
   }
 
   public Spread a(Metric metric) {

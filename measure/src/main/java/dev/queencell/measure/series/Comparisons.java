@@ -33,6 +33,12 @@ public final class Comparisons {
     var byRunId = points.stream().collect(Collectors.toMap(Point::runId, point -> point));
     var comparisons = new ArrayList<Comparison>();
     for (var result : document.path("results")) {
+      double rate = result.path("ratePerSec").asDouble(Double.NaN);
+      var pairedRun = byRunId.get(result.path("runId").asString(""));
+      if (pairedRun != null) {
+        comparisons.add(Comparison.paired(rate, nameA, nameB, pairedRun));
+        continue;
+      }
       var rounds = new ArrayList<Comparison.Round>();
       for (var pair : result.path("points")) {
         var a = byRunId.get(pair.path("a").asString(""));
@@ -41,7 +47,6 @@ public final class Comparisons {
           rounds.add(new Comparison.Round(a, b));
         }
       }
-      double rate = result.path("ratePerSec").asDouble(Double.NaN);
       int discarded = result.path("discardedRounds").asInt(0);
       var found = Comparison.withoutQuotas(rate, nameA, nameB, rounds, rounds.size() + discarded);
       int overQuota = found.overQuota() + result.path("quotaRounds").asInt(0);

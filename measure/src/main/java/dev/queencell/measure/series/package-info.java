@@ -25,7 +25,10 @@
  *       {@code discardedRounds}, {@code quotaRounds} (those discarded for a quota), the run ids in
  *       {@code points}, and {@code metrics}. A metric has {@code a}, {@code b} and {@code
  *       difference}, each with {@code median}, {@code min}, {@code max} and {@code rounds}. {@code
- *       cellCpuMicrosPerProxyRequest} has only a difference.
+ *       cellCpuMicrosPerProxyRequest} has only a difference. In a paired comparison {@code points}
+ *       is empty, {@code runId} names the one run, {@code text} is the final sentence, and each
+ *       metric has an {@code estimate}: {@code a}, {@code b}, {@code difference}, the 95% {@code
+ *       margin}, {@code significant} and {@code rounds}.
  *   <li>{@code bench.json} has {@code cases}, each with {@code case} (such as {@code s1:500}),
  *       {@code runIds} and {@code metrics}.
  * </ul>

@@ -55,9 +55,23 @@ final class Summary {
     summary.limit();
     summary.sampler();
     summary.neighbours();
+    Slices.of(point).forEach(slice -> summary.slice(new Summary(slice, counters)));
     var doubts = summary.out.putArray("doubts");
     Doubt.of(Point.of(point.runId(), summary.out)).forEach(doubt -> doubts.add(doubt.key()));
     return summary.out;
+  }
+
+  /** Appends a slice of a paired run to {@code slices}, with its costs and the run's verdict. */
+  private void slice(Summary slice) {
+    slice.copy(point.record(), "verdict");
+    slice.copy(slice.point.record(), "side", "target", "deliveredPerSec", "latencyMs");
+    slice.cpu();
+    slice.postgres();
+    // During a direct slice the proxy sees only the other side's idle long polls.
+    if (slice.point.text("target").equals("proxy")) {
+      slice.services();
+    }
+    out.withArray("slices").add(slice.out);
   }
 
   private static Window steadyWindow(Point point) {

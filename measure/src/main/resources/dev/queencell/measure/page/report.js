@@ -225,7 +225,7 @@
     const [bottom, top] = reach(pane);
     const low = paneHeight(figure, pane) < 90;
     axis.max = above(Math.max(top, -bottom), pane.unit);
-    if (figure.axis === 'round') {
+    if (figure.axis === 'round' && pane.series.some(stacked)) {
       axis.min = bottom < 0 ? -axis.max : 0;
       if (top <= 0) axis.max = 0;
       axis.interval = above(Math.max(top, -bottom), pane.unit);

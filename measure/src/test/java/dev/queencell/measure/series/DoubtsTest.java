@@ -46,7 +46,7 @@ class DoubtsTest {
     var compare = new CompareCommand();
     var out = new StringWriter();
     new CommandLine(compare).setOut(new PrintWriter(out));
-    compare.begin(folder, "a", "b", null, null, List.of(500.0), 1, 10, 0, 0, false);
+    compare.begin(folder, "a", "b", null, null, List.of(500.0), 1, 10, 0, 0, false, false);
     compare.show(folder);
 
     assertTrue(PointTable.line(Point.of("a", doubtful)).endsWith("DOUBTFUL: " + title));

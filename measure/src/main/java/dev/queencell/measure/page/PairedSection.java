@@ -1,0 +1,28 @@
+package dev.queencell.measure.page;
+
+import dev.queencell.measure.figure.ComparisonFigure;
+import dev.queencell.measure.figure.Group;
+import dev.queencell.measure.series.Comparison;
+import dev.queencell.measure.series.PairedText;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The opening section of a report on a paired comparison: its sentence, chart and table. */
+record PairedSection(String sentence, Group group, Table<ComparisonFigure.Measure> table) {
+  private static final String METHOD =
+      "Each round is two consecutive slices of one run, one for each side. Each row of the table"
+          + " omits the 20% of rounds with the lowest difference, and the 20% with the highest."
+          + " The rest of the report covers the whole run, with both sides together.";
+
+  /** A section for each of the comparisons that is paired. */
+  static List<PairedSection> of(List<Comparison> comparisons) {
+    var sections = new ArrayList<PairedSection>();
+    for (var sides : comparisons.stream().filter(Comparison::isPaired).toList()) {
+      var figure = ComparisonFigure.ofSides(sides, sections.size() + 1);
+      var group = new Group(figure.id(), figure.title(), METHOD, List.of(figure));
+      sections.add(
+          new PairedSection(PairedText.sentence(sides), group, new Compared(sides).table()));
+    }
+    return sections;
+  }
+}

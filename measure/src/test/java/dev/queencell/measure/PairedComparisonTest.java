@@ -1,0 +1,114 @@
+package dev.queencell.measure;
+
+import static dev.queencell.measure.summary.Recorded.EPOCH_MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.cell.output.Json;
+import dev.queencell.measure.file.JsonFile;
+import dev.queencell.measure.page.Page;
+import dev.queencell.measure.series.Measured;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A paired comparison with known results, from a run's record and CPU samples to the report. */
+class PairedComparisonTest {
+  private static final String ORDER = "abbabaab";
+  private static final String SENTENCE =
+      "At 100 messages/s, the proxy adds 500 ± 0 µs of CPU per message (25% of the cell’s CPU) and"
+          + " 1.00 ± 0.00 ms of median latency; no difference found in p99 latency (95% confidence,"
+          + " 4 rounds).";
+
+  private final StringWriter out = new StringWriter();
+  @TempDir private Path folder;
+
+  @Test
+  void itEndsInOneSentenceAndSamplesAcrossASlicesEdgeDoNotCount() throws IOException {
+    measure("PASS", "proxy");
+    assertEquals(0, run("compare show"));
+    assertEquals(SENTENCE, out.toString().lines().toList().getLast(), out::toString);
+    var result = JsonFile.read(folder.resolve("compare.json")).at("/results/0");
+    assertEquals(500, result.at("/metrics/cellCpuMicrosPerMessage/estimate/difference").asInt());
+  }
+
+  @Test
+  void theReportBeginsWithTheSentenceAndTheChart() throws IOException {
+    measure("PASS", "proxy");
+    run("compare show");
+    var page = new Page("title", Instant.EPOCH, Measured.read(List.of(folder)));
+    var html = page.html();
+    int chart = html.indexOf("data-figure=\"paired-1\"");
+    assertTrue(html.contains(SENTENCE) && html.indexOf(SENTENCE) < chart);
+    assertEquals(html.indexOf("data-figure="), chart);
+    assertTrue(chart < html.indexOf("<h1"));
+    for (var pane : page.figures().getFirst().panes()) {
+      var colours = pane.series().stream().map(one -> one.name() + "=" + one.colour());
+      assertEquals(List.of("x=proxy", "y=broker"), colours.toList());
+    }
+    var markdown = page.markdown(Map.of());
+    assertTrue(markdown.startsWith("## title\n\n**At 100 messages/s"), markdown);
+    assertTrue(markdown.contains("| 2,000 µs | 1,500 µs | +500 ± 0 µs |"), markdown);
+  }
+
+  @Test
+  void sidesOnTheSameTargetAreCalledByTheirNames() throws IOException {
+    measure("PASS", "broker");
+    run("compare show");
+    assertTrue(out.toString().contains("compared with y, x adds 500"), out::toString);
+  }
+
+  @Test
+  void aRunThatLostAMessageHasNoResult() throws IOException {
+    measure("FAIL", "proxy");
+    assertEquals(3, run("compare show"));
+    assertTrue(out.toString().contains("4 rounds don't count"), out::toString);
+    assertFalse(out.toString().contains("adds"), out::toString);
+  }
+
+  /** Slices of 4 s from 1.5 s on, so that every fourth sample mixes both sides. */
+  private void measure(String verdict, String targetA) throws IOException {
+    run(
+        "compare begin --paired --a-name x --b-name y --rates 100 --rounds 4 --seconds 4"
+            + " --drain 1 --warmup 0");
+    run("compare next");
+    assertEquals("paired 100 paired-100\n", out.toString());
+    var record = Json.object().put("runId", "paired-100").put("verdict", verdict);
+    record.put("steadyStartEpochMs", EPOCH_MS + 1_500).put("steadySeconds", 32);
+    for (int i = 0; i < ORDER.length(); i++) {
+      boolean isA = ORDER.charAt(i) == 'a';
+      var slice = record.withArray("slices").addObject().put("side", isA ? "a" : "b");
+      slice.put("target", isA ? targetA : "broker").put("deliveredPerSec", 100);
+      slice.put("startEpochMs", EPOCH_MS + 1_500 + 4_000 * i).put("seconds", 4);
+      slice.putObject("latencyMs").put("p50", isA ? 5 : 4).put("p99", 20 + i);
+    }
+    JsonFile.write(folder.resolve("paired-100.json"), record);
+    var header = Files.readAllLines(Recorded.folder().resolve("px-3000.cpu.csv")).getFirst();
+    var csv = new StringBuilder(header + "\n");
+    for (long ms = 1_000; ms <= 34_000; ms += 1_000) {
+      long micros = halfSecondMicros(ms - 1_000) + halfSecondMicros(ms - 500);
+      csv.append("%d,%d,1000,slice,cgroup2,%d,,,,,,,,,,,,\n".formatted(ms, EPOCH_MS + ms, micros));
+    }
+    Files.writeString(folder.resolve("paired-100.cpu.csv"), csv);
+    assertEquals(0, run("summary --run-id paired-100"));
+  }
+
+  private static long halfSecondMicros(long fromMs) {
+    int slice = Math.clamp((fromMs - 1_500) / 4_000, 0, ORDER.length() - 1);
+    return ORDER.charAt(slice) == 'a' ? 100_000 : 75_000;
+  }
+
+  private int run(String line) {
+    out.getBuffer().setLength(0);
+    var args = (line + " --out " + folder).split(" ", -1);
+    return MeasureMain.commandLine(args).setOut(new PrintWriter(out, true)).execute(args);
+  }
+}
