@@ -27,8 +27,9 @@ import java.util.ArrayDeque;
 import java.util.function.BooleanSupplier;
 
 /**
- * The proxy's warm-up: a second listener on loopback, with its own directory, limits, meter and
- * metrics, in front of a {@link SampleCell}. Brokers and the tenant state see nothing of it.
+ * The proxy's JIT warm-up: sends synthetic traffic through a second copy of the proxy on loopback,
+ * which has its own caches, limits, meter and metrics and forwards to a {@link SampleCell}. The
+ * real brokers and tenant-state service see nothing of it.
  */
 record ProxyWarmUp(ProxyConfig config) implements WarmUp.Workload {
   private static final long METER_MS = 1_000;

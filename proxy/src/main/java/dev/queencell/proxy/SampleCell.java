@@ -18,8 +18,8 @@ import java.util.HexFormat;
 import java.util.UUID;
 
 /**
- * The other side of a {@link ProxyWarmUp}: fixed answers in the shapes of a broker and of the
- * tenant state.
+ * A stub of a broker and of the tenant-state service, with fixed responses, as the backend of the
+ * proxy's JIT warm-up ({@link ProxyWarmUp}).
  */
 final class SampleCell implements AsyncRoutes<AsyncExchange>, SampleTraffic.Credentials {
   private static final String KEY_PREFIX = "qk_sample";

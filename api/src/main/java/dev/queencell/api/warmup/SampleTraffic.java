@@ -21,9 +21,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 
 /**
- * Producers and consumers for a {@link WarmUp}. Each round pushes, pops and acknowledges. Most
- * clients stay with one tenant; some use SQS, and some keep arriving as new tenants. The rounds
- * vary as clients do, because the JVM throws compiled code away when a branch is first taken.
+ * Generates the synthetic producer and consumer traffic of the JIT {@link WarmUp}. Each round
+ * pushes, pops and acknowledges. Most clients stay with one tenant; some use SQS, and some keep
+ * arriving as new tenants. The rounds vary as real clients do, because the JVM discards compiled
+ * code when a branch is first taken.
  */
 public final class SampleTraffic {
   public static final String HOST = "127.0.0.1";
@@ -46,7 +47,10 @@ public final class SampleTraffic {
   /** The rounds after which an arriving client becomes another tenant. */
   private static final int ROUNDS_PER_ARRIVAL = 4;
 
-  /** The header lines, each with its end, by which a service knows the tenant of a request. */
+  /**
+   * Supplies the HTTP header lines, each ending in CRLF, that authenticate a warm-up request as one
+   * of the sample tenants.
+   */
   public interface Credentials {
     /** Tenant 0 is also the cluster of the host name {@code sample}. */
     String ofTenant(int tenant);
@@ -238,7 +242,7 @@ public final class SampleTraffic {
     return response.whole;
   }
 
-  /** Gathers the text of an answer. */
+  /** Collects the body of an HTTP response as text, and fails on an error status. */
   private static final class Response implements ResponseReceiver {
     private final CompletableFuture<String> whole = new CompletableFuture<>();
     private final ByteArrayOutputStream text = new ByteArrayOutputStream();
