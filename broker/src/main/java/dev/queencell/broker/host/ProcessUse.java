@@ -32,7 +32,7 @@ public final class ProcessUse {
 
   /** Resident memory; 0 where the system reports none. */
   public static long residentBytes() {
-    return (long) KernelText.number(KernelText.words(MEMORY), 1) * PAGE_BYTES;
+    return (long) (KernelText.number(KernelText.words(MEMORY), 1) * PAGE_BYTES);
   }
 
   public static Cpu cpu() {
