@@ -406,6 +406,9 @@ final class ComparedClient {
     var group = batch.pop.group();
     var other = choices.pick("other", List.of(AckStatus.values()));
     var status = choices.pick("status", List.of(AckStatus.COMPLETED, AckStatus.FAILED, other));
+    boolean namesOffset = choices.either("namesOffset");
+    boolean perMessage = choices.either("retriesPerMessage");
+    int retryDelayMs = choices.pick("ackRetryDelay", List.of(-1, -1, -1, 0, 7_000));
     var items =
         some.stream()
             .map(
@@ -416,8 +419,9 @@ final class ComparedClient {
                         status,
                         batch.leaseId().toString(),
                         reportsErrors ? "error" : null,
-                        false,
-                        -1))
+                        perMessage,
+                        namesOffset ? one.handle().offset() : -1,
+                        retryDelayMs))
             .toList();
     var subject = " " + group + " " + status + describe(some);
     switch (choices.below("case", 7)) {

@@ -41,7 +41,7 @@ final class DeliveryModel {
     boolean completed;
   }
 
-  private record Delivery(String leaseId, long atMs) {}
+  private record Delivery(Got message, long atMs) {}
 
   private final Promises promises;
   private final Map<Long, Message> messages = new TreeMap<>();
@@ -68,7 +68,7 @@ final class DeliveryModel {
       message.text = got.text();
       message.leaseId = got.leaseId();
       message.heldUntilMs = atMs + leaseMs;
-      deliveries.add(new Delivery(got.leaseId(), atMs));
+      deliveries.add(new Delivery(got, atMs));
     }
     checkLimits(atMs);
   }
@@ -114,6 +114,11 @@ final class DeliveryModel {
     return message.leaseId.equals(got.leaseId()) && isHeld(message, atMs);
   }
 
+  /** Whether the message has been delivered under another lease since. */
+  boolean isSuperseded(Got got) {
+    return !messages.get(got.offset()).leaseId.equals(got.leaseId());
+  }
+
   /** The consumer works on the message no more. */
   void letGo(Got got) {
     var message = messages.get(got.offset());
@@ -122,10 +127,10 @@ final class DeliveryModel {
     }
   }
 
-  /** The answer never reached its consumer, and so was no delivery. */
+  /** The message never reached its consumer, or is given back, so it counts as no delivery. */
   void givenBack(Got got) {
     letGo(got);
-    deliveries.removeIf(delivery -> delivery.leaseId().equals(got.leaseId()));
+    deliveries.removeIf(delivery -> delivery.message().equals(got));
   }
 
   /** An acknowledgement that ends the message was sent. */

@@ -263,15 +263,9 @@ final class EngineFixture implements AutoCloseable {
     return EngineResults.await(engine.startAck(TENANT, PopRequest.QUEUE_MODE, items));
   }
 
+  /** An acknowledgement with its offset, as the libraries send it; a span ignores the offset. */
   static AckItem item(Got message, AckStatus status, String leaseId) {
-    return new AckItem(
-        Slice.utf8(message.transactionId()),
-        message.partitionId(),
-        status,
-        leaseId,
-        null,
-        false,
-        -1);
+    return AckForm.WITH_OFFSET.item(message, status, leaseId);
   }
 
   static Duration deadline() {

@@ -114,45 +114,76 @@ final class MessageModel {
   }
 
   /**
-   * What one acknowledgement of a delivered message must answer: "ok", "noop", or the error.
-   *
-   * @param lease empty for none
+   * The response that an acknowledgement of a delivered message must get: "ok", "noop", or the
+   * error. The items of a call are judged before any of them is applied.
    */
-  String ack(int offset, String lease, AckStatus status, Options options, long nowMs) {
-    var message = messages.get(offset);
+  String judge(AckItem item) {
+    var message = messageOf(item);
+    var lease = item.leaseId();
     boolean mayAct =
         lease.isEmpty() || (message.done ? !heldBy(lease).isEmpty() : lease.equals(message.lease));
     if (!mayAct) {
       return AckOutcome.LEASE_INVALID;
     }
     if (message.done) {
-      return status == AckStatus.COMPLETED ? "noop" : AckOutcome.ALREADY_COMMITTED;
+      return item.status() == AckStatus.COMPLETED ? "noop" : AckOutcome.ALREADY_COMMITTED;
     }
-    if (message.deliveries == 0) {
-      return AckOutcome.UNRESOLVABLE;
-    }
-    if (status == AckStatus.GIVE_BACK) {
-      if (message.lease != null) {
-        giveBack(message);
+    return message.deliveries == 0 ? AckOutcome.UNRESOLVABLE : "ok";
+  }
+
+  private Message messageOf(AckItem item) {
+    var text = item.transactionId().text();
+    return messages.stream().filter(message -> message.text.equals(text)).findFirst().orElseThrow();
+  }
+
+  /** Applies a call whose items name different messages under one lease id, in offset order. */
+  void ack(List<AckItem> call, Options options, long nowMs) {
+    var items = call.stream().filter(item -> judge(item).equals("ok")).toList();
+    boolean completesAny = items.stream().anyMatch(item -> item.status() == AckStatus.COMPLETED);
+    boolean anyBlameless = items.stream().anyMatch(item -> messageOf(item).failures == 0);
+    long failedTogether =
+        call.stream()
+            .filter(item -> item.status() == AckStatus.FAILED || item.status() == AckStatus.RETRY)
+            .filter(item -> !item.retriesPerMessage())
+            .count();
+    boolean behindFailure = false;
+    for (var item : items) {
+      var message = messageOf(item);
+      var status = item.status();
+      if (status == AckStatus.GIVE_BACK || (status == AckStatus.RETRY && behindFailure)) {
+        if (message.lease != null) {
+          giveBack(message);
+        }
+        continue;
       }
-      return "ok";
+      behindFailure |= ordered && status.isFailure();
+      message.lease = null;
+      message.done = status == AckStatus.COMPLETED;
+      message.dueMs = nowMs + backoffMs(item, message, options);
+      if (status == AckStatus.DLQ) {
+        bury(message);
+      } else if (status == AckStatus.FAILED
+          || (status == AckStatus.RETRY && options.countsDeliveries())) {
+        message.suspect |= !completesAny && !item.retriesPerMessage();
+        // The failure of a whole pop counts against no message, unless the queue has no retries.
+        boolean wholePop = message.popSize > 1 && failedTogether >= message.popSize;
+        if (!wholePop
+            || !anyBlameless
+            || (status == AckStatus.FAILED && options.retryLimit() == 0)) {
+          charge(message, options);
+        }
+      }
     }
-    message.lease = null;
-    message.done = status == AckStatus.COMPLETED;
-    if (status == AckStatus.DLQ) {
-      bury(message);
-    } else if (status == AckStatus.FAILED
-        || (status == AckStatus.RETRY && options.countsDeliveries())) {
-      message.suspect = true;
-      charge(message, options);
+  }
+
+  private static long backoffMs(AckItem item, Message message, Options options) {
+    if (item.retryDelayMs() >= 0) {
+      return item.retryDelayMs();
     }
     long doubled = (long) options.retryDelayMs() << Math.min(20, message.deliveries - 1);
-    message.dueMs =
-        nowMs
-            + (options.retryDelayMaxMs() == 0
-                ? options.retryDelayMs()
-                : Math.min(doubled, options.retryDelayMaxMs()));
-    return "ok";
+    return options.retryDelayMaxMs() == 0
+        ? options.retryDelayMs()
+        : Math.min(doubled, options.retryDelayMaxMs());
   }
 
   private void charge(Message message, Options options) {

@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.engine.EngineFixture.Got;
 import dev.queencell.broker.store.Slice;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -166,6 +168,13 @@ final class MessageModelHistory {
         PopRequests.plain(
             TENANT, QUEUE, partition, null, null, GROUP, batch, 1, autoAck, 0, seconds, false,
             null);
+    pop(PopRequests.withDrawnLeaseId(request, random));
+  }
+
+  private void pop(PopRequest request) {
+    int batch = request.batch();
+    int seconds = request.leaseSeconds();
+    boolean autoAck = request.autoAck();
     var tickets = new ArrayList<PopTicket>();
     var got =
         EngineFixture.got(
@@ -185,6 +194,10 @@ final class MessageModelHistory {
       steps.add("give back");
       tickets.getLast().cancel();
       model.giveBack(lease);
+    } else if (lease != null && request.leaseId() != null && random.nextInt(6) == 0) {
+      steps.add("the response is lost, and the pop is repeated");
+      model.giveBack(lease);
+      pop(request);
     } else if (lease != null) {
       delivered.addAll(got);
     }
@@ -199,16 +212,60 @@ final class MessageModelHistory {
     if (delivered.isEmpty()) {
       return;
     }
-    var got = recent();
-    var lease = random.nextInt(6) == 0 ? "" : got.leaseId();
-    var status = STATUSES.get(random.nextInt(STATUSES.size()));
-    steps.add("ack %s %s, lease '%s'".formatted(got.text(), status, lease));
-    var items = List.of(EngineFixture.item(got, status, lease));
-    var outcome = commits.response(() -> cell.engine.startAck(TENANT, GROUP, items)).getFirst();
-    steps.add(outcome.toString());
+    var items = drawAcks();
+    var expected = items.stream().map(model::judge).toList();
+    var sent = new ArrayList<>(items);
+    Collections.shuffle(sent, random);
+    steps.add("ack " + sent.stream().map(MessageModelHistory::describe).toList());
+    if (!items.getFirst().leaseId().isEmpty() && random.nextInt(6) == 0) {
+      boolean allHeld = expected.stream().allMatch("ok"::equals);
+      expect(allHeld, transact(sent));
+      model.ack(allHeld ? items : List.of(), options, nowMs);
+      return;
+    }
+    var outcomes = commits.response(() -> cell.engine.startAck(TENANT, GROUP, sent));
+    steps.add(outcomes.toString());
     expect(
-        model.ack((int) got.offset(), lease, status, options, nowMs),
-        outcome.success() ? outcome.noop() ? "noop" : "ok" : outcome.error());
+        expected,
+        items.stream()
+            .map(item -> outcomes.get(sent.indexOf(item)))
+            .map(outcome -> outcome.success() ? outcome.noop() ? "noop" : "ok" : outcome.error())
+            .toList());
+    model.ack(items, options, nowMs);
+  }
+
+  /** Acknowledgements of one recent delivery, or of its whole pop, in offset order. */
+  private List<AckItem> drawAcks() {
+    var one = recent();
+    var lease = random.nextInt(6) == 0 ? "" : one.leaseId();
+    var messages =
+        lease.isEmpty() || random.nextBoolean()
+            ? List.of(one)
+            : delivered.stream().filter(got -> got.leaseId().equals(lease)).toList();
+    // From 5 s on a message is deferred, and may be overtaken; the model keeps the offset order.
+    var form = AckForm.draw(random, 4_000);
+    var ofAll = random.nextBoolean() ? drawStatus() : null;
+    return messages.stream()
+        .map(got -> form.item(got, ofAll == null ? drawStatus() : ofAll, lease))
+        .toList();
+  }
+
+  private AckStatus drawStatus() {
+    return STATUSES.get(random.nextInt(STATUSES.size()));
+  }
+
+  private static String describe(AckItem item) {
+    return item.transactionId().text() + " " + item.toString().replaceFirst(".*status=", "[");
+  }
+
+  /** Acknowledges in a transaction, and returns whether that has committed. */
+  private boolean transact(List<AckItem> items) {
+    var acks =
+        items.stream().<Transactions.Operation>map(item -> new Transactions.Ack(GROUP, item));
+    var request = new Transactions.Request(TENANT, acks.toList(), List.of());
+    var outcome = new TransactionCalls(cell.engine.calls()).execute(request, List.of());
+    steps.add("in a transaction: " + outcome);
+    return outcome.reason() == null;
   }
 
   private void renew() {

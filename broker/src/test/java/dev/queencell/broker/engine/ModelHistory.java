@@ -36,8 +36,8 @@ final class ModelHistory {
   private static final String[] PARTITIONS = {"p", "q", "r"};
   private static final String[] GROUPS = {PopRequest.QUEUE_MODE, "readers"};
 
-  private static final List<AckStatus> FAILURES =
-      List.of(AckStatus.RETRY, AckStatus.FAILED, AckStatus.DLQ);
+  private static final List<AckStatus> NOT_COMPLETED =
+      List.of(AckStatus.GIVE_BACK, AckStatus.RETRY, AckStatus.FAILED, AckStatus.DLQ);
 
   /** What a step does, and how often it is drawn in a simulation and on PostgreSQL. */
   private enum Step {
@@ -213,7 +213,7 @@ final class ModelHistory {
   private void pop() {
     int batch = 1 + random.nextInt(5);
     int seconds = simulation != null && random.nextBoolean() ? 1 + random.nextInt(3) : 0;
-    var got = popped(request(batch, false, seconds));
+    var got = popped(PopRequests.withDrawnLeaseId(request(batch, false, seconds), random));
     assertEquals(model.pop(group, partition, batch, false), EngineFixture.texts(got));
     if (!got.isEmpty()) {
       int attempt = model.leased(group, partition, got.size(), got.getFirst().leaseId());
@@ -281,12 +281,7 @@ final class ModelHistory {
                     EngineResults.await(cell.engine.startAck(TENANT, each, List.of(item)))
                         .getFirst()
                         .success());
-                model.ack(
-                    each,
-                    name,
-                    message.leaseId(),
-                    List.of(message.transactionId()),
-                    List.of(AckStatus.RETRY));
+                model.ack(each, name, List.of(item));
               }
             }
           }
@@ -343,22 +338,19 @@ final class ModelHistory {
     boolean leaseless = random.nextInt(6) == 0;
     var lease = leaseless ? "" : got.getFirst().leaseId();
     var items = new ArrayList<AckItem>();
-    var ids = new ArrayList<String>();
-    var statuses = new ArrayList<AckStatus>();
+    var drawn = AckForm.draw(random, 6_000);
+    // On PostgreSQL a backoff would end by the real clock.
+    var form = leaseless || simulation == null ? drawn.withoutRetryDelay() : drawn;
     for (var message : got) {
       if (random.nextInt(4) > 0) {
         var status =
-            random.nextInt(5) == 0
-                ? FAILURES.get(random.nextInt(FAILURES.size()))
+            random.nextInt(4) == 0
+                ? NOT_COMPLETED.get(random.nextInt(NOT_COMPLETED.size()))
                 : AckStatus.COMPLETED;
-        items.add(EngineFixture.item(message, status, lease));
-        ids.add(message.transactionId());
-        statuses.add(status);
+        items.add(form.item(message, status, lease));
       }
     }
     if (random.nextInt(10) == 0) {
-      ids.add("ghost");
-      statuses.add(AckStatus.COMPLETED);
       items.add(
           new AckItem(
               Slice.utf8("ghost"),
@@ -376,7 +368,7 @@ final class ModelHistory {
         commits.response(() -> cell.engine.startAck(TENANT, group, items)).stream()
             .map(o -> o.success() ? o.noop() ? "noop" : "ok" : o.error())
             .toList();
-    assertEquals(model.ack(group, partition, lease, ids, statuses), actual);
+    assertEquals(model.ack(group, partition, items), actual);
     responses.add(actual);
   }
 

@@ -4,6 +4,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.store.Caller;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.random.RandomGenerator;
 
 /** Makes pops for tests. */
 public final class PopRequests {
@@ -48,6 +49,17 @@ public final class PopRequests {
 
   /** The same pop of a tenant whose plan bounds its open messages. */
   public static PopRequest withOpenMax(PopRequest pop, int openMax) {
+    return copy(pop, pop.leaseId(), MessageLimits.ordinary(openMax));
+  }
+
+  /** The same pop, in half of the cases with a new lease id, as the proxy adds one to each pop. */
+  static PopRequest withDrawnLeaseId(PopRequest pop, RandomGenerator random) {
+    return pop.autoAck() || random.nextBoolean()
+        ? pop
+        : copy(pop, new UUID(random.nextLong(), random.nextLong()), pop.terms());
+  }
+
+  private static PopRequest copy(PopRequest pop, UUID leaseId, MessageLimits limits) {
     return new PopRequest(
         pop.tenant(),
         pop.queue(),
@@ -64,10 +76,10 @@ public final class PopRequests {
         pop.from(),
         pop.width(),
         pop.conflation(),
-        pop.leaseId(),
+        leaseId,
         pop.groupsMax(),
         pop.caller(),
-        MessageLimits.ordinary(openMax));
+        limits);
   }
 
   /** A pop for one message that brings a new lease id. */

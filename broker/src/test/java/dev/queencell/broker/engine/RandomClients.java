@@ -155,7 +155,8 @@ final class RandomClients {
         PopRequests.plain(
             tenant, QUEUE, partition, null, null, group, batch, width, false, waitMs, 0, false,
             null);
-    var ticket = history.engine().pop(PopRequests.withOpenMax(request, openMax));
+    var named = PopRequests.withDrawnLeaseId(request, random);
+    var ticket = history.engine().pop(PopRequests.withOpenMax(named, openMax));
     openPops.add(ticket);
     history.call(
         ticket::result,
@@ -208,8 +209,8 @@ final class RandomClients {
       if (delivery.equals("shared")) {
         Collections.shuffle(messages, random);
       }
-      var failures = List.of(AckStatus.FAILED, AckStatus.RETRY, AckStatus.DLQ);
-      var last = random.nextInt(4) == 0 ? pick(failures) : AckStatus.COMPLETED;
+      var others = List.of(AckStatus.FAILED, AckStatus.RETRY, AckStatus.DLQ, AckStatus.GIVE_BACK);
+      var last = random.nextInt(3) == 0 ? pick(others) : AckStatus.COMPLETED;
       ack(
           new Batch(batch.group(), batch.accounting(), messages),
           1 + random.nextInt(messages.size()),
@@ -226,17 +227,25 @@ final class RandomClients {
     var ending =
         last == AckStatus.COMPLETED || last == AckStatus.DLQ ? sent : sent.subList(0, count - 1);
     var items = new ArrayList<AckItem>();
+    var form = AckForm.draw(random, 6_000);
     for (var got : sent) {
       items.add(
-          EngineFixture.item(
-              got, items.size() == count - 1 ? last : AckStatus.COMPLETED, got.leaseId()));
+          form.item(got, items.size() == count - 1 ? last : AckStatus.COMPLETED, got.leaseId()));
     }
     (endsSpan ? batch.messages() : sent).forEach(accounting::letGo);
     ending.forEach(accounting::completing);
+    if (last == AckStatus.GIVE_BACK) {
+      accounting.givenBack(sent.getLast());
+    }
+    var stale = sent.stream().filter(accounting::isSuperseded).toList();
     history.call(
         () -> history.engine().startAck(tenant, batch.group(), items),
         outcomes -> {
           history.note(outcomes.toString());
+          for (var got : stale) {
+            var outcome = outcomes.get(sent.indexOf(got));
+            assertFalse(outcome.success() && !outcome.noop(), "acknowledged by an ended lease");
+          }
           for (int i = 0; i < ending.size(); i++) {
             if (!AckOutcome.FLUSH_FAILED.equals(outcomes.get(i).error())) {
               accounting.completed(ending.get(i), outcomes.get(i).success());

@@ -34,6 +34,7 @@ final class ReferenceModel {
     String lease = "";
     int leaseEnd = -1;
     long deadlineMs;
+    long backoffUntilMs;
     int attempts;
     int attemptBase = -1;
     int retries;
@@ -67,6 +68,9 @@ final class ReferenceModel {
   List<String> pop(String group, String partition, int batch, boolean autoAck) {
     var stored = partitions.get(partition);
     if (stored == null || !cursor(group, partition).lease.isEmpty()) {
+      return List.of();
+    }
+    if (cursor(group, partition).backoffUntilMs > nowMs) {
       return List.of();
     }
     if (stored.first == stored.messages.size()
@@ -179,15 +183,17 @@ final class ReferenceModel {
   }
 
   /** What each acknowledgement of one call must answer: "ok", "noop", or the error. */
-  List<String> ack(
-      String group, String partition, String lease, List<String> ids, List<AckStatus> statuses) {
+  List<String> ack(String group, String partition, List<AckItem> items) {
+    var lease = items.getFirst().leaseId();
+    var ids = items.stream().map(item -> item.transactionId().text()).toList();
+    var statuses = items.stream().map(AckItem::status).toList();
     var stored = partitions.get(partition);
     var cursor = cursor(group, partition);
     if (!lease.isEmpty() && !lease.equals(cursor.lease)) {
       return ids.stream().map(id -> AckOutcome.LEASE_INVALID).toList();
     }
     int signalAt = Integer.MAX_VALUE;
-    var signal = AckStatus.COMPLETED;
+    AckItem signal = null;
     int ok = cursor.committed;
     for (int i = 0; i < ids.size(); i++) {
       int offset = stored.offsets.getOrDefault(ids.get(i), -1);
@@ -195,9 +201,9 @@ final class ReferenceModel {
       if (offset <= cursor.committed || above || statuses.get(i) == AckStatus.COMPLETED) {
         continue;
       }
-      if (offset < signalAt || (offset == signalAt && statuses.get(i).compareTo(signal) > 0)) {
+      if (offset < signalAt) {
         signalAt = offset;
-        signal = statuses.get(i);
+        signal = items.get(i);
       }
     }
     var responses = new ArrayList<String>();
@@ -210,7 +216,17 @@ final class ReferenceModel {
         ok = Math.max(ok, offset);
       }
     }
-    settle(stored, cursor, signal, signalAt, ok);
+    boolean completesFirst =
+        statuses.getFirst() == AckStatus.COMPLETED
+            && stored.offsets.getOrDefault(ids.getFirst(), -1) > cursor.committed;
+    if (signal != null && signal.retriesPerMessage() && completesFirst) {
+      cursor.retries = 0;
+    }
+    if (signal != null && signal.status() == AckStatus.GIVE_BACK) {
+      giveBackRest(cursor, ok);
+    } else {
+      settle(stored, cursor, signal, signalAt, ok);
+    }
     return responses;
   }
 
@@ -220,13 +236,26 @@ final class ReferenceModel {
       return AckOutcome.UNRESOLVABLE;
     }
     if (offset > cursor.committed) {
-      boolean comesAgain = status == AckStatus.FAILED || status == AckStatus.RETRY;
+      boolean comesAgain = status != AckStatus.COMPLETED && status != AckStatus.DLQ;
       return behind && !comesAgain ? AckOutcome.BEHIND_FAILURE : "ok";
     }
     return status == AckStatus.COMPLETED ? "noop" : AckOutcome.ALREADY_COMMITTED;
   }
 
-  private void settle(Partition stored, Cursor cursor, AckStatus signal, int signalAt, int ok) {
+  /** The consumer has completed the messages up to an offset, and not begun the others. */
+  private static void giveBackRest(Cursor cursor, int ok) {
+    if (!cursor.lease.isEmpty() && ok < cursor.attemptBase) {
+      cursor.attempts = Math.max(0, cursor.attempts - 1);
+    } else {
+      cursor.unanswered = 0;
+    }
+    cursor.retries = ok > cursor.committed ? 0 : cursor.retries;
+    cursor.committed = ok;
+    cursor.lease = "";
+  }
+
+  private void settle(Partition stored, Cursor cursor, AckItem failure, int signalAt, int ok) {
+    var signal = failure == null ? AckStatus.COMPLETED : failure.status();
     boolean all = "deliveries".equals(counts);
     cursor.retries = all && ok > cursor.committed ? 0 : cursor.retries;
     cursor.unanswered = 0;
@@ -245,6 +274,9 @@ final class ReferenceModel {
       cursor.retries++;
     } else if (charged || signal == AckStatus.DLQ) {
       giveUp(stored, cursor, signalAt, signal == AckStatus.DLQ || deadLetters);
+    }
+    if (cursor.committed < signalAt && failure.retryDelayMs() > 0) {
+      cursor.backoffUntilMs = nowMs + failure.retryDelayMs();
     }
   }
 

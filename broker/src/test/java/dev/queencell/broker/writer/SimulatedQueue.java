@@ -117,6 +117,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
         simulation.engine().startAck(tenant, PopRequest.QUEUE_MODE, items.toList()));
   }
 
+  /** An acknowledgement with its offset, as the libraries send it; a span ignores the offset. */
   static AckItem item(Received message, AckStatus status) {
     return new AckItem(
         message.frame().transactionId(),
@@ -125,7 +126,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
         message.handle().leaseId().toString(),
         null,
         false,
-        -1);
+        message.handle().offset());
   }
 
   /** Seeks to the end of all partitions; returns their number. */
