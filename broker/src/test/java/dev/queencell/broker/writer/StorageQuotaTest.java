@@ -3,14 +3,17 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.engine.AckStatus.COMPLETED;
 import static dev.queencell.broker.engine.AckStatus.DLQ;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.MessageLimits;
@@ -29,10 +32,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,6 +46,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StorageQuotaTest {
   private static final long GIB = 1L << 30;
   private static final long QUOTA = 2 * GIB;
+  private static final QueueCaps CAPS =
+      QueueCaps.of(Map.of(PlanHeaders.RETAINED_BYTES_MAX, Long.toString(QUOTA))::get);
 
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue = new SimulatedQueue(simulation, UUID.randomUUID(), "q");
@@ -75,9 +82,8 @@ class StorageQuotaTest {
   /** The text of the refusal of a push through a proxy; null if the push is accepted. */
   private String push(String text) {
     var item = new PushItem("q", "p", null, null, Slice.utf8(text), null, 0, null);
-    var caps = QueueCaps.of(Map.of(PlanHeaders.RETAINED_BYTES_MAX, Long.toString(QUOTA))::get);
     try {
-      simulation.engine().push(queue.tenant(), List.of(item), caps);
+      simulation.engine().push(queue.tenant(), List.of(item), CAPS);
       return null;
     } catch (HttpProblem refusal) {
       assertEquals("storage_quota_exceeded", refusal.code());
@@ -98,6 +104,44 @@ class StorageQuotaTest {
     assertNull(push("accepted"));
 
     assertEquals(List.of("crosses the quota", "direct", "accepted"), texts(queue.pop(9)));
+  }
+
+  @Test
+  void aRequestThatNeedsNoCommitIsRefusedOnceAMeasurementHasReachedTheQuota() {
+    Executable check = () -> simulation.engine().requireStorage(queue.tenant(), CAPS);
+    store(QUOTA - 1);
+    assertDoesNotThrow(check);
+    assertDoesNotThrow(check);
+
+    store(1);
+    assertDoesNotThrow(check, "this request only starts the measurement");
+    assertThrows(HttpProblem.class, check);
+    store(-QUOTA / 20);
+    assertThrows(HttpProblem.class, check);
+    assertThrows(HttpProblem.class, check, "by the same measurement");
+    store(-QUOTA / 10);
+    assertDoesNotThrow(check);
+  }
+
+  @Test
+  void moveTasksStopAboveTheQuotaAndTheStateOfStreamsAGibibyteLater() {
+    var tenant = queue.tenant();
+    var calls = simulation.engine().calls();
+    BooleanSupplier isOver = () -> calls.onWriter(tenant, w -> w.appends.quota().isOver(tenant));
+    Executable storeState =
+        () ->
+            EngineResults.await(
+                calls
+                    .termNow()
+                    .tell(tenant, w -> w.appends.quota().requireForStreamState(tenant, CAPS)));
+
+    store(QUOTA);
+    assertFalse(isOver);
+    store(GIB);
+    assertTrue(isOver);
+    assertDoesNotThrow(storeState);
+    store(1);
+    assertThrows(HttpProblem.class, storeState);
   }
 
   @Test
