@@ -22,9 +22,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /**
- * The program of {@code tools/report.sh}: reads the points of some folders and writes a page about
- * them. Exit 2 for a wrong command line, 1 when there is nothing to report or a file can't be
- * written; a report about failed points is a report all the same.
+ * The program behind {@code tools/report.sh}: reads the benchmark runs (points) in some folders,
+ * and writes an HTML report about them. Exits with 2 for an invalid command line, and with 1 when
+ * there is nothing to report or a file can't be written; failed runs are reported like any others.
  */
 @Command(name = "report.sh", description = "Writes one HTML page about measured points.")
 public final class ReportMain extends Subcommand implements Callable<Integer> {
@@ -55,7 +55,7 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
     System.exit(commandLine().execute(args));
   }
 
-  /** Reads the points, and says in one line when this JVM cannot hold them all. */
+  /** Reads the points, and reports in one line when this JVM cannot hold them all. */
   private Measured read() throws IOException {
     try {
       return Measured.read(folders);

@@ -1,6 +1,7 @@
 /**
- * The command lines of {@code measure.jar}, from the check for a quiet machine to the report on
- * many points. The shell scripts run the load and call a subcommand for each computation.
+ * The subcommands of {@code measure.jar}, the benchmark tooling: from checking that the machine is
+ * quiet to the report on many runs. The shell scripts run the load, and call a subcommand for each
+ * computation.
  *
  * <p>Changes nothing in the measured cell.
  */

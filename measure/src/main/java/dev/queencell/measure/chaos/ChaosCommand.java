@@ -14,9 +14,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar chaos}: conducts a run of {@code tools/chaos.sh}, which has checked the
- * options and answers this command's requests ({@link ScriptStage}). The last request is {@code
- * exit STATUS} or {@code die REASON}.
+ * {@code measure.jar chaos}: controls a fault-injection run of {@code tools/chaos.sh}. The script
+ * has validated the options, and executes this command's requests ({@link ScriptStage}). The last
+ * request is {@code exit STATUS} or {@code die REASON}.
  */
 @Command(name = "chaos", description = "Controls the fault injection for tools/chaos.sh.")
 public final class ChaosCommand extends Subcommand implements Callable<Integer> {
@@ -83,7 +83,7 @@ public final class ChaosCommand extends Subcommand implements Callable<Integer> 
     return 0;
   }
 
-  /** A script that is killed leaves no witness behind that pushes for ever. */
+  /** So that a killed script leaves no witness client behind that pushes for ever. */
   static void endWithParent() {
     var _ =
         ProcessHandle.current()

@@ -4,14 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The options of {@code tools/chaos.sh}, and the times that follow from them.
+ * The options of a fault-injection run ({@code tools/chaos.sh}), and the durations that follow from
+ * them.
  *
- * @param ratePerSec of each paced load
- * @param minutes of faults at random; 0 brings each fault on once, in order
+ * @param ratePerSec the rate of each fixed-rate load
+ * @param minutes how long random faults are injected; 0 injects each fault once, in order
  * @param slotS seconds of load for each fault of the fixed order
  * @param holdS how long a usual fault lasts
- * @param longS how long a fault lasts that is to outlast the time-outs of requests
- * @param recoveryS the longest wait until the cell is well
+ * @param longS how long a fault lasts that is to outlast the timeouts of requests
+ * @param recoveryS the longest wait until the cell is healthy
  */
 record ChaosPlan(
     List<String> faults,
@@ -25,7 +26,7 @@ record ChaosPlan(
     int recoveryS) {
   static final int TENANTS = 3;
 
-  /** The load goes on for at least so long after the last moment at which a fault may begin. */
+  /** The load goes on for at least this long after the last moment at which a fault may begin. */
   static final int TAIL_S = 15;
 
   /** The longest wait for the first messages of all loads. */
@@ -73,8 +74,8 @@ record ChaosPlan(
   }
 
   /**
-   * The loader's options. Leases are short, so that what a dead consumer or a lost answer held
-   * comes again within the drain.
+   * The loader's options. Leases are short, so that the messages of a dead consumer or a lost
+   * response are redelivered within the drain.
    */
   List<String> loaderOptions(String mode, int durationMaxS) {
     int drainS = Math.max(recoveryS, DRAIN_MIN_S);

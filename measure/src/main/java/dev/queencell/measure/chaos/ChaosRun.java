@@ -8,10 +8,11 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * One run: starts the loads, brings on fault after fault, waits after each until the cell is well
- * and delivers, and ends with the verdicts of the loads and the witnesses.
+ * One fault-injection run: starts the loads, injects one fault after another, and waits after each
+ * until the cell is healthy and delivers again. It ends with the verdicts of the loads and of the
+ * extra checking clients ({@link Witnesses}).
  *
- * <p>The run ends the loads, once the planned time and the last recovery are both over. The planned
+ * <p>The run stops the loads once the planned time and the last recovery are both over. The planned
  * time counts from when all loads deliver, and limits only when a fault may begin.
  */
 final class ChaosRun {
@@ -30,7 +31,10 @@ final class ChaosRun {
   private final List<String> notRecovered = new ArrayList<>();
   private final List<String> runIds = new ArrayList<>();
 
-  /** A run that can't go on. {@code runId} names the load whose output tells why; else is empty. */
+  /**
+   * Thrown when a fault-injection run can't continue. {@code runId} names the load whose output has
+   * the reason, or is empty.
+   */
   static final class Abort extends RuntimeException {
     private static final long serialVersionUID = 1;
     final String runId;
@@ -172,7 +176,7 @@ final class ChaosRun {
     }
   }
 
-  /** Whether all loads deliver in time, or are over by then, so that their verdicts tell. */
+  /** Whether all loads deliver in time, or are over by then, so that their verdicts decide. */
   private boolean awaitDelivery(String fault, Map<String, Integer> secondsBefore, long fromEpochMs)
       throws IOException, InterruptedException {
     if (await(recoveryMs(), () -> !loadsRun() || allDeliverSince(secondsBefore))) {

@@ -11,9 +11,9 @@ import java.util.Objects;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The record of a run: every event is a line for the reader, a row of {@code events.csv} and an
- * entry of {@code events.json}. Both files are whole after each event, so a run may end at any
- * time.
+ * The event log of a fault-injection run. Every event is printed as a line, and added to {@code
+ * events.csv} and {@code events.json}. Both files are valid after each event, so a run may end at
+ * any time.
  */
 final class Events {
   private final Path out;
@@ -22,7 +22,7 @@ final class Events {
   private final List<Event> events = new ArrayList<>();
 
   /**
-   * A row of both files.
+   * One event of a fault-injection run, as a row of its CSV and JSON log.
    *
    * @param fault for a verdict, the name of the load or client
    * @param event {@code began}, {@code ended}, {@code well} (all processes are healthy), {@code

@@ -21,12 +21,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A real cell. Whatever starts or signals a process is a request to {@code tools/chaos.sh}: one
- * line of words on standard output, answered by one line on standard input. The script has a
- * function {@code on_WORD} for the first word of each request.
+ * The {@link Stage} for a real cell. Every action that starts or signals a process is a request to
+ * {@code tools/chaos.sh}: one line on standard output, with a reply of one line on standard input.
+ * The script has a function {@code on_WORD} for the first word of each request.
  *
  * <p>The loads run while this process locks {@code load.lock}, so they also end when it is killed.
- * The script names that file to the loaders, and removes it.
+ * The script passes that file to the loaders, and removes it.
  */
 final class ScriptStage implements Stage, AutoCloseable {
   private static final Duration HEALTH_DEADLINE = Duration.ofSeconds(10);

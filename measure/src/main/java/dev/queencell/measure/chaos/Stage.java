@@ -4,12 +4,18 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** The cell, its loads and the time, as {@link ChaosRun} sees them. */
+/**
+ * The environment that a fault-injection run ({@link ChaosRun}) acts on: the cell, the load
+ * generators and the clock.
+ */
 interface Stage {
-  /** What a fault did, in words; a fault that {@code isHeld} lasts until {@link #end}. */
+  /**
+   * The result of injecting a fault: a description, and whether the fault lasts until {@link #end}
+   * is called.
+   */
   record Begun(String note, boolean isHeld) {}
 
-  /** How a load ended: its exit status, and all that it printed. */
+  /** How a load generator's process ended: its exit status, and all its output. */
   record Ended(int status, List<String> output) {}
 
   long nowEpochMs();
@@ -19,7 +25,7 @@ interface Stage {
   /** Prints a line for the person who watches. */
   void say(String line);
 
-  /** Why the fault can't be brought on here; empty when it can. */
+  /** Why the fault can't be injected here; empty when it can. */
   Optional<String> whyImpossible(String fault) throws IOException;
 
   Begun begin(String fault) throws IOException;
@@ -33,7 +39,7 @@ interface Stage {
    */
   boolean restartAfter(String fault) throws IOException;
 
-  /** The units that are not well now. */
+  /** The units that are unhealthy now. */
   List<String> unwellUnits() throws InterruptedException;
 
   /** Makes the tenants that a load through the proxy needs. */
@@ -47,7 +53,7 @@ interface Stage {
   /** The messages that the load's consumers got, for each of its seconds so far. */
   List<Double> deliveredBySecond(String runId) throws IOException;
 
-  /** Tells all loads to stop pushing; they drain and give their verdicts. */
+  /** Signals all loads to stop pushing; they drain and give their verdicts. */
   void endLoads() throws IOException;
 
   Ended awaitLoad(String runId) throws IOException;

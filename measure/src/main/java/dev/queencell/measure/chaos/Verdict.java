@@ -1,6 +1,9 @@
 package dev.queencell.measure.chaos;
 
-/** What one witness found. */
+/**
+ * The pass or fail result of one checking client (a witness) in a fault-injection run, with its
+ * reason.
+ */
 record Verdict(String witness, boolean passes, String reason) {
   String text() {
     return (passes ? "PASS: " : "FAIL: ") + reason;

@@ -10,7 +10,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar witness}: the {@link Witnesses} beside a load whose faults others bring on.
+ * {@code measure.jar witness}: runs the checking clients ({@link Witnesses}) beside a load, while
+ * another program injects the faults.
  */
 @Command(
     name = "witness",

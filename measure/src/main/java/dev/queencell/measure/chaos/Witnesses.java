@@ -23,13 +23,14 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.JsonNodeFactory;
 
 /**
- * Small clients beside the loader, for two things that the loader's verdict can't tell.
+ * Small checking clients that run beside the load generator during fault injection, and detect two
+ * failures that its verdict can't.
  *
- * <p>The loader's consumers go on after every failure. These consumers end at the first refusal
- * that is no time-out, as the consumers of the published client libraries do.
+ * <p>The loader's consumers continue after every failure. These consumers stop at the first error
+ * that is not a timeout, as the consumers of the published client libraries do.
  *
  * <p>The loader's consumers also keep up, so a commit that a failover loses was mostly delivered
- * before. This producer fills a queue that nobody reads until the end.
+ * before. A producer here fills a queue that is not read until the end.
  *
  * <p>{@code consumer-broker.txt} and {@code consumer-proxy.txt} have the time of each
  * acknowledgement, and {@code unread-answered.txt} and {@code unread-found.txt} that of each push,
@@ -48,7 +49,7 @@ final class Witnesses implements AutoCloseable {
   private final Map<String, Consumer> consumers = new LinkedHashMap<>();
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
-  /** The send times of the pushes to the unread queue that were answered as kept. */
+  /** The send times of the pushes to the unread queue that the server confirmed. */
   private final List<Long> answered = new ArrayList<>();
 
   private volatile boolean isEnding;
@@ -92,7 +93,7 @@ final class Witnesses implements AutoCloseable {
    * Ends the witnesses, and removes their queues.
    *
    * @param deadline for each consumer's next message, and for reading the unread queue
-   * @param beganEpochMs the times of lost pushes are told as seconds since then
+   * @param beganEpochMs the times of lost pushes are reported as seconds since then
    */
   List<Verdict> judge(Duration deadline, long beganEpochMs)
       throws IOException, InterruptedException {
@@ -119,7 +120,10 @@ final class Witnesses implements AutoCloseable {
     consumers.values().forEach(consumer -> consumer.api.close());
   }
 
-  /** Pops, acknowledges and pushes, one message at a time, and never repeats a request. */
+  /**
+   * A checking client that pops, acknowledges and pushes one message at a time, and never retries a
+   * request.
+   */
   private final class Consumer {
     private final Api api;
     private final Path file;
@@ -159,7 +163,7 @@ final class Witnesses implements AutoCloseable {
       for (var field : List.of("transactionId", "partitionId", "leaseId")) {
         ack.put(field, message.path(field).asString(""));
       }
-      // The work on the message: a fault meets an acknowledgement as often as a pop.
+      // Simulates processing, so that a fault hits an acknowledgement as often as a pop.
       Thread.sleep(PAUSE);
       var answer = api.send("POST", API + "ack", ack.toString());
       if (answer.json().findPath("success").asBoolean(false)) {
@@ -192,7 +196,7 @@ final class Witnesses implements AutoCloseable {
     return null;
   }
 
-  /** Whether the push was answered as kept. Its transaction id is its send time. */
+  /** Whether the server confirmed the push. Its transaction id is its send time. */
   private static boolean push(Api api, String queue, long sentEpochMs) throws InterruptedException {
     var body = JsonNodeFactory.instance.objectNode();
     var item = body.putArray("items").addObject().put("queue", queue).put("payload", 1);

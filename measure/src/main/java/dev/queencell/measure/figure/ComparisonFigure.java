@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** The charts of a comparison by round, with a pane for each metric. */
+/** The charts of an A/B comparison by round, with a pane for each metric. */
 public final class ComparisonFigure {
-  /** What a page compares, in its words. */
+  /** The metrics that a report compares, with their display names. */
   public static final List<Measure> MEASURES =
       List.of(
           new Measure("CPU of the cell per message", Unit.MICROS, Metric.CELL_CPU),
@@ -25,7 +25,7 @@ public final class ComparisonFigure {
 
   private ComparisonFigure() {}
 
-  /** A number as a page names it. */
+  /** A compared metric, with its display name and unit in the report. */
   public record Measure(String name, Unit unit, Metric metric) {}
 
   /** Both sides' CPU and latency by round; a side has the same colour in every pane. */

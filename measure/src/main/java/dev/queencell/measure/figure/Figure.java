@@ -4,12 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One drawing: panes above each other over one axis.
+ * One chart of a report: panes that are stacked over a shared x axis.
  *
  * @param id unique in a report; letters, digits, dots and dashes
  * @param title what it shows
- * @param subject the point that it is about; empty when it is about several
- * @param names of the places on the axis {@code NAMED}; else empty
+ * @param subject the benchmark run that it is about; empty when it is about several
+ * @param names the labels of the positions on a {@code NAMED} axis; else empty
  * @param steadyFrom start of the steady window on the axis; NaN when there is none
  */
 public record Figure(
@@ -21,7 +21,7 @@ public record Figure(
     double steadyFrom,
     double steadyTo,
     List<Pane> panes) {
-  /** The quantity that runs from left to right. */
+  /** The quantity on a chart's x axis. */
   public enum Axis {
     /** Seconds since the load began. */
     SECONDS,
@@ -38,10 +38,10 @@ public record Figure(
   }
 
   /**
-   * One plot.
+   * One plot within a chart, with its own y axis.
    *
-   * @param name stands above its scale
-   * @param logarithmic for what spans orders of magnitude
+   * @param name the title above its scale
+   * @param logarithmic for values that span orders of magnitude
    * @param height relative to the other panes
    */
   public record Pane(String name, Unit unit, boolean logarithmic, int height, List<Series> series) {
@@ -60,7 +60,7 @@ public record Figure(
       }
     }
 
-    /** Adds a bound over the whole width, where it is known. */
+    /** Adds a horizontal line for a limit, if that is known. */
     void limit(String name, double value) {
       add(Series.Mark.LIMIT, name, "limit", List.of(new Series.Dot(0, value)));
     }

@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** All figures of a report, in the order in which they are read. */
+/** Builds all charts of a benchmark report, in reading order. */
 public final class Figures {
-  /** More points than this are told by table, ladder and comparison only. */
+  /** With more points than this, only tables, ladders and comparisons are shown. */
   public static final int POINTS_OVER_TIME_MAX = 12;
 
   private Figures() {}
@@ -48,7 +48,7 @@ public final class Figures {
     return groups.stream().filter(group -> !group.figures().isEmpty()).toList();
   }
 
-  /** The groups about many tenants, which stand before all others. */
+  /** The groups about many tenants, which come before all others. */
   public static List<Group> ofTenants(Measured measured) {
     var capacities = new ArrayList<Figure>();
     measured

@@ -3,7 +3,7 @@ package dev.queencell.measure.figure;
 import java.util.List;
 
 /**
- * Figures of one subject, drawn beside each other over the same scales.
+ * A group of charts on one subject, which are drawn side by side with the same scales.
  *
  * @param text how to read them, in one or two sentences
  */

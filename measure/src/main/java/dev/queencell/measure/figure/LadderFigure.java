@@ -7,7 +7,10 @@ import dev.queencell.measure.series.Metric;
 import dev.queencell.measure.series.Rung;
 import java.util.List;
 
-/** Ladders by rate: what was delivered, how late, and at which cost. */
+/**
+ * The chart of benchmark runs at rising rates (ladders): delivered throughput, latency and cost by
+ * offered rate.
+ */
 final class LadderFigure {
   private LadderFigure() {}
 

@@ -5,14 +5,14 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /**
- * One line, area or row of bars.
+ * One data series of a chart: a line, an area or a row of bars.
  *
  * @param name what it shows, for legend and hover
  * @param colour a role of the palette, such as {@code pg} or {@code p99}
- * @param dots where a value is NaN the line is broken
+ * @param dots its values; the line has a gap at NaN
  */
 public record Series(String name, String colour, Mark mark, @JsonProperty("data") List<Dot> dots) {
-  /** How a series is drawn. */
+  /** How a chart's data series is drawn. */
   public enum Mark {
     LINE,
     /** Stacked on the areas before it. */
@@ -27,7 +27,7 @@ public record Series(String name, String colour, Mark mark, @JsonProperty("data"
     LIMIT
   }
 
-  /** Where {@code y} is NaN, nothing is known. */
+  /** One data point of a chart; {@code y} is NaN for an unknown value. */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   public record Dot(double x, double y) {}
 }

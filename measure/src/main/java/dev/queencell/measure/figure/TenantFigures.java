@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 
-/** The figures about many tenants: how many fit, and what quiet ones see beside a heavy one. */
+/**
+ * The charts of multi-tenant benchmarks: how many tenants fit in a cell, and the latency of quiet
+ * tenants beside a noisy neighbour.
+ */
 final class TenantFigures {
   private TenantFigures() {}
 

@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
-/** The figures of one point over time. */
+/** The time-series charts of one benchmark run. */
 final class TimeFigures {
 
   private static final int WAITS_SHOWN = 5;
@@ -117,8 +117,8 @@ final class TimeFigures {
   }
 
   /**
-   * Between two samples of the database the waits that were seen. No line about waits means that no
-   * backend worked, where the database was sampled at all.
+   * The wait events that were seen between two samples of the database. Where the database was
+   * sampled, no line about waits means that no backend was active.
    */
   Figure waits() {
     var events = point.waitEvents(timeline::isShown);
@@ -165,7 +165,9 @@ final class TimeFigures {
     return intervals(interval -> interval.perSecond(column));
   }
 
-  /** The loader writes 0 for a latency of nothing, and a logarithm knows none. */
+  /**
+   * The loader writes 0 for an interval without latencies, which a logarithmic scale can't show.
+   */
   private List<Dot> positive(String column) {
     return intervals(interval -> interval.value(column) > 0 ? interval.value(column) : Double.NaN);
   }

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * A point's samples over the seconds since its load began. Where the loader began on the sampler's
- * monotonic clock is found through the sample whose wall clock is nearest, so that a step of the
- * wall clock moves nothing.
+ * Converts a benchmark run's samples to chart series over the seconds since its load began. The
+ * load's start is mapped to the sampler's monotonic clock through the sample whose wall clock is
+ * nearest, so that a step of the wall clock shifts nothing.
  *
- * <p>A value that is not known, and a second without a sample, is a point whose value is NaN. More
- * samples than can be told apart on a screen are taken together: increases are added up, of states
- * the largest counts.
+ * <p>An unknown value, and a second without a sample, is a data point with the value NaN. More
+ * samples than a screen can resolve are merged: counter increases are summed, and gauges keep their
+ * maximum.
  */
 final class Timeline {
   /** Two samples further apart than this many intervals have a second missing between them. */
@@ -57,12 +57,15 @@ final class Timeline {
     return dots(samples, span -> quotient(span, column, Sample::spanMs) * (scale * MS_PER_SECOND));
   }
 
-  /** One counter's increase by another's, times {@code scale}; NaN where the other stood still. */
+  /**
+   * One counter's increase divided by another's, times {@code scale}; NaN where the other did not
+   * move.
+   */
   List<Dot> ratio(List<Sample> samples, String column, String by, double scale) {
     return dots(samples, span -> quotient(span, column, one -> known(one.value(by))) * scale);
   }
 
-  /** The largest value of a state that is read with every sample. */
+  /** The largest value of a gauge that is read with every sample. */
   List<Dot> state(List<Sample> samples, String column) {
     var byValue = Comparator.comparingLong((Sample one) -> one.value(column));
     return dots(samples, span -> known(Collections.max(span, byValue).value(column)));

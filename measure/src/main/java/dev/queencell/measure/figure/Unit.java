@@ -3,7 +3,10 @@ package dev.queencell.measure.figure;
 import java.util.List;
 import java.util.Locale;
 
-/** The unit of a value. A person reads three significant digits, or a dash for an unknown value. */
+/**
+ * The units of a report's values, and their formatting: three significant digits, or a dash for an
+ * unknown value.
+ */
 public enum Unit {
   PER_SECOND,
   BYTES_PER_SECOND,
@@ -14,7 +17,7 @@ public enum Unit {
   BYTES,
   COUNT,
   RATIO,
-  /** A cap is no measurement: both caps are written as they were asked for. */
+  /** A cap is not a measurement: both caps are written as they were configured. */
   CAP_CPUS,
   CAP_BYTES;
 
@@ -65,7 +68,7 @@ public enum Unit {
     return format("%.3f", value).replaceAll("\\.?0+$", "");
   }
 
-  /** Three digits that count, thousands apart. */
+  /** Three significant digits, with thousands separators. */
   private static String digits(double value) {
     double size = Math.abs(value);
     if (size >= 100 || value == 0) {

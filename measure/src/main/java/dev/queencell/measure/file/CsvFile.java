@@ -21,19 +21,21 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A CSV file of the record: a header, then one line per row, RFC 4180 quoting. Reading goes by
- * column name, so that a later version may add columns; a last line that was cut short by a crash
- * is left out.
+ * Reads and writes the CSV files of benchmark results: a header, then one line per row, with RFC
+ * 4180 quoting. Columns are read by name, so that a later version may add columns; a last line that
+ * a crash has cut short is ignored.
  */
 public final class CsvFile {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
-  /** Where a comma divides whole numbers from decimals, spreadsheets divide cells by others. */
+  /** In locales with a decimal comma, spreadsheets use other separators. */
   private static final List<String> SEPARATORS = List.of(",", ";", "\t");
 
   private CsvFile() {}
 
-  /** Appends rows to one file and flushes each, so that a crash costs at most the row in hand. */
+  /**
+   * Appends rows to one CSV file and flushes each, so that a crash loses at most the current row.
+   */
   public static final class Writer implements AutoCloseable {
     private final BufferedWriter out;
     private final List<String> header;
@@ -44,7 +46,7 @@ public final class CsvFile {
       this.header = header;
     }
 
-    /** Writes the cells that the header names; a cell that is absent stays empty. */
+    /** Writes the cells that the header names; a missing cell stays empty. */
     public void row(Map<String, ?> cells) throws IOException {
       var texts = header.stream().map(column -> Objects.toString(cells.get(column), ""));
       // One line is one row: a line break inside a cell would be one too many for every reader.
@@ -58,7 +60,7 @@ public final class CsvFile {
     }
   }
 
-  /** One line. A number that is none is refused with its file and line. */
+  /** One row of a CSV file. Reading an invalid number fails with the file's name and the line. */
   public record Row(Path file, int line, char separator, List<String> columns, List<String> cells) {
     /** The cell; empty when the line or the file has none of that name. */
     public String text(String column) {

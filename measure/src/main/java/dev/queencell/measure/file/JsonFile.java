@@ -8,7 +8,7 @@ import java.nio.file.StandardCopyOption;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A JSON document of a point or a series. */
+/** Reads and atomically writes the JSON files of benchmark results. */
 public final class JsonFile {
   private JsonFile() {}
 
@@ -36,7 +36,7 @@ public final class JsonFile {
     replace(file, Json.text(document) + "\n");
   }
 
-  /** Writes a file at once or not at all, so that a reader never sees half of it. */
+  /** Writes a file atomically, so that a reader never sees half of it. */
   public static void replace(Path file, String text) throws IOException {
     var draft = file.resolveSibling(file.getFileName() + ".draft");
     Files.writeString(draft, text);

@@ -4,7 +4,9 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import java.util.Arrays;
 
-/** How measured numbers are written: never in scientific form, unknown ones as such. */
+/**
+ * Formats measured numbers: never in scientific notation, and with unknown values marked as such.
+ */
 public final class Numbers {
   private static final String UNKNOWN = "?";
   private static final int FILE_DECIMALS = 4;

@@ -1,2 +1,2 @@
-/** Reads and writes the file formats of points and series. Never interprets the content. */
+/** Reads and writes the CSV and JSON files of benchmark results. Never interprets the content. */
 package dev.queencell.measure.file;

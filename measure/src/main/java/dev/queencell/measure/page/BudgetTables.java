@@ -18,25 +18,29 @@ import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The planned and the measured use of a cell's cap: a set of tables for each cap that points were
- * measured under. The plan is computed anew from the cap, as `up` does it.
+ * The report's tables that compare the planned and the measured use of a cell's CPU and memory
+ * limits (its cap), with one set of tables for each cap that runs were measured under. The plan is
+ * recomputed from the cap, as {@code vm-cell.sh up} does it.
  */
 record BudgetTables(Cap cap, List<Point> points) {
   private static final double GIB = 1L << 30;
   private static final Peak NO_PEAK = new Peak(Double.NaN, Unit.UNKNOWN);
   private static final Comparator<Peak> BY_USE = Comparator.comparingDouble(Peak::used);
 
-  /** The caps of a cell; NaN is none. */
+  /** A cell's CPU and memory limits; NaN means unlimited. */
   record Cap(double cpus, double memoryBytes) {
     boolean isWhole() {
       return Double.isFinite(cpus) && Double.isFinite(memoryBytes);
     }
   }
 
-  /** The most that was used of something, and the label of the point that used it. */
+  /** The peak use of a resource, and the label of the benchmark run that reached it. */
   private record Peak(double used, String point) {}
 
-  /** A bound of PostgreSQL's with the setting that the plan chose for it, if it chooses one. */
+  /**
+   * A PostgreSQL resource limit, with the setting that the cell's sizing plan chose for it, if any,
+   * and its measured peak use.
+   */
   private record Bound(String name, String setting, Unit unit, Peak peak) {}
 
   static List<BudgetTables> of(List<Point> points) {

@@ -16,8 +16,8 @@ import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The figures as the page's script reads them. Panes of the same name in one group share their
- * scale, so that figures side by side compare.
+ * Serialises the charts as JSON for the report page's script. Panes of the same name in one group
+ * share their scale, so that charts side by side are comparable.
  */
 final class FigureData {
   private static final JsonMapper MAPPER =
@@ -30,7 +30,9 @@ final class FigureData {
 
   private FigureData() {}
 
-  /** A number as a screen can show it; null for the unknown. */
+  /**
+   * Serialises a number with only the precision that a screen can show, and an unknown one as null.
+   */
   private static final class Shown extends ValueSerializer<Double> {
     /** Digits beyond these are lost on any screen. */
     private static final double PRECISION = 1e6;
@@ -47,7 +49,9 @@ final class FigureData {
     }
   }
 
-  /** JSON that can stand inside of a script element: nothing in it ends one or opens a comment. */
+  /**
+   * JSON that is safe inside a script element: nothing in it closes the element or opens a comment.
+   */
   static String json(List<Group> groups) {
     var figures = Json.mapper().createArrayNode();
     for (var group : groups) {

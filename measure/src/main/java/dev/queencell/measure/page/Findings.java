@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * The verdict of a report and the reservations about each point.
+ * A report's overall verdict, and the caveats about each benchmark run (point).
  *
  * @param outcome {@code pass} when all points passed and none is doubtful, {@code fail} when one
  *     failed, or {@code open}
  * @param headline the verdict in one line
  */
 public record Findings(String outcome, String headline, List<Note> notes) {
-  /** The reservations about one point. */
+  /** The caveats about one benchmark run, as text for the report. */
   public record Note(String point, String text) {}
 
   private static final double MUCH_THROTTLED = 0.2;
@@ -77,7 +77,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     return labels.isEmpty() ? "" : title + String.join(", ", labels);
   }
 
-  /** The reservations of one point, the gravest first. */
+  /** The caveats about one point, the most serious first. */
   static List<String> of(Point point) {
     var notes = new ArrayList<String>();
     if (point.verdict() == LoaderVerdict.FAIL) {
@@ -165,7 +165,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     }
   }
 
-  /** The word of the verdict with a sign that is read without colour. */
+  /** The verdict's name, with a symbol that is readable without colour. */
   static String verdict(Point point) {
     var verdict = point.text("verdict");
     return switch (point.verdict()) {

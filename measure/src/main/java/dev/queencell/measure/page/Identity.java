@@ -10,8 +10,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The builds, machine and settings behind the points. A property that is the same for all points
- * has one line; one that differs has a line for each value with the points that had it.
+ * The report's table of the builds, machine and settings that the benchmark runs used. A property
+ * that is the same for all runs has one line; one that differs has a line for each value, with the
+ * runs that had it.
  */
 record Identity(List<Point> points, List<Line> lines) {
   private static final int COMMIT_SHOWN = 12;

@@ -27,12 +27,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The report as one HTML file, and as text for a pull request. Both are templates, which escape
- * whatever comes from a file.
+ * Renders the benchmark report as one HTML file, and as Markdown for a pull request. Both use
+ * templates, which escape whatever comes from a file.
  *
- * <p>The HTML file needs nothing from elsewhere: style, script and the chart library stand in it.
- * Its content security policy names the two scripts by their hashes and forbids every request, so
- * that even a text that got past the escaping would neither run nor load anything.
+ * <p>The HTML file is self-contained: it embeds its style, its script and the chart library. Its
+ * content security policy allows only the two scripts, by their hashes, and forbids every request,
+ * so that even text that got past the escaping could neither run nor load anything.
  */
 public final class Page {
   private static final String CHART_POM = "/META-INF/maven/org.mvnpm/echarts/pom.properties";
@@ -41,7 +41,7 @@ public final class Page {
   private final Findings findings;
   private final List<Group> groups;
 
-  /** The values that the templates ask for, by name. */
+  /** The values that the templates use, by name. */
   private final Map<String, Object> page = new HashMap<>();
 
   /** The report about all that lies in some folders. */
@@ -149,7 +149,7 @@ public final class Page {
     return SPECIAL_IN_MARKDOWN.matcher(text).replaceAll("\\\\$0");
   }
 
-  /** A script that holds no end of its own element. */
+  /** A script without a closing tag of its own element. */
   private static String closed(String script) {
     return script.replace("</script", "<\\/script");
   }

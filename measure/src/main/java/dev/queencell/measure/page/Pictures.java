@@ -17,10 +17,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * A PNG of each figure, drawn by an installed Chromium: it opens the page once with {@code
- * #pictures} behind its name, whose script then draws every figure at one size in the light colours
- * and leaves their bytes in the document, which Chromium prints. Nothing listens, nothing is
- * downloaded, and the browser's profile lives as long as the call.
+ * Renders each chart as a PNG with an installed Chromium. Chromium opens the report once with the
+ * fragment {@code #pictures}; the page's script then draws every chart at one size in the light
+ * theme, and leaves the image bytes in the document, which Chromium prints. No port is opened,
+ * nothing is downloaded, and the browser's profile is deleted after the call.
  */
 public final class Pictures {
   /** Names of the program. The shell without a user interface is first: it takes far less CPU. */
@@ -36,7 +36,7 @@ public final class Pictures {
   private static final Pattern ANSWER = Pattern.compile("<pre id=\"pictures\"[^>]*>([^<]*)</pre>");
   private static final String DATA_URL = "data:image/png;base64,";
 
-  /** Chromium prints the document and talks to nobody. */
+  /** Chromium prints the document and makes no network requests. */
   private static final List<String> FLAGS =
       List.of(
           "--headless",

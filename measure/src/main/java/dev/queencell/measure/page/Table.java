@@ -7,12 +7,15 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
-/** A table for either page: a row for each of some things, built column by column. */
+/**
+ * A table of the HTML or the Markdown report, with a row for each item of a list, built column by
+ * column.
+ */
 record Table<T>(List<T> things, List<Column<T>> columns) {
-  /** A column; one of numbers is aligned at its right end. */
+  /** A column of a report's table; a numeric one is right-aligned. */
   record Column<T>(String name, boolean number, Function<T, String> text) {}
 
-  /** What stands in a cell. */
+  /** The text of one cell of a report's table, with the flags for its layout. */
   record Cell(String text, boolean number, boolean first) {
     private static final int LINE_MAX_CHARS = 80;
 
@@ -45,7 +48,7 @@ record Table<T>(List<T> things, List<Column<T>> columns) {
     return number(name, thing -> unit.text(value.applyAsDouble(thing)));
   }
 
-  /** The cells, as the templates ask for them. */
+  /** The cells, in the form that the templates use. */
   List<List<Cell>> rows() {
     return things.stream().map(this::cells).toList();
   }

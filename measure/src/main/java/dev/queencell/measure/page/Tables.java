@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 
-/** The tables of numbers. */
+/** Builds the report's tables of measurements. */
 final class Tables {
   static final List<String> UNITS = List.of("broker", "proxy", "state", "pg", "statepg");
 
@@ -53,7 +53,7 @@ final class Tables {
         .number("loader CPUs", Unit.CPUS, Metric.LOADER_CORES::of);
   }
 
-  /** The steps of a ladder, with what each failed by. */
+  /** The steps of a ladder, each with the reason why it failed. */
   static Table<Rung> ladder(Climb ladder) {
     return Table.of(ladder.rungs())
         .text("step", rung -> Unit.PER_SECOND.text(rung.ratePerSec()))

@@ -7,9 +7,10 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The part of a report that answers a question about tenants.
+ * The section of a report on a multi-tenant benchmark: how many tenants fit, or how noisy
+ * neighbours affect others.
  *
- * @param answers the sentences that stand at the top of the page
+ * @param answers the conclusions at the top of the page
  * @param notes the sentences below the tables
  */
 record TenantAnswers(

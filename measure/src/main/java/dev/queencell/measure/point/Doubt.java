@@ -9,8 +9,9 @@ import java.util.stream.DoubleStream;
 import java.util.stream.Stream;
 
 /**
- * A reason to distrust a point's numbers, whatever its verdict on delivery. Summaries, series and
- * reports all read this table. Each reason follows from a point's summary alone.
+ * The reasons to distrust the measurements of a benchmark run (point), such as a busy machine, even
+ * if all its messages were delivered. Summaries, series and reports all use this list. Each reason
+ * follows from a point's summary alone.
  */
 public enum Doubt {
   BUSY_MACHINE("busy machine"),

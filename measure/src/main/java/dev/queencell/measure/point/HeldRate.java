@@ -3,11 +3,12 @@ package dev.queencell.measure.point;
 import dev.queencell.measure.file.Numbers;
 
 /**
- * Whether a point's load was carried at its rate. A verdict says only that no message was lost, so
- * every headline has this beside the verdict. The loader's last line follows the same rule.
+ * Whether the cell sustained the offered rate of a benchmark run. The verdict only says that no
+ * message was lost, so every summary line shows this beside it. The loader's last line follows the
+ * same rule.
  *
- * @param achievedShare the smaller of pushed and delivered messages, by the offered ones
- * @param shedShare the part of the offered messages that the loader gave up without sending
+ * @param achievedShare the smaller of pushed and delivered messages, divided by the offered ones
+ * @param shedShare the part of the offered messages that the loader dropped without sending
  * @param rampMaxMs the worst latency during the ramp; NaN without a ramp
  */
 public record HeldRate(double achievedShare, double shedShare, double p99Ms, double rampMaxMs) {

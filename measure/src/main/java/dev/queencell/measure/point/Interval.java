@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One report line of the loader: what happened up to this instant since the line before.
+ * One row of the load generator's interval file: its measurements since the previous row.
  *
  * @param endSeconds since the load began
  * @param spanSeconds length of the interval
- * @param counts by column, as the loader spells it; a number that is not known is absent
+ * @param counts the values by the loader's column names; an unknown value is omitted
  */
 public record Interval(double endSeconds, double spanSeconds, Map<String, Double> counts) {
-  /** As many as can be told apart on a screen. */
+  /** As many as a screen can resolve. */
   static final int SHOWN_MAX = 600;
 
   /** The columns that add up over two intervals. */
@@ -42,7 +42,7 @@ public record Interval(double endSeconds, double spanSeconds, Map<String, Double
     return spanSeconds > 0 ? value(column) / spanSeconds : Double.NaN;
   }
 
-  /** This interval and the next one as one; of what is no count the largest value stands. */
+  /** Merges this interval with the next; a column that is not a count keeps its maximum. */
   private Interval and(Interval next) {
     var both = new HashMap<>(counts);
     next.counts.forEach(
@@ -52,8 +52,8 @@ public record Interval(double endSeconds, double spanSeconds, Map<String, Double
   }
 
   /**
-   * The lines of an interval file, of a long run several as one; the first interval begins with the
-   * load.
+   * The lines of an interval file, with those of a long run merged; the first interval begins with
+   * the load.
    */
   static List<Interval> read(Path file) throws IOException {
     var intervals = new Thinning<>(SHOWN_MAX, Interval::and);

@@ -13,29 +13,29 @@ import org.HdrHistogram.HistogramLogReader;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A run's histograms: those of each interval, from the {@code .hlog}, and those of the steady
- * window, from the record. All hold microseconds.
+ * A benchmark run's latency histograms: those of each interval, from the {@code .hlog}, and those
+ * of the steady window, from the loader's JSON record. All hold microseconds.
  *
- * @param startEpochMs when the load began; NaN when no log tells
- * @param intervals from end to end, in the order they were taken
+ * @param startEpochMs when the load began; NaN when no log has it
+ * @param intervals the end-to-end latencies, in the order they were taken
  * @param steady by tag
  */
 public record Latencies(double startEpochMs, List<Slice> intervals, Map<String, Histogram> steady) {
   /** From the scheduled instant to the first delivery. */
   public static final String END_TO_END = "end-to-end";
 
-  /** From the scheduled instant to the answer. */
+  /** From the scheduled instant to the response. */
   public static final String PUSH = "push";
 
-  /** From sending an acknowledgement to its answer. */
+  /** From sending an acknowledgement to its response. */
   public static final String ACK = "ack";
 
-  /** A histogram takes some 100 KB; those of a long run's neighbours are added up. */
+  /** A histogram takes some 100 KB, so adjacent ones of a long run are added up. */
   private static final int SLICES_MAX = 200;
 
   static final Latencies NONE = new Latencies(Double.NaN, List.of(), Map.of());
 
-  /** The histogram of an interval that ended so many seconds after the load began. */
+  /** The latency histogram of one interval, which ended {@code endSeconds} after the load began. */
   public record Slice(double endSeconds, Histogram histogram) {
     private Slice and(Slice next) {
       histogram.setAutoResize(true);

@@ -1,9 +1,9 @@
 package dev.queencell.measure.point;
 
 /**
- * Whether a point passed or failed, as the loader recorded it. This module judges no message: the
- * rules are in {@code dev.queencell.loader.account.Verdict}, and for a pipeline in {@code
- * StageAccount} beside it.
+ * Whether a benchmark run passed or failed its message verification, as the load generator recorded
+ * it. This module verifies no message itself: the rules are in {@code
+ * dev.queencell.loader.account.Verdict}, and for a pipeline in {@code StageAccount} beside it.
  */
 public enum LoaderVerdict {
   /** Every message is accounted for, also where limits refused some. */

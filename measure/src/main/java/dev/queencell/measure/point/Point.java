@@ -15,17 +15,17 @@ import java.util.function.Predicate;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Everything that is known of one point.
+ * All data of one point, which is one measured benchmark run at one offered rate.
  *
- * @param label names the point in this report: its run id, with its folder where two have the same
- * @param runId its own name in its folder
- * @param folder where its files lie
+ * @param label its name in this report: its run id, with its folder if two have the same id
+ * @param runId its name in its folder
+ * @param folder the folder of its files
  * @param summary empty when there is none
- * @param record the loader's; empty when there is none
- * @param sampler what the sampler says of itself; empty when it left nothing
+ * @param record the loader's JSON record; empty when there is none
+ * @param sampler the sampler's report on itself; empty when it left none
  * @param shape the lines of {@code RUN-ID.shape.txt}, by section and name
  * @param metrics the largest value of each series of the services' own metrics
- * @param problems what could not be read, in words
+ * @param problems descriptions of what could not be read
  */
 public record Point(
     String label,
@@ -69,14 +69,14 @@ public record Point(
         List.of());
   }
 
-  /** A point as its summary tells it. */
+  /** A point that is built from its summary alone. */
   public static Point of(String runId, JsonNode summary) {
     var none = Json.object();
     return new Point(runId, summary, none, none, List.of(), List.of(), List.of());
   }
 
   /**
-   * The point of that name as its summary tells it.
+   * The point of that name from its summary alone.
    *
    * @return nothing when it left no summary, or was cut short and so says nothing about its rate
    * @throws IOException when the summary can't be read or is no JSON

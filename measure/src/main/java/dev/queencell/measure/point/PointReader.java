@@ -18,10 +18,11 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads all files of one run. What is missing or broken is noted and left out.
+ * Reads all result files of one benchmark run (a point). A missing or broken file is recorded as a
+ * problem and skipped.
  *
- * <p>A run is a point when it left at least one of the files that only a point leaves; a {@code
- * .json} alone counts when it is a loader's record.
+ * <p>A run counts as a point when it left at least one of the files that only a point leaves; a
+ * {@code .json} alone counts when it is a loader's record.
  */
 public final class PointReader {
   private static final List<String> OF_A_POINT =
@@ -31,7 +32,7 @@ public final class PointReader {
   /** Files that every point leaves. */
   private static final int EXPECTED = 8;
 
-  /** Files whose absence is no news. */
+  /** Files that may be missing without a warning. */
   private static final Set<String> OPTIONAL = Set.of(".waits.csv", ".metrics.csv");
 
   private static final String UNKNOWN = "; the report lacks this data";
@@ -87,7 +88,7 @@ public final class PointReader {
     }
   }
 
-  /** Something that a broken file makes fail. */
+  /** A step that reads a result file, and fails if the file is broken. */
   private interface Reading<T> {
     T read(Path file) throws IOException, DataFormatException;
   }
@@ -193,7 +194,8 @@ public final class PointReader {
           "%s is not valid JSON: %s%s"
               .formatted(file.getFileName(), e.getOriginalMessage(), UNKNOWN));
     } catch (IOException | DataFormatException | RuntimeException e) {
-      // The libraries that decode histograms and numbers throw what they like at broken input.
+      // The libraries that decode histograms and numbers throw arbitrary exceptions for broken
+      // input.
       problems.add("%s can't be read: %s%s".formatted(file.getFileName(), e.getMessage(), UNKNOWN));
     }
     return otherwise;

@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.function.BinaryOperator;
 
 /**
- * Holds a row of any length within a bound: when it is full, neighbours are joined two by two, and
- * from then on twice as many that come make one. Not thread-safe.
+ * Downsamples a sequence of any length to a bounded size. When the buffer is full, adjacent
+ * elements are merged in pairs, and from then on twice as many new elements are merged into one.
+ * Not thread-safe.
  */
 final class Thinning<T> {
   private final int max;
@@ -16,10 +17,10 @@ final class Thinning<T> {
   private int inLast = 1;
 
   /**
-   * Begins with nothing.
+   * Creates an empty buffer.
    *
-   * @param max how many are held at most; even
-   * @param join makes one of two that follow each other
+   * @param max the most elements that are held; even
+   * @param join merges two consecutive elements
    */
   Thinning(int max, BinaryOperator<T> join) {
     this.max = max;

@@ -6,7 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The span of a run that its numbers come from, on the sampler's monotonic clock.
+ * The time span of a benchmark run that its results are computed from, on the sampler's monotonic
+ * clock.
  *
  * @param startMs inclusive
  * @param endMs exclusive
@@ -14,13 +15,13 @@ import java.util.List;
 public record Window(double startMs, double endMs) {
   private static final double MS_PER_SECOND = 1000.0;
 
-  /** Under this part of the window sampled, a rate says nothing about the window. */
+  /** If less than this share of the window is sampled, its rates are unknown. */
   private static final double COVERAGE_MIN = 0.5;
 
   /** The window of a run without samples: it contains nothing, and its length is not known. */
   public static final Window NONE = new Window(Double.NaN, Double.NaN);
 
-  /** How much of one counter fell into a window. */
+  /** A counter's increase within a time window, and how much of the window the samples cover. */
   public record Total(double amount, double coveredMs) {
     /** Per second of the time that samples cover; NaN when they cover none. */
     public double perSecond() {
@@ -83,7 +84,7 @@ public record Window(double startMs, double endMs) {
     return new Total(amount, coveredMs);
   }
 
-  /** The largest value of a state inside the window; {@link Sample#UNKNOWN} when none is known. */
+  /** The largest value of a gauge inside the window; {@link Sample#UNKNOWN} when none is known. */
   public long max(List<Sample> samples, String column) {
     return samples.stream()
         .filter(sample -> contains(sample.monotonicMs()))

@@ -1,5 +1,6 @@
 /**
- * Reads a measured point's files and sums up a span of the point. A missing or broken file never
- * fails a report: the report names the file and omits its data.
+ * Reads the result files of one benchmark run (a point), and aggregates its samples over a time
+ * span. A missing or broken file never fails a report: the report names the file and omits its
+ * data.
  */
 package dev.queencell.measure.point;

@@ -11,9 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Carries TCP connections from a port of this machine to another one, in the {@link Mode} that it
- * is told. Two threads per connection, one a direction; each asks for the mode before it passes on
- * what it has read, so that a stall holds bytes and never loses or reorders them.
+ * A TCP proxy for fault injection: forwards connections from a local port to another, and delays,
+ * stalls or cuts them according to its {@link Mode}. It uses two threads per connection, one for
+ * each direction. Each checks the mode before it forwards what it has read, so that a stall holds
+ * bytes and never loses or reorders them.
  *
  * <p>Thread-safe.
  */
@@ -23,11 +24,11 @@ final class Relay implements AutoCloseable {
   private static final int CONNECT_TIMEOUT_MS = 5_000;
 
   /**
-   * The state of the way between.
+   * The network fault that the relay simulates.
    *
-   * @param stalled connections stay and nothing arrives, as when every packet is lost
+   * @param stalled connections stay open and nothing arrives, as when every packet is lost
    * @param cut connections are reset, new ones too
-   * @param delayMs for which every chunk is held
+   * @param delayMs how long every chunk is held
    */
   record Mode(boolean stalled, boolean cut, long delayMs) {
     static final Mode PASS = delay(0);
@@ -105,8 +106,8 @@ final class Relay implements AutoCloseable {
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
       server.connect(to, CONNECT_TIMEOUT_MS);
-      // The kernel may give a free port that nobody listens on as our own end: we would be the
-      // echo.
+      // The kernel may assign the free target port as our own end, which connects the socket to
+      // itself.
       if (server.getLocalSocketAddress().equals(server.getRemoteSocketAddress())) {
         throw new IOException("connected to itself");
       }
@@ -149,7 +150,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** Waits for as long as the mode says; its end by a cut is the connection's, which is reset. */
+  /** Waits as long as the mode requires; a cut ends the wait and resets the connection. */
   private void awaitPassage() throws InterruptedException {
     synchronized (this) {
       while (mode.stalled()) {
@@ -159,9 +160,7 @@ final class Relay implements AutoCloseable {
     TimeUnit.MILLISECONDS.sleep(mode.delayMs());
   }
 
-  /**
-   * Ends a connection the hard way: no FIN that would let the other end think that all was said.
-   */
+  /** Resets a connection, without a FIN that would look like a complete stream to the other end. */
   private static void reset(Socket socket) {
     try (socket) {
       socket.setSoLinger(true, 0);

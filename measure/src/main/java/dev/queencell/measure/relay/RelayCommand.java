@@ -13,9 +13,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * {@code measure.jar relay}: carries connections, and does to them what the lines on its standard
- * input say: {@code pass}, {@code delay MS}, {@code stall}, {@code cut}. Answers each with {@code
- * ok LINE} when it is in effect. Ends with its input.
+ * {@code measure.jar relay}: forwards TCP connections, and applies the commands on its standard
+ * input to them: {@code pass}, {@code delay MS}, {@code stall}, {@code cut}. Replies to each with
+ * {@code ok LINE} when it is in effect. Exits at the end of its input.
  */
 @Command(
     name = "relay",

@@ -2,6 +2,6 @@
  * Relays the traffic between two processes of a cell and disrupts it, for failure tests. Never runs
  * in production.
  *
- * <p>Knows only bytes and connections, and no protocol.
+ * <p>Works on bytes and connections, and parses no protocol.
  */
 package dev.queencell.measure.relay;

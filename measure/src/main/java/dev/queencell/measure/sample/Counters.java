@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Turns readings of cumulative counters into increases. A counter that began again at 0 (its
- * generation changed, or it went down) has increased by what it shows now: what was counted between
+ * Turns readings of cumulative counters into increases. A counter that was reset to 0 (its
+ * generation changed, or it went down) has increased by its current value. What it counted between
  * the last reading and the reset is lost, and never shows as a negative number. Not thread-safe.
  */
 final class Counters {

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Writes what PostgreSQL did since the last sample, and what its backends wait for right now. The
- * views with one entry per table, and the size, cost the cell real work, so they are read only
+ * Samples PostgreSQL's statistics since the last sample, and the current wait events of its
+ * backends. The per-table views and the database's size are costly to query, so they are read only
  * every few samples.
  */
 final class DatabaseProbe implements Sampling.Probe {
@@ -101,7 +101,7 @@ final class DatabaseProbe implements Sampling.Probe {
     return own;
   }
 
-  /** Counters as increases, states as they are. A generation holds for the columns behind it. */
+  /** Counters as increases, gauges as they are. A generation applies to the columns after it. */
   private Map<String, Long> values(Map<String, Object> row) {
     var values = new HashMap<String, Long>();
     var generation = "";

@@ -6,7 +6,10 @@ import dev.queencell.cell.cgroup.GroupUsage;
 import java.util.List;
 import java.util.function.Function;
 
-/** The readings of control groups that the sampler takes, each by a group's name. */
+/**
+ * The functions with which the sampler reads a Linux control group by its name: its usage, its
+ * processes and its limits.
+ */
 record Groups(
     int version,
     Function<String, GroupUsage> usage,

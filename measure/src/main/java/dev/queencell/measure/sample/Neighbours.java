@@ -11,16 +11,19 @@ import java.util.StringJoiner;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Who else uses this machine: two looks at {@code /proc}, some time apart. What the machine's CPUs
- * did in between, less the cell's part and the asking point's own, is what others used; the kernel
- * counts it even where their processes can't be seen (another container, the host). Beside it,
- * points of other cells: two at a time disturb each other however small they are.
+ * Measures how much CPU other programs use on this machine, from two snapshots of {@code /proc}.
+ * That is the machine's CPU time between them, less the cell's and the calling benchmark's own, so
+ * it includes processes that are not visible (another container, the host). Also finds benchmark
+ * runs of other cells, since two at a time disturb each other however small they are.
  *
  * <p>Immutable.
  */
 record Neighbours(
     double seconds, double cpus, double othersCpus, List<Busy> busiest, List<Point> points) {
-  /** Above this part of the machine's CPUs, others make a point's numbers their own. */
+  /**
+   * When other programs use more than this share of the machine's CPUs, they distort a point's
+   * numbers.
+   */
   static final double OTHERS_SHARE_MAX = 0.10;
 
   private static final int NAMED_MAX = 5;
@@ -31,16 +34,21 @@ record Neighbours(
   private static final String POINT_SCRIPT = "runpt.sh";
   private static final double NANOS_PER_MICRO = 1_000.0;
 
-  /** One look: the CPU time so far of machine and cell, and the processes of the cell. */
+  /**
+   * One snapshot: the cumulative CPU time of the machine and of the cell, and the cell's processes.
+   */
   record Look(long nanos, ProcFs processes, long machineMicros, long cellMicros, Set<Long> cell) {}
 
-  /** A process and the CPUs it used. */
+  /** Another program's process, and how many CPUs it used. */
   record Busy(long pid, String name, double cpus) {}
 
-  /** A measured point of another cell. */
+  /** The process of a benchmark run that is measuring another cell on this machine. */
   record Point(long pid, String command) {}
 
-  /** Looks now. The total and its instant come first: on a busy machine the rest takes its time. */
+  /**
+   * Takes a snapshot. The total and its instant come first, since the rest is slow on a busy
+   * machine.
+   */
   static Look look(SampledCell cell, long nanos) throws IOException {
     long machineMicros = ProcFs.machineMicros(cell.proc());
     var processes = ProcFs.read(cell.proc());
@@ -56,16 +64,16 @@ record Neighbours(
   }
 
   /**
-   * What happened between two looks.
+   * What happened between two snapshots.
    *
-   * @param cpus of the machine
-   * @param pointPid the process of the asking point
+   * @param cpus the machine's CPUs
+   * @param pointPid the process of the calling point
    */
   static Neighbours between(Look before, Look after, int cpus, long pointPid) {
     double micros = (after.nanos() - before.nanos()) / NANOS_PER_MICRO;
     var then = before.processes();
     var now = after.processes();
-    // Counters that began again in between (the cell restarted a process) count as nothing.
+    // Counters that were reset in between (the cell restarted a process) count as nothing.
     long own = Math.max(0, now.cpuMicros(now.tree(pointPid)) - then.cpuMicros(then.tree(pointPid)));
     long cell = Math.max(0, after.cellMicros() - before.cellMicros());
     long others = Math.max(0, after.machineMicros() - before.machineMicros() - cell - own);
@@ -90,7 +98,7 @@ record Neighbours(
   }
 
   /**
-   * Points that began before the asking one: of two that look at each other, the earlier goes on. A
+   * Points that began before the calling one: of two that see each other, the earlier continues. A
    * subshell has its script's command line and is no point of its own.
    */
   private static List<Point> points(ProcFs processes, List<Long> strangers, long pointPid) {
@@ -117,7 +125,7 @@ record Neighbours(
     return OTHERS_SHARE_MAX * cpus;
   }
 
-  /** For a person: why not, or that it is quiet. */
+  /** A readable text: that the machine is quiet, or why it is not. */
   String text() {
     var reasons = new ArrayList<String>();
     for (var point : points) {

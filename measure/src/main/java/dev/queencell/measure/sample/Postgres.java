@@ -15,12 +15,12 @@ import java.util.regex.Pattern;
 import org.postgresql.PGConnection;
 
 /**
- * The sampler's sessions in the cell's PostgreSQL. The counters are read from a database of the
- * sampler's own ({@code postgres}), so that its commits do not count as the broker's; what can only
- * be seen from inside the broker's database is read there, and those commits are counted, for the
- * caller to subtract. A broken session is opened anew at the next use.
+ * The sampler's connections to the cell's PostgreSQL. Counters are read through another database
+ * ({@code postgres}), so that the sampler's commits do not count as the broker's. What is only
+ * visible inside the broker's database is read there, and those commits are counted for the caller
+ * to subtract. A broken connection is reopened at the next use.
  *
- * <p>Not thread-safe, but for {@link #sessionPids}.
+ * <p>Not thread-safe, except for {@link #sessionPids}.
  */
 final class Postgres implements AutoCloseable {
   static final String APPLICATION_NAME = "queencell-sampler";
@@ -40,7 +40,7 @@ final class Postgres implements AutoCloseable {
   private final Set<Long> sessionPids = ConcurrentHashMap.newKeySet();
 
   /**
-   * Keeps the way in; connects at the first use.
+   * Keeps the credentials; connects at the first use.
    *
    * @param url of the broker's database
    * @throws IllegalArgumentException when the URL is not PostgreSQL's

@@ -15,17 +15,17 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The processes of this machine at one instant, as {@code /proc} shows them. Where there is no
- * cgroup per process, a unit is a process and all its descendants.
+ * A snapshot of this machine's processes from {@code /proc}. Where a service has no cgroup of its
+ * own, its usage is that of its process and all descendants.
  *
- * <p>CPU time counts exited children too, once their parent has waited for them, so that the sum
- * over a tree does not go down when PostgreSQL ends a backend. Immutable.
+ * <p>CPU time includes exited children, once their parent has waited for them, so that the sum over
+ * a tree does not go down when PostgreSQL ends a backend. Immutable.
  */
 record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>> children) {
   /** Fields of the first line of {@code /proc/stat} that are not idle: all but 4 and 5. */
   private static final int[] BUSY_FIELDS = {1, 2, 3, 6, 7, 8};
 
-  /** Reads the state of now. A process that ends meanwhile is left out. */
+  /** Takes a snapshot. A process that ends meanwhile is left out. */
   static ProcFs read(Path root) throws IOException {
     var processes = new HashMap<Long, ProcessStat>();
     try (var entries = Files.newDirectoryStream(root, "[0-9]*")) {
@@ -40,7 +40,7 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
 
   /**
    * CPU time that was not idle since the machine started, summed over its CPUs: what ran, and what
-   * the machine's own host gave to somebody else meanwhile. 0 where the kernel does not tell.
+   * the machine's own host gave to somebody else meanwhile. 0 where the kernel does not report it.
    */
   static long machineMicros(Path root) {
     // cpu  user nice system idle iowait irq softirq steal …; a guest's time is in user already.
@@ -76,7 +76,7 @@ record ProcFs(Path root, Map<Long, ProcessStat> processes, Map<Long, List<Long>>
     return processes.containsKey(pid);
   }
 
-  /** Names one process for good: a pid may be used again. */
+  /** Identifies one process uniquely, since a pid may be reused. */
   String generation(long pid) {
     return pid + "@" + processes.get(pid).startTicks();
   }

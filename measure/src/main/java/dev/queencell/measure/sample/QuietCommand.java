@@ -9,8 +9,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar quiet}: looks for a moment whether others use this machine, so that a point is
- * not measured beside them. Exits 0 when it is quiet and 3 when it is not.
+ * {@code measure.jar quiet}: checks briefly whether other programs use this machine, so that no
+ * benchmark is run beside them. Exits 0 when it is quiet and 3 when it is not.
  */
 @Command(
     name = "quiet",

@@ -5,14 +5,14 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * One line of a sample file: what happened in the span that ended at this instant, and what held at
- * that instant.
+ * One row of a benchmark's sample file: the counters' increases over the span that ended at this
+ * instant, and the gauges' values at that instant.
  *
  * @param monotonicMs since the sampler started; never steps
  * @param epochMs the wall clock at the same instant; may step
- * @param spanMs how long the line's increases took; 0 for a first line, which has none
- * @param labels what the line is about, such as the unit
- * @param values by column; null for a number that is not known
+ * @param spanMs the span of the row's increases; 0 for a first row, which has none
+ * @param labels what the row is about, such as the process
+ * @param values by column; null for an unknown number
  */
 public record Sample(
     long monotonicMs,

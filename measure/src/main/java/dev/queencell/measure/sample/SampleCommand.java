@@ -11,8 +11,8 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code measure.jar sample}: records a point until it is told to stop by SIGTERM or SIGINT, or
- * until the process that started it is gone.
+ * {@code measure.jar sample}: records the cell's resource use during a benchmark run, until SIGTERM
+ * or SIGINT, or until the process that started it is gone.
  */
 @Command(name = "sample", description = "Records what a cell uses, once a second, until SIGTERM.")
 public final class SampleCommand extends Subcommand implements Callable<Integer> {
@@ -57,7 +57,7 @@ public final class SampleCommand extends Subcommand implements Callable<Integer>
     return 0;
   }
 
-  /** Empty when nobody looked: the point is worth recording all the same. */
+  /** Empty when the machine's load was not checked; the point is recorded all the same. */
   private ObjectNode neighbours() throws IOException {
     if (neighboursFile != null
         && Files.exists(neighboursFile)

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The sample files of a point: {@code RUN-ID} + suffix in the point's folder. A column of a counter
- * holds the increase over the line's span, one of a state the value at the line's instant.
+ * The formats of the CSV files in which a benchmark run's resource use is recorded, each named
+ * {@code RUN-ID} + suffix. A column of a counter holds the increase over the line's span, that of a
+ * gauge the value at the line's instant.
  *
  * <p>Each line begins with the sampler's monotonic clock ({@code monotonicMs}), the wall clock at
  * that instant ({@code epochMs}), and its span ({@code spanMs}). An empty field is unknown.
@@ -83,7 +84,7 @@ public record SampleFile(String suffix, List<String> labels, List<String> number
               "liveTuples",
               "deadTuples"));
 
-  /** One line per second and thing that working backends waited for. */
+  /** One line per second and wait event of the active backends. */
   public static final SampleFile WAITS =
       new SampleFile(
           ".waits.csv",

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The ways into a cell that the sampler takes: groups, processes, PostgreSQL, metrics. */
+/**
+ * The sampler's access to the measured cell: its control groups, processes, PostgreSQL and metrics
+ * endpoints.
+ */
 record SampledCell(CellHome home, Groups groups, Path proc) {
   /** The whole cell as a unit. */
   static final String SLICE = "slice";
@@ -80,7 +83,7 @@ record SampledCell(CellHome home, Groups groups, Path proc) {
     }
   }
 
-  /** The sampler's way into the PostgreSQL that holds the messages. */
+  /** Connects the sampler to the PostgreSQL that holds the messages. */
   Postgres postgres() throws IOException {
     var url = home.get("PG_JDBC_URL");
     if (url.isEmpty()) {

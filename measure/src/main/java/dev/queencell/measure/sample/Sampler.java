@@ -16,9 +16,9 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Records one point: starts a thread per kind of sample, and at the end says how it went in {@code
- * RUN-ID.sample.json}. That file is there from the start, so that a sampler that was killed leaves
- * what it knew.
+ * Records a cell's resource use during one benchmark run. Starts a thread for each kind of sample,
+ * and at the end reports on the sampling itself in {@code RUN-ID.sample.json}. That file is first
+ * written at the start, so that a killed sampler leaves a partial report.
  *
  * <p>{@link #stop} may be called from any thread, once.
  */
@@ -46,7 +46,7 @@ final class Sampler {
   /**
    * Starts sampling; returns once the first sample of every kind is under way.
    *
-   * @param neighbours what {@code measure.jar quiet} saw before; empty when it was not asked
+   * @param neighbours what {@code measure.jar quiet} saw before; empty when it was not run
    */
   void start(Path loaderPidFile, long intervalMs, ObjectNode neighbours) throws IOException {
     describe(intervalMs, neighbours);

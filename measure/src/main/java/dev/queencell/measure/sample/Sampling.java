@@ -12,12 +12,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * One thread that takes samples of one kind on the fixed schedule until it is told to stop. Each
- * kind has a thread of its own, so that a database that hangs costs its own lines and no others'. A
- * sample that fails is noted and the next one is tried: a record with a hole is better than none.
+ * One thread that takes samples of one kind on a fixed schedule until it is stopped. Each kind has
+ * its own thread, so that a hanging database loses only the database's samples. A failed sample is
+ * recorded as a problem and sampling continues, since a record with a gap is better than none.
  */
 final class Sampling {
-  /** The first problems tell the story; a database that is away would fill the record. */
+  /** The first problems are enough; an unreachable database would fill the record. */
   private static final int PROBLEMS_MAX = 20;
 
   private final String name;
@@ -28,7 +28,7 @@ final class Sampling {
   private final AtomicLong taken = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
 
-  /** A probe takes one sample and writes it. */
+  /** Takes one sample of a source, such as PostgreSQL, and writes it to a file. */
   interface Probe extends AutoCloseable {
     void sample(Clock.Instant now) throws IOException, SQLException, InterruptedException;
 
@@ -44,7 +44,7 @@ final class Sampling {
     this.thread = Thread.ofPlatform().name("sample-" + name).start(() -> run(probe, stop));
   }
 
-  /** Waits for the last sample; says the problem when it does not come in time. */
+  /** Waits for the last sample; returns the problem when it does not come in time. */
   Optional<String> join(Duration timeout) throws InterruptedException {
     return thread.join(timeout)
         ? Optional.empty()
@@ -62,7 +62,7 @@ final class Sampling {
     try (probe) {
       boolean stopping = false;
       while (!stopping) {
-        // The last sample is taken after the wish to stop, so that the run's end is covered.
+        // The last sample is taken after the request to stop, so that the run's end is covered.
         stopping = stop.await(ticker.waitNanos(System.nanoTime()), TimeUnit.NANOSECONDS);
         ticker.take(System.nanoTime());
         try {

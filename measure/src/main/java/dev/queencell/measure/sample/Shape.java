@@ -6,10 +6,10 @@ import java.sql.SQLException;
 import java.util.TreeMap;
 
 /**
- * The text that says under which conditions a point was measured: the machine, the caps that the
- * kernel has in force, which process ran in which group with which command line, PostgreSQL's
- * version and chosen settings, who else used the machine, and the load average before and after.
- * Holds no secrets. Not thread-safe.
+ * Builds the text that describes a benchmark run's conditions: the machine, the CPU and memory
+ * limits in force, each process's control group and command line, PostgreSQL's version and chosen
+ * settings, other programs on the machine, and the load average before and after. Contains no
+ * secrets. Not thread-safe.
  */
 final class Shape {
   private static final int COMMAND_CHARACTERS_MAX = 2_000;
@@ -24,7 +24,7 @@ final class Shape {
   /**
    * The state before the run.
    *
-   * @param postgres null when it can't be asked
+   * @param postgres null when it can't be queried
    */
   String begin(String neighbours, Postgres postgres) {
     title("machine");

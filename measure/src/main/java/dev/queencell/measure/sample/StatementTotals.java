@@ -14,8 +14,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * What each statement cost during a run: two snapshots of {@code pg_stat_statements}, where it is
- * loaded, and the difference between them. Not thread-safe.
+ * Measures the cost of each SQL statement during a benchmark run: takes two snapshots of {@code
+ * pg_stat_statements}, where it is loaded, and writes the difference between them. Not thread-safe.
  */
 record StatementTotals(Map<String, Map<String, Object>> before) {
   private static final String QUERY = Resource.text(Postgres.class, "statements.sql");
@@ -41,7 +41,7 @@ record StatementTotals(Map<String, Map<String, Object>> before) {
     }
   }
 
-  /** Takes the second snapshot and writes the differences, the dearest statement first. */
+  /** Takes the second snapshot and writes the differences, the costliest statement first. */
   void end(Postgres postgres, Path file) throws SQLException, IOException {
     var rows = new ArrayList<Map<String, Object>>();
     snapshot(postgres).forEach((id, after) -> rows.add(increase(before.get(id), after)));

@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Writes the CPU time of the threads of broker and proxy, and of the backend that serves the
- * broker's journal, from the kernel's {@code schedstat}. Threads whose names differ only in their
- * numbers share a line.
+ * Samples the CPU time of the threads of broker and proxy, and of the PostgreSQL backend that
+ * executes the broker's commits, from the kernel's {@code schedstat}. Threads whose names differ
+ * only in their numbers share a line.
  */
 final class ThreadsProbe implements Sampling.Probe {
   private static final List<String> SERVICES = List.of("broker", "proxy");
@@ -33,7 +33,7 @@ final class ThreadsProbe implements Sampling.Probe {
   private ProcFs processes;
 
   /**
-   * @param journalPid tells the backend's process on the database's machine
+   * @param journalPid supplies the backend's process id on the database's machine
    */
   ThreadsProbe(SampledCell cell, LongSupplier journalPid, CsvFile.Writer out) {
     this.cell = cell;

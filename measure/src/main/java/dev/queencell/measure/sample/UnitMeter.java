@@ -7,9 +7,10 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * One unit's usage from sample to sample: takes a reading from a control group or from processes,
- * and gives the columns of {@link SampleFile#USAGE}. When a sample fails halfway, its increases and
- * its restart go into the next line, whose span covers both. Not thread-safe.
+ * Measures the resource use of one unit (a service, or the whole cell) from sample to sample: takes
+ * a reading from a control group or from processes, and returns the columns of {@link
+ * SampleFile#USAGE}. When a sample fails halfway, its increases and any restart go into the next
+ * line, whose span covers both. Not thread-safe.
  */
 final class UnitMeter {
   private final String unit;
@@ -66,7 +67,7 @@ final class UnitMeter {
     }
   }
 
-  /** Begins a reading. A new generation says that the counters began again at 0. */
+  /** Begins a reading. A new generation means that the counters were reset to 0. */
   void readCpu(String source, String generation, long cpuMicros) {
     this.source = source;
     this.generation = generation;

@@ -11,9 +11,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Writes what every unit of the cell, the whole slice, the loader, this sampler and the whole
- * machine used since the last sample. A unit is its control group where it has one, else its
- * process and that one's descendants; the slice is its group, else the sum of the units.
+ * Samples the resource use of each of the cell's services, the whole cell, the load generator, this
+ * sampler and the whole machine since the last sample. A service is measured by its control group
+ * if it has one, else by its process tree; the whole cell by its group, else as the sum of its
+ * services.
  */
 final class UsageProbe implements Sampling.Probe {
   private static final String POSTGRES = "pg";
@@ -86,7 +87,7 @@ final class UsageProbe implements Sampling.Probe {
       service.ifPresent(pid -> meter.readTree(pid, processes));
       return meter;
     }
-    // What the group does not know of bytes, /proc does.
+    // {@code /proc} supplies the IO bytes that the group does not count.
     if (cell.groups().version() == 1 || usage.ioWriteBytes().isEmpty()) {
       meter.readIo(pids, processes);
     }
@@ -108,7 +109,7 @@ final class UsageProbe implements Sampling.Probe {
     if (pids.isEmpty() || cell.home().isExternal(POSTGRES)) {
       return Optional.empty();
     }
-    // Another session's counter begins anew.
+    // Another session's counter starts from 0.
     var generation = pids.stream().sorted().map(processes::generation).toList().toString();
     var meter = meter("samplerSessions");
     meter.readCpu("proc", generation, processes.cpuMicros(pids));

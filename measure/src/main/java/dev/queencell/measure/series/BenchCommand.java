@@ -13,9 +13,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar bench}: what {@code tools/bench.sh} asks between its points. A bench measures
- * several shapes over several rounds; of each shape only verified points count, and every number is
- * the median over them.
+ * {@code measure.jar bench}: plans and evaluates the runs of {@code tools/bench.sh}, which measures
+ * several predefined loads (shapes) over several rounds. Only runs whose messages were verified
+ * count, and every number is the median over them.
  */
 @Command(
     name = "bench",
@@ -26,7 +26,10 @@ public final class BenchCommand extends SeriesCommand<BenchCommand.Plan> {
     super(SeriesFolder.Kind.BENCH, Plan.class);
   }
 
-  /** The plan of a bench. A case is a shape and a rate, such as {@code s1:500}. */
+  /**
+   * The options of a benchmark of predefined loads. A case is a load's name and a rate, such as
+   * {@code s1:500}.
+   */
   record Plan(int rounds, int seconds, List<String> cases) {}
 
   @Command(name = "begin", description = "Writes the plan; refuses another one with --resume.")
@@ -40,7 +43,7 @@ public final class BenchCommand extends SeriesCommand<BenchCommand.Plan> {
     begin(out, resume, () -> new Plan(rounds, seconds, cases.stream().distinct().toList()));
   }
 
-  /** Round by round, so that what drifts hits every shape. */
+  /** Round by round, so that drift affects every shape. */
   @Override
   Optional<Planned> next(SeriesFolder folder, Plan plan) throws IOException {
     var points = new ArrayList<Planned>();

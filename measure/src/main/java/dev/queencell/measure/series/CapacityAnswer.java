@@ -4,7 +4,8 @@ import dev.queencell.measure.file.Numbers;
 import java.util.Optional;
 
 /**
- * How many tenants fit for a year at one target, and the first bound that they hit.
+ * The result of a capacity test through the proxy or at the broker: how many tenants the cell can
+ * host for a year, and the first limit that they hit.
  *
  * @param costs empty until a step has passed
  */
@@ -19,7 +20,7 @@ record CapacityAnswer(TenantLadder ladder, Optional<TenantCosts> costs) {
     return boundByDisk().isPresent() ? Optional.of("the disk") : ladder.limit().map(this::cause);
   }
 
-  /** The answer in one sentence. */
+  /** The result in one sentence. */
   String text() {
     var way = ladder.target().equals("proxy") ? "through the proxy" : "straight at the broker";
     if (ladder.steps().isEmpty()) {
@@ -66,7 +67,7 @@ record CapacityAnswer(TenantLadder ladder, Optional<TenantCosts> costs) {
         .orElse(measured);
   }
 
-  /** A proxy without connections refuses or drops requests, which the step alone can't tell. */
+  /** A proxy without connections refuses or drops requests, which the step alone does not show. */
   private String cause(TenantLadder.Step failed) {
     return costs
         .filter(

@@ -28,9 +28,10 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code measure.jar capacity}: what {@code tools/capacity.sh} asks between its points. Two points
- * for {@link TenantCosts} come first, while the services' heaps are still small, and then a {@link
- * TenantLadder} for each target.
+ * {@code measure.jar capacity}: plans and evaluates the benchmark runs of {@code
+ * tools/capacity.sh}, which finds how many tenants fit in a cell. Two runs for {@link TenantCosts}
+ * come first, while the services' heaps are still small, and then a {@link TenantLadder} (runs with
+ * rising numbers of tenants) for each target.
  */
 @Command(name = "capacity", description = "Plans a ladder over tenants, and reports how many fit.")
 public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
@@ -147,7 +148,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     return (walMib << 20) + Math.min(diskBytes / 8, 2 * GIB);
   }
 
-  /** The most connections that the proxy takes; null when its metrics don't tell. */
+  /** The most connections that the proxy takes; null when its metrics lack it. */
   private static Long connectionsMax(String proxyAdminUrl) throws InterruptedException {
     try (var proxy = new Api(proxyAdminUrl, Map.of(), METRICS_DEADLINE, List.of())) {
       var gauge = CONNECTIONS_MAX.matcher(proxy.get("/metrics/prometheus").body());
@@ -179,7 +180,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     return next;
   }
 
-  /** The words for the script: how many tenants must exist, and then the loader's options. */
+  /** The arguments for the script: how many tenants must exist, and then the loader's options. */
   private static Planned planned(
       String name, String target, Mix.Counts counts, CapacitySetting setting) {
     var words =

@@ -3,13 +3,14 @@ package dev.queencell.measure.series;
 import java.util.List;
 
 /**
- * What a ladder over tenants was asked for. A ladder is resumed only with the same plan.
+ * The options of a capacity test, which measures rising numbers of tenants. A test is resumed only
+ * with the same options.
  *
  * @param tenantPlan the code of the plan that the tenants are on
- * @param targets {@code proxy}, {@code broker} or both; the first one gives the answer
+ * @param targets {@code proxy}, {@code broker} or both; the first one gives the main result
  * @param tenantCounts the steps, ascending
  * @param tenantRate messages a second of an active tenant; null to derive it from the tenants' plan
- * @param price of the cell for a month; null when none was given
+ * @param price the cell's price for a month; null when none was given
  */
 record CapacityPlan(
     String tenantPlan,

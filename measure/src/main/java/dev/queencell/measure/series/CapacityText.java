@@ -7,9 +7,14 @@ import java.math.MathContext;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The tables and the advice of a ladder over tenants, for a terminal and for the report. */
+/**
+ * Formats the tables and the advice of a capacity test (how many tenants fit in a cell), for a
+ * terminal and for the report.
+ */
 final class CapacityText {
-  /** The part of the tenants that fit which a cell should be given, to leave room for bursts. */
+  /**
+   * The recommended capacity, as a share of the tenants that fit, which leaves headroom for bursts.
+   */
   private static final double CAPACITY_SHARE = 0.8;
 
   private static final double HOUR_SECONDS = 3_600;
@@ -141,7 +146,7 @@ final class CapacityText {
     return Double.isFinite(value) ? digits(value) + " " + SIZES.get(unit) : digits(value);
   }
 
-  /** Two significant digits, which is all that the difference of two points can tell. */
+  /** Two significant digits, which is all that the difference of two points can resolve. */
   private static String digits(double value) {
     return Double.isFinite(value)
         ? BigDecimal.valueOf(value).round(new MathContext(2)).stripTrailingZeros().toPlainString()

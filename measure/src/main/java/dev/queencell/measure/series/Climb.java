@@ -8,15 +8,16 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A ladder as a report shows it. Where {@code tools/ceiling.sh} climbed it its own judgement
- * counts; points that somebody measured one by one, of one folder and load at several rates, are a
- * ladder without a judgement.
+ * A series of benchmark runs at rising rates (a ladder), as the report shows it. If {@code
+ * tools/ceiling.sh} ran the series, the script's pass or fail results are used. Runs that were
+ * measured one by one, in one folder with one load at several rates, form a ladder without such
+ * results.
  *
- * @param folder where its points lie
+ * @param folder the folder of its runs
  * @param target empty when it is not known
- * @param ceiling what was found, in words; empty where nobody judged
- * @param p99LimitMs how late messages might be; NaN where nobody judged
- * @param rungs from the lowest rate up
+ * @param ceiling describes the highest sustained rate; empty without the script's results
+ * @param p99LimitMs the p99 latency that a run may have; NaN without the script's results
+ * @param rungs the runs, from the lowest rate up
  */
 public record Climb(
     String folder, String target, String ceiling, double p99LimitMs, List<Rung> rungs) {
@@ -40,7 +41,7 @@ public record Climb(
       if (document != null) {
         climbs.add(judged(folder, document));
       } else if (!measured.comparisons().containsKey(folder)) {
-        // What was compared at some rates is told by the comparison.
+        // Points that were compared at some rates are shown by the comparison.
         climbs.addAll(inferred(folder, measured.in(folder)));
       }
     }
@@ -73,7 +74,7 @@ public record Climb(
     return List.of(point.text("target"), OF_A_POINT.matcher(config).replaceAll(""));
   }
 
-  /** The rate that was asked for, else the one that was offered; NaN when neither is known. */
+  /** The configured rate, else the one that was offered; NaN when neither is known. */
   static double rate(Point point) {
     var asked = RATE.matcher(point.record().path("config").asString(""));
     double rate = asked.find() ? Double.parseDouble(asked.group(1)) : 0;

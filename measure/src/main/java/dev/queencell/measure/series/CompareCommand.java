@@ -44,7 +44,10 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
     super(SeriesFolder.Kind.COMPARISON, Plan.class);
   }
 
-  /** A side, by the name that its points begin with. */
+  /**
+   * One of the two set-ups of an A/B comparison: its loader options, and the name that its runs'
+   * ids begin with.
+   */
   record Side(String name, List<String> loaderOptions) {
     /** {@code proxy-500-1}: side, rate, round. */
     String pointName(double rate, int round) {
@@ -53,7 +56,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
   }
 
   /**
-   * The options of a comparison.
+   * The options of an A/B comparison.
    *
    * @param seconds the length of a point's load, or of a slice if {@code paired}
    */
@@ -90,7 +93,7 @@ public final class CompareCommand extends SeriesCommand<CompareCommand.Plan> {
         () -> new Plan(sideA, sideB, Rates.listed(rates), rounds, seconds, drain, warmup, paired));
   }
 
-  /** A B A B: round by round over all rates, so that what drifts hits both sides and every rate. */
+  /** A B A B: round by round over all rates, so that drift affects both sides and every rate. */
   @Override
   Optional<Planned> next(SeriesFolder folder, Plan plan) throws IOException {
     var points = new ArrayList<Planned>();

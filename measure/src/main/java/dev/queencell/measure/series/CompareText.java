@@ -4,11 +4,13 @@ import dev.queencell.cell.output.TextTable;
 import dev.queencell.measure.point.Doubt;
 import java.util.List;
 
-/** A comparison for a terminal: a table per rate, and what the proxy costs in words. */
+/**
+ * Formats an A/B comparison for a terminal: a table per rate, and a sentence on the proxy's cost.
+ */
 final class CompareText {
   private CompareText() {}
 
-  /** Says what came out of so many planned rounds. */
+  /** Renders the result of {@code rounds} planned rounds. */
   static String render(int rounds, List<Comparison> comparisons) {
     var text = new StringBuilder();
     for (var one : comparisons) {

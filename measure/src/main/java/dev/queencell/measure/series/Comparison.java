@@ -7,11 +7,12 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * Two sides at one rate, round by round. A round counts when both of its points are verified; its
- * difference is taken within the round, so that what drifts over the rounds hits both sides alike.
+ * An A/B comparison of two set-ups at one rate, over several rounds. A round counts when the
+ * messages of both its runs are verified. Differences are taken within a round, so that drift over
+ * the rounds affects both sides alike.
  *
  * @param nameB names the side that is subtracted
- * @param rounds those that count
+ * @param rounds the rounds that count
  * @param discarded how many were measured and don't count
  * @param overQuota how many of those are verified, and don't count because of a quota
  */
@@ -25,7 +26,9 @@ public record Comparison(
   static final String PROXY = "proxy";
   static final String BROKER = "broker";
 
-  /** One point of each side, measured one after the other. */
+  /**
+   * One round of an A/B comparison: one benchmark run of each side, measured one after the other.
+   */
   public record Round(Point a, Point b) {
     boolean isVerified() {
       return a.isVerified() && b.isVerified();
@@ -35,7 +38,7 @@ public record Comparison(
       return a.text("target").equals(PROXY) && b.text("target").equals(BROKER);
     }
 
-    /** Only the proxy knows quotas, so their refusals would pass for the proxy's cost. */
+    /** Only the proxy enforces quotas, so their refusals would pass for the proxy's cost. */
     boolean isSkewedByQuota() {
       return !a.text("target").equals(b.text("target")) && (metQuota(a) || metQuota(b));
     }

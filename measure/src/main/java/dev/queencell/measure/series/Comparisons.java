@@ -7,9 +7,9 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Finds comparisons in the folders of a report. Where {@code tools/compare.sh} measured them its
- * own rounds count; otherwise the points of one folder through the proxy and straight at the broker
- * at the same rate are, the first of the one with the first of the other, and so on.
+ * Finds the A/B comparisons in a report's folders. If {@code tools/compare.sh} measured them, its
+ * own rounds are used. Otherwise one folder's runs through the proxy are paired with its runs
+ * directly at the broker at the same rate, in the order in which they were measured.
  */
 public final class Comparisons {
   private Comparisons() {}

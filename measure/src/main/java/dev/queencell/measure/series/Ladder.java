@@ -4,23 +4,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Climbs rates until the cell is at its ceiling, and says where that is.
+ * Searches for a cell's highest sustainable message rate (its ceiling), with benchmark runs at
+ * rising rates.
  *
- * <p>A step passes when its verdict does, at least 97% of what was offered was pushed and
- * delivered, and p99 is within its limit. The climb ends at the first step that fails by verdict or
- * by throughput, or at the second in a row that fails by p99 alone: on a shared machine one late
- * second is an accident, two steps are not. Then a few rates between the highest that passed and
- * the next that did not narrow the gap. The ceiling is the highest rate that passed.
+ * <p>A step passes when its messages are verified, at least 97% of the offered messages were pushed
+ * and delivered, and p99 is within its limit. The climb ends at the first step that fails by
+ * verification or throughput, or at the second in a row that fails by p99 alone: on a shared
+ * machine one slow step can be noise, two are not. Then a few rates between the highest passing and
+ * the next failing one narrow the gap. The ceiling is the highest rate that passed.
  *
- * <p>Holds no state of its own: the plan and the steps that were measured say what comes next, so
- * that an interrupted ladder goes on where it ended.
+ * <p>The next step follows from the plan and the measured steps alone, so an interrupted search
+ * resumes where it ended.
  *
- * @param rungs in ascending order of their rates, each rate once
+ * @param rungs the measured steps in ascending order of their rates, each rate once
  */
 record Ladder(LadderPlan plan, List<Rung> rungs) {
   private static final int P99_FAILURES_MAX = 2;
 
-  /** Two rates closer than this are one as far as a shared machine can tell. */
+  /** A shared machine can't resolve two rates that are closer than this. */
   private static final double NARROW_ENOUGH = 1.04;
 
   Ladder {

@@ -17,8 +17,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code measure.jar ladder}: what {@code tools/ceiling.sh} asks between its points. The script
- * runs points; which one comes next, and what they say together, is decided here.
+ * {@code measure.jar ladder}: plans and evaluates the benchmark runs of {@code tools/ceiling.sh},
+ * which searches for a cell's highest sustainable rate. The script executes the runs; this command
+ * chooses the next rate and computes the result.
  */
 @Command(
     name = "ladder",

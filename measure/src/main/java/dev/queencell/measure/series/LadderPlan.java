@@ -4,10 +4,11 @@ import dev.queencell.measure.point.HeldRate;
 import java.util.List;
 
 /**
- * The plan of a ladder.
+ * The options of a search for the highest sustainable rate, with benchmark runs (points) at rising
+ * rates.
  *
  * @param target {@code proxy} or {@code broker}
- * @param shape name of the load's shape
+ * @param shape the name of the predefined load
  * @param loaderOptions as given to the loader, without rate and durations
  * @param rates ascending
  * @param refine how many rates are tried between the highest that passed and the next that did not

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A ladder for a terminal: a line per step, a table, a chart, and the ceiling in words. */
+/**
+ * Formats a search for the highest sustainable rate for a terminal: a line per step, a table, a
+ * chart, and a sentence with the result.
+ */
 final class LadderText {
   private static final int BAR_WIDTH = 40;
 
@@ -60,7 +63,10 @@ final class LadderText {
     return table.render();
   }
 
-  /** Where the ceiling is, what it is made of, and whether it was held: a step passes with shed. */
+  /**
+   * The ceiling, what limits it, and whether its rate was held: a step can pass although messages
+   * were shed.
+   */
   static String ceiling(Ladder ladder) {
     var ceiling = ladder.ceiling();
     var limit = ladder.limit();

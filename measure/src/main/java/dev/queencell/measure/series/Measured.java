@@ -17,14 +17,15 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The points and series in the folders of a report.
+ * The benchmark runs (points), and the results of series of runs, that were found in a report's
+ * folders.
  *
  * @param points in the order in which they were measured
- * @param ladders the documents of ladders, by folder
- * @param comparisons those of comparisons
- * @param capacities the documents of ladders over tenants
- * @param neighbours those of runs beside heavy neighbours, which leave no points
- * @param problems files of series that could not be read, in words
+ * @param ladders the result documents of searches for the highest rate, by folder
+ * @param comparisons those of A/B comparisons
+ * @param capacities those of tests of how many tenants fit
+ * @param neighbours those of noisy-neighbour tests, which leave no points
+ * @param problems descriptions of the series' files that could not be read
  */
 public record Measured(
     List<Point> points,
@@ -46,7 +47,7 @@ public record Measured(
    * Reads all points of the folders in the order of their starts (of their rates where no start is
    * known), and what the scripts that measured them left.
    *
-   * @throws IOException naming a folder that is none, or in which there is no point
+   * @throws IOException naming a path that is not a folder, or in which there is no point
    */
   public static Measured read(List<Path> folders) throws IOException {
     var runs = new ArrayList<Path>();

@@ -6,8 +6,8 @@ import java.util.EnumSet;
 import java.util.List;
 
 /**
- * A number of a point in a series: its key in the series' files, its source in the summary, and its
- * title and decimals in a table.
+ * The metrics that a series of benchmark runs reports for each run. Each has a key in the series'
+ * files, a source in the run's summary, and a title and decimals for tables.
  */
 public enum Metric {
   OFFERED("offeredPerSec", "offered/s", 0),
@@ -75,8 +75,8 @@ public enum Metric {
   }
 
   /**
-   * The point's number, NaN when it is not known. Of a point that only its line in a series'
-   * document tells of, the number stands under this metric's own name.
+   * The point's value, NaN when it is not known. A point that is known only from its row in a
+   * series' document has the value under this metric's own name.
    */
   public double of(Point point) {
     double value = point.number(source);

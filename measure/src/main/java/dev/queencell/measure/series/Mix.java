@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 
 /**
- * What the tenants of a cell do, in percent.
+ * The workload mix of a capacity test: the percentages of tenants with each behaviour.
  *
  * @param silent exist, and have no connection
  * @param idle have a consumer that waits, and send nothing
@@ -16,7 +16,10 @@ record Mix(double silent, double idle, double active, double limit) {
 
   private static final List<String> NAMES = List.of("silent", "idle", "active", "limit");
 
-  /** How many tenants of a point do what. */
+  /**
+   * How many tenants of one benchmark run have each behaviour: silent, idle, active, or at their
+   * plan's limit.
+   */
   record Counts(int silent, int idle, int active, int limit) {
     int tenants() {
       return silent + connected();
@@ -34,7 +37,7 @@ record Mix(double silent, double idle, double active, double limit) {
   /**
    * Reads a text like {@link #DEFAULT}.
    *
-   * @throws IllegalArgumentException saying what it takes
+   * @throws IllegalArgumentException describing the accepted format
    */
   static Mix parse(String text) {
     var shares = new HashMap<String, Double>();
@@ -61,7 +64,7 @@ record Mix(double silent, double idle, double active, double limit) {
     return mix;
   }
 
-  /** Shares so many tenants out; at least one of them produces. */
+  /** Divides the tenants among the behaviours; at least one of them produces. */
   Counts of(int tenants) {
     int producing = Math.clamp(Math.round(tenants * (active + limit) / 100), 1, tenants);
     int atLimit = (int) Math.round(producing * limit / (active + limit));

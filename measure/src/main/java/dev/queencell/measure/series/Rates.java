@@ -6,7 +6,7 @@ import java.math.RoundingMode;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The rates of a ladder's steps, ascending, each once. */
+/** Generates the message rates for a series of benchmark runs, ascending and without repeats. */
 final class Rates {
   static final int STEPS_MAX = 100;
   static final double RATE_MAX = 1e7;
@@ -46,7 +46,9 @@ final class Rates {
     return ascending(rates.stream());
   }
 
-  /** Between two rates by ratio, at two significant digits where that tells it from both. */
+  /**
+   * Between two rates by ratio, at two significant digits where that distinguishes it from both.
+   */
   static double between(double low, double high) {
     double exact = Math.sqrt(low * high);
     double round = twoDigits(exact);

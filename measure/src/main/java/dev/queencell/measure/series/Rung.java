@@ -6,15 +6,15 @@ import java.util.Comparator;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A step of a ladder that was measured.
+ * One measured step in a series of benchmark runs at rising rates.
  *
- * @param ratePerSec what was asked for
- * @param failure why it does not count, in words; empty when it does
+ * @param ratePerSec the configured rate
+ * @param failure why the step does not pass; empty when it does
  */
 public record Rung(double ratePerSec, Point point, String failure) {
   static final Comparator<Rung> BY_RATE = Comparator.comparingDouble(Rung::ratePerSec);
 
-  /** Why a step does not count, worst first. */
+  /** Whether a benchmark run at one rate passes, or why it fails, worst first. */
   enum Outcome {
     /** Messages are not accounted for. */
     VERDICT,
@@ -49,8 +49,8 @@ public record Rung(double ratePerSec, Point point, String failure) {
   }
 
   /**
-   * The smaller of what was accepted and what was delivered, by what was offered; 0 to about 1. A
-   * step of a document has it there.
+   * The smaller of what was accepted and what was delivered, divided by what was offered; 0 to
+   * about 1. A step of a document has it there.
    */
   public double achievedShare() {
     double written = point.number("achievedShare");
@@ -58,7 +58,7 @@ public record Rung(double ratePerSec, Point point, String failure) {
     return Double.isNaN(written) ? reached / Metric.OFFERED.of(point) : written;
   }
 
-  /** A number that is not known passes nothing. */
+  /** An unknown number fails its check. */
   Outcome outcome(LadderPlan plan) {
     if (!point.isVerified()) {
       return Outcome.VERDICT;

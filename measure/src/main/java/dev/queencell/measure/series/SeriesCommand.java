@@ -17,10 +17,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
 /**
- * The commands for a script that measures a series: {@code begin} writes the plan, {@code conduct}
- * asks for point after point until none is missing, and {@code show} prints what the points say
- * together. Points that are there count, so that a series that was interrupted goes on where it
- * ended.
+ * The base class of the commands that drive a script's series of benchmark runs (points). {@code
+ * begin} writes the plan, {@code conduct} requests one run after another until none is missing, and
+ * {@code show} prints the combined result. Existing runs count, so an interrupted series resumes
+ * where it ended.
  */
 public abstract class SeriesCommand<P extends Record> extends Subcommand implements Runnable {
   /** Exit status of {@code show} when nothing that was measured counts. */
@@ -34,7 +34,10 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
     this.planType = planType;
   }
 
-  /** A point to be measured: the words that tell the script which, and the stem of its run id. */
+  /**
+   * The next benchmark run of a series: the arguments that describe it to the script, and the stem
+   * of its run id.
+   */
   record Planned(String what, String name) {}
 
   @Override
@@ -85,7 +88,7 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
     print(Point.whole(out, runId).map(PointTable::line).orElse("no summary") + "\n");
   }
 
-  /** Writes both files anew and prints the tables; exit status 3 when nothing counts. */
+  /** Rewrites both files and prints the tables; exit status 3 when nothing counts. */
   @Command(name = "show", description = "Writes the files and prints the tables.")
   public int show(@Option(names = "--out", required = true) Path out) throws IOException {
     boolean counts = show(folder(out), folder(out).plan(planType));
@@ -120,10 +123,10 @@ public abstract class SeriesCommand<P extends Record> extends Subcommand impleme
     return Optional.empty();
   }
 
-  /** Writes both files anew from the points that are there. */
+  /** Rewrites both files from the existing points. */
   abstract void write(SeriesFolder folder, P plan) throws IOException;
 
-  /** Prints what was found, and says whether anything counts. */
+  /** Prints what was found, and returns whether anything counts. */
   abstract boolean show(SeriesFolder folder, P plan) throws IOException;
 
   final SeriesFolder folder(Path out) {

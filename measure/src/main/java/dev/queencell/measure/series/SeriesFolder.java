@@ -15,14 +15,17 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The folder of a series: its points by the names that the series planned for them, and its own two
- * files, which are written anew from the points. A point that was cut short keeps its name; the
- * next try is {@code NAME_2}, and the last whole one counts.
+ * The folder of a series of benchmark runs. It holds the runs under the names that the series
+ * planned, and the series' JSON and CSV files, which are rewritten from the runs. An interrupted
+ * run keeps its name; the next attempt is {@code NAME_2}, and the last complete one counts.
  */
 record SeriesFolder(Path path, Kind kind) {
   private static final int TRIES_MAX = 100;
 
-  /** A kind of series: the stem of its files' names, and the word that its document has for it. */
+  /**
+   * A kind of benchmark series: the stem of its file names, and the kind's name in its JSON
+   * document.
+   */
   record Kind(String stem, String word) {
     static final Kind LADDER = new Kind("ladder", "ladder");
     static final Kind COMPARISON = new Kind("compare", "comparison");
@@ -83,7 +86,7 @@ record SeriesFolder(Path path, Kind kind) {
   /**
    * Reads the series' document.
    *
-   * @throws IOException when it is not there, is no JSON, or says another kind of series
+   * @throws IOException when it is not there, is no JSON, or is of another kind of series
    */
   ObjectNode document() throws IOException {
     if (!isBegun()) {
@@ -103,10 +106,10 @@ record SeriesFolder(Path path, Kind kind) {
   }
 
   /**
-   * Refuses to begin a series where there is one already, unless the same one is gone on with.
+   * Refuses to begin a series where there is one already, unless the same one is resumed.
    *
-   * @throws IllegalArgumentException saying what is in the way
-   * @throws IOException when what is there can't be read
+   * @throws IllegalArgumentException naming the conflict
+   * @throws IOException when the existing series can't be read
    */
   void checkPlan(Record plan, boolean resume) throws IOException {
     if (!isBegun()) {

@@ -8,9 +8,9 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The median and the range of one number over several rounds.
+ * The median and the range of one metric over several rounds of a benchmark.
  *
- * @param rounds how many of them know it; with none the numbers are NaN
+ * @param rounds how many rounds have a value; with none the numbers are NaN
  */
 public record Spread(double median, double min, double max, int rounds) {
   /** Of the known ones among the values. */

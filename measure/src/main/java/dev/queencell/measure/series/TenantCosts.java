@@ -9,13 +9,14 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * What a tenant costs, from three points: the cell with one tenant, the same with many idle
- * tenants, and the highest step that passed. The first is the fixed cost. The second exceeds the
- * first by the cost of its idle tenants. What the third uses beyond both is the cost of its
- * messages. A difference below zero is noise and counts as zero; an unknown number is NaN.
+ * Estimates the resources that one tenant costs, from three benchmark runs: the cell with one
+ * tenant, the cell with many idle tenants, and the passing run with the most tenants. The first
+ * gives the fixed cost. The second exceeds the first by the cost of its idle tenants. What the
+ * third uses beyond both is the cost of its messages. A negative difference is noise and counts as
+ * zero; an unknown number is NaN.
  *
- * @param idleTenants how many idle tenants the second point had
- * @param counts of the highest step that passed
+ * @param idleTenants how many idle tenants the second run had
+ * @param counts the tenants of the third run, by behaviour
  */
 record TenantCosts(
     CapacityPlan plan,
@@ -26,7 +27,7 @@ record TenantCosts(
     Point full,
     Mix.Counts counts) {
   /**
-   * A row of the table of costs.
+   * A row of the table of resource costs per tenant.
    *
    * @param diskBytes the most in the first year
    * @param price for a month: the cell's price, shared out by CPU among the tenants that fit
@@ -40,12 +41,15 @@ record TenantCosts(
       double price) {}
 
   /**
-   * A bound that the ladder does not measure, and the number of tenants at which the mix reaches
-   * it.
+   * A resource limit that a capacity test does not measure, and the number of tenants that would
+   * reach it.
    */
   record Bound(String name, long tenants) {}
 
-  /** A resource's use, split into its fixed part and what each further tenant adds. */
+  /**
+   * A resource's use, split into its fixed part, the part for connected tenants, and the part for
+   * their messages.
+   */
   private record Split(double fixed, double connected, double messages) {}
 
   List<Cost> rows() {
@@ -139,7 +143,7 @@ record TenantCosts(
         + diskOf(setting.limitPerSec()).bytesAfterYear() * counts.limit();
   }
 
-  /** The disk of a connected tenant that sends so many messages. */
+  /** The disk of a connected tenant that sends at this rate. */
   TenantDisk diskOf(double messagesPerSec) {
     var disk = disk();
     double sentSeconds = plan.seconds() + plan.warmupSeconds() / 2.0;

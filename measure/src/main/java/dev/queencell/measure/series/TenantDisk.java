@@ -3,11 +3,12 @@ package dev.queencell.measure.series;
 import java.util.stream.LongStream;
 
 /**
- * The disk that one tenant takes. A year is not 365 days: messages leave with their retention, and
- * history and usage get coarser with age. A point is too short to show those series, so their sizes
- * are constants here; {@code YearIT} holds a cell to those of a year.
+ * Estimates the disk space that one tenant uses. A year is less than 365 times a day: messages
+ * expire with their retention, and history and usage are downsampled with age. A benchmark run is
+ * too short to show those time series, so their sizes are constants here, which {@code YearIT}
+ * checks against a cell with a year's data.
  *
- * @param rowBytes the tenant's queue, groups and cursors
+ * @param rowBytes the size of the tenant's queue, groups and cursors
  * @param sends false for a tenant whose consumer only waits
  */
 record TenantDisk(
@@ -19,7 +20,9 @@ record TenantDisk(
   private static final Series WAITING = new Series(0.5 * MIB, MIB);
   private static final Series SENDING = new Series(2 * MIB, 5 * MIB);
 
-  /** The history and usage of a tenant. */
+  /**
+   * The disk space of a tenant's time series (queue history and usage): per day, and after a year.
+   */
   private record Series(double bytesPerDay, double bytesAfterYear) {}
 
   /** What the tenant writes in a day. */

@@ -8,10 +8,11 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * Climbs over the number of tenants at one target, until a step fails. A few steps between the
- * highest that passed and the next one then narrow the gap. Where the first step fails, the ladder
- * halves it until one passes. The plan and the measured steps alone say what comes next, so an
- * interrupted ladder goes on where it ended.
+ * Searches for the highest number of tenants that a cell sustains, through the proxy or at the
+ * broker, by raising the number until a benchmark run fails. A few steps between the highest
+ * passing and the next one then narrow the gap. If the first step fails, the number is halved until
+ * one passes. The next step follows from the plan and the measured steps alone, so an interrupted
+ * search resumes where it ended.
  *
  * @param steps ascending by their tenants
  */
@@ -24,9 +25,9 @@ record TenantLadder(CapacityPlan plan, String target, List<Step> steps) {
   private static final double CAP_USED = 0.9;
 
   /**
-   * A measured number of tenants.
+   * One benchmark run of a capacity test, with its number of tenants.
    *
-   * @param failure why the step does not pass, in words; empty when it does
+   * @param failure why the step does not pass; empty when it does
    */
   record Step(int tenants, Point point, String failure) {
     static Step of(int tenants, Point point, CapacityPlan plan) {

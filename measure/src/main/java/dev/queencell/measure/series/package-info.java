@@ -1,6 +1,6 @@
 /**
- * Reads several measured points together: the ladder of rates and its ceiling, the comparison of
- * two sides, the bench table.
+ * Plans and evaluates series of benchmark runs (points): the search for the highest rate (a
+ * ladder), the capacity test, the A/B comparison, and the table of predefined loads.
  *
  * <p>Computes the result, and the next point to measure, from the points' summaries. Runs no point
  * itself.

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
-/** One look at the run: numbers by name. The record keeps those of {@link #COLUMNS}. */
+/**
+ * One periodic check of a soak test: the current measurements by name. The test's record keeps
+ * those of {@link #COLUMNS}.
+ */
 record Check(Map<String, Double> values) {
   static final String EPOCH_MS = "epochMs";
   static final String SECONDS = "seconds";
@@ -35,12 +38,12 @@ record Check(Map<String, Double> values) {
    * Makes a check from the loader's intervals, the samples and the cell's status.
    *
    * @param sinceSeconds of the load, where the check before ended
-   * @param status the cell's own, as {@code status --json} says it
+   * @param status the cell's own, as {@code status --json} prints it
    */
   static Check now(Path folder, String runId, double sinceSeconds, JsonNode status)
       throws IOException {
     var values = new HashMap<String, Double>();
-    // Few lines have the size and the dead rows: the last value of each column stands.
+    // Few lines have the size and the dead rows: the last value of each column is kept.
     for (var row : CsvFile.tail(folder.resolve(runId + ".pg.csv"), TAIL_BYTES)) {
       values.putAll(row.decimals());
     }

@@ -18,8 +18,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar soak}: one check of a run that is under way. Adds a row to the record and
- * prints it; ends with {@link #EXIT_TREND} when something moves for good.
+ * {@code measure.jar soak}: makes one check of a running soak test. Appends a row to the test's
+ * record and prints it; exits with {@link #EXIT_TREND} when a metric rises or falls steadily.
  */
 @Command(
     name = "soak",
@@ -62,7 +62,8 @@ public final class SoakCommand extends Subcommand implements Callable<Integer> {
     var seconds = before.stream().mapToDouble(check -> check.get(Check.SECONDS));
     double since = seconds.filter(Double::isFinite).max().orElse(0);
     var now = Check.now(out, runId, since, Json.mapper().readTree(Files.readString(status)));
-    // The row is appended whole and the document replaced at once: both are valid at any end.
+    // The row is appended whole and the document replaced atomically, so both are valid whenever
+    // the run ends.
     var header = Files.exists(csv) ? "" : Csv.line(Check.COLUMNS);
     var row = Csv.line(new ArrayList<>(now.json().values()));
     Files.writeString(csv, header + row, StandardOpenOption.CREATE, StandardOpenOption.APPEND);

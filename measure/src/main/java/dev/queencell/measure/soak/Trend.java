@@ -7,18 +7,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A series that moves one way for good: what a leak looks like, and what a sawtooth, a step or a
- * cache that fills up does not. Pure.
+ * Detects a sustained rise or fall in a time series, such as a leak, but not a sawtooth, a step or
+ * a cache that fills up. Pure.
  *
  * <p>Three things must hold together.
  *
  * <ul>
  *   <li>Significant: the Mann-Kendall test (H. B. Mann 1945, with the correction for ties), one
- *       sided, at {@link #Z_MIN}. It goes by ranks, so that single outliers decide nothing.
+ *       sided, at {@link #Z_MIN}. It uses ranks, so that single outliers decide nothing.
  *   <li>Material: the Theil-Sen slope (the median of all pairs' slopes) times the observed time is
  *       at least the rule's share of the median and the rule's smallest change.
- *   <li>Lasting: the lowest value of each third of the time is above the one of the third before
- *       (for a fall: the highest, below). Teeth come back to their foot, a step does not go on.
+ *   <li>Lasting: the lowest value of each third of the time is above that of the third before (for
+ *       a fall: the highest, below). A sawtooth returns to its base, and a step does not continue.
  * </ul>
  *
  * @param change how much the series moved over the observed time, by its slope
@@ -40,7 +40,7 @@ record Trend(double change, double perHour, double z) {
   /** The direction and the least change that count as a trend. */
   record Rule(boolean upwards, double shareMin, double changeMin) {}
 
-  /** One value at an instant. */
+  /** One value of a time series, with its time in seconds. */
   record At(double seconds, double value) {}
 
   /** The trend of a series in the order of time, if it has one. */

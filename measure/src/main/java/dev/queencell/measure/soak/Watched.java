@@ -7,19 +7,25 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A watched column with its rule. The shares leave room for what a healthy cell does within hours;
- * the smallest changes keep small numbers from being large shares.
+ * A metric that a soak test watches, with the rule for what counts as a trend in it. The relative
+ * thresholds allow for a healthy cell's variation within hours; the absolute ones keep small values
+ * from counting as large relative changes.
  */
 record Watched(String column, Trend.Rule rule) {
   private static final double MIB = 1024.0 * 1024;
 
-  /** Checks that are looked at beside all of them, so that a late beginning is seen as well. */
+  /**
+   * This many latest checks are also tested on their own, so that a trend that begins late is seen.
+   */
   static final int LATEST_CHECKS = 48;
 
-  /** A process that came up again at this many different checks will do so again. */
+  /** A process that restarted at this many different checks will do so again. */
   private static final int RESTARTING_CHECKS = 2;
 
-  /** One column that moves for good, as the document has it. Restarts have no trend. */
+  /**
+   * A metric that rises or falls steadily, as the soak test's JSON document reports it. A finding
+   * about restarts has no trend.
+   */
   record Finding(String series, String text, @JsonUnwrapped Trend trend) {}
 
   private static List<Watched> all() {
@@ -35,10 +41,10 @@ record Watched(String column, Trend.Rule rule) {
   }
 
   /**
-   * The columns that move for good.
+   * The columns with a sustained trend.
    *
    * @param checks all of them, in order
-   * @param warmUp how many of the first ones count for nothing
+   * @param warmUp how many of the first ones are ignored
    */
   static List<Finding> findings(List<Check> checks, int warmUp) {
     var findings = new ArrayList<Finding>();
@@ -75,7 +81,7 @@ record Watched(String column, Trend.Rule rule) {
 
   private static long risen(List<Check> checks, String column) {
     var counts = checks.stream().map(check -> check.get(column)).filter(Double::isFinite).toList();
-    // The first count is the baseline: restarts before the run are none of its business.
+    // The first count is the baseline, so restarts before the run do not count.
     return IntStream.range(1, counts.size()).filter(i -> counts.get(i) > counts.get(i - 1)).count();
   }
 }

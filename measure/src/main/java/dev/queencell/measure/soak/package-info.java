@@ -1,8 +1,8 @@
 /**
- * Watches a long run: records one row per check from the files of run and cell, and detects lasting
- * growth or decline.
+ * Monitors a soak test (a long run): records one row per check from the files of the run and the
+ * cell, and detects sustained growth or decline.
  *
- * <p>Owns the definition of a trend and the files {@code RUN-ID.soak.csv} and {@code
- * RUN-ID.soak.json}. {@code tools/soak.sh} measures and stops the run.
+ * <p>Defines what counts as a trend, and the files {@code RUN-ID.soak.csv} and {@code
+ * RUN-ID.soak.json}. {@code tools/soak.sh} runs and stops the load.
  */
 package dev.queencell.measure.soak;

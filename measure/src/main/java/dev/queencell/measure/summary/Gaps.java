@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The seconds of a window that have no sample.
+ * The seconds of a benchmark run's measured window that have no sample.
  *
- * @param gaps each with the instant after which nothing came, by the sampler's monotonic clock
+ * @param gaps each with the instant of the last sample before it, by the sampler's monotonic clock
  * @param coverage the part of the window's seconds that has a sample, 0 to 1
  */
 record Gaps(List<Gap> gaps, double coverage) {
@@ -16,7 +16,7 @@ record Gaps(List<Gap> gaps, double coverage) {
   private static final double TOLERATED_INTERVALS = 1.5;
 
   /**
-   * One silence.
+   * One period without samples.
    *
    * @param seconds how many samples are missing
    */

@@ -4,7 +4,8 @@ import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The bottleneck of a point. The first rule that holds decides:
+ * The bottleneck of a benchmark run (point), in a cell that may have a CPU limit (cap). The first
+ * rule that holds decides:
  *
  * <ol>
  *   <li>{@code quota}: less than 97% of the offered messages were delivered, and refusals by quota
@@ -38,7 +39,8 @@ enum Limit {
   static final double CAP_USED = 0.9;
 
   /**
-   * The inputs of the rules; a number that is not known is NaN, and no rule holds by it.
+   * The measurements from which a benchmark run's bottleneck is determined. An unknown number is
+   * NaN, and satisfies no rule.
    *
    * @param rateMissed whether the point failed to hold its rate
    * @param capped whether the cell has a cap

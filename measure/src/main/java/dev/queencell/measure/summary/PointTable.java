@@ -9,7 +9,10 @@ import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A point for a terminal: one subject a line, every number with its unit. */
+/**
+ * Formats a benchmark run's summary for a terminal: one subject per line, every number with its
+ * unit.
+ */
 public final class PointTable {
   private static final int WAITS_SHOWN = 4;
   private static final double MIB = 1024.0 * 1024.0;

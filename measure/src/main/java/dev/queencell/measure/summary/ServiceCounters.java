@@ -12,14 +12,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The counters that broker and proxy keep themselves, as the sampler scraped them once a second: a
- * line whenever a value had changed since the scrape before. To bound the memory of a long run,
- * only the increases of three counters are held.
+ * Reads the counters of broker and proxy from the sampler's file, which has a line whenever a value
+ * changed between two scrapes, one second apart. To bound the memory for a long run, only the
+ * increases of three counters are held.
  *
  * <p>Not thread-safe.
  */
 final class ServiceCounters {
-  /** Requests that the proxy answered, of every class and outcome. */
+  /** Requests that the proxy responded to, of every class and outcome. */
   static final String PROXY_REQUESTS = "queencell_proxy_requests_seconds_count";
 
   /** What a service's JVM has allocated since it started. */
@@ -82,7 +82,7 @@ final class ServiceCounters {
     }
   }
 
-  /** What was scraped from one service: something of it changes with every scrape. */
+  /** The counter increases that were scraped from one service, and the times of its scrapes. */
   private static final class Service {
     private final long firstMs;
     private long beforeLastMs;

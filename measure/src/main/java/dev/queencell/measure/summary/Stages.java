@@ -5,12 +5,12 @@ import dev.queencell.measure.sample.Sample;
 import java.util.List;
 
 /**
- * The CPU of the broker's two serial stages, in microseconds a second; NaN where it is not known. A
- * thread and the backend that it waits for are one stage. More CPUs speed up neither stage, so the
- * slower one bounds the rate on any machine.
+ * The CPU use of the broker's two single-threaded stages, in microseconds a second; NaN where it is
+ * not known. A thread and the PostgreSQL backend that it waits for are one stage. More CPUs speed
+ * up neither stage, so the slower one bounds the rate on any machine.
  *
- * @param writer decides, and takes its part in compressing
- * @param journal writes the commits; 0 where the writer does that too
+ * @param writer the stage that decides requests, and does a part of the compression
+ * @param journal the stage that writes the commits; 0 where the writer does that too
  */
 record Stages(double writer, double journal) {
   static Stages in(Window window, List<Sample> threads) {

@@ -14,7 +14,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The summary of one point. A number that cannot be known is {@code null}, never 0.
+ * Computes the summary of one benchmark run from the load generator's record and the resource
+ * samples. An unknown number is {@code null}, never 0.
  *
  * <p>Costs per message divide what the cell used in the steady window by the messages delivered in
  * it: CPU per second over messages per second, so that a sampler that missed a part of the window
@@ -227,7 +228,7 @@ final class Summary {
     byUnit("restarts", UNITS, this::restarts);
   }
 
-  /** NaN for a unit that was not looked at, such as a server of somebody else's. */
+  /** NaN for a unit that was not sampled, such as an external server. */
   private double restarts(String unit) {
     var marks = point.unit(unit).stream().mapToDouble(line -> line.value("restarted"));
     return marks.filter(mark -> mark != Sample.UNKNOWN).reduce(Double::sum).orElse(Double.NaN);
@@ -291,7 +292,7 @@ final class Summary {
   private void neighbours() {
     put("samplerCores", cores("sampler"));
     put("samplerSessionCores", cores("samplerSessions"));
-    // Without a loader's line nobody knows what of the rest is the loader's.
+    // Without a line for the loader, its share of the rest is unknown.
     double others = cores("machine") - cores("slice") - cores("loader") - cores("sampler");
     // The kernel samples the machine's CPU at its ticks, and can count less than the parts used.
     put("othersCores", Math.max(0, others));
@@ -358,7 +359,7 @@ final class Summary {
     return Math.round(value * 10_000) / 10_000.0;
   }
 
-  /** Takes fields over as they stand; a missing one becomes null. */
+  /** Copies fields unchanged; a missing one becomes null. */
   private void copy(JsonNode from, String... keys) {
     List.of(keys).forEach(key -> out.set(key, from.get(key)));
   }

@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code measure.jar summary}: writes {@code RUN-ID.summary.json} and prints the point as a table.
+ * {@code measure.jar summary}: summarises one benchmark run in {@code RUN-ID.summary.json}, and
+ * prints it as a table.
  */
 @Command(name = "summary", description = "Joins the files of a measured point into its summary.")
 public final class SummaryCommand extends Subcommand implements Callable<Integer> {

@@ -1,8 +1,8 @@
 /**
- * Joins the loader's run record with the sampler's files into one summary of a measured point, over
- * the steady window only, and says what limited the point.
+ * Combines the load generator's record with the sampler's files into one summary of a benchmark
+ * run, over its steady window only, and determines the run's bottleneck.
  *
- * <p>Pure arithmetic over files that exist: measures nothing, asks no running process, and gives
- * the same answer however often it is asked.
+ * <p>Pure arithmetic over existing files: measures nothing, queries no running process, and always
+ * gives the same result.
  */
 package dev.queencell.measure.summary;
