@@ -88,13 +88,13 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
     var heading = title == null ? names.toString() : title;
     var report = new Page(heading, Instant.now().truncatedTo(ChronoUnit.SECONDS), read());
     Files.writeString(page, report.html());
-    say(report.headline());
-    say(page);
+    printLine(report.headline());
+    printLine(page);
     var pictures = png ? pictures(report, page) : Map.<String, Path>of();
     if (markdown) {
       var file = page.resolveSibling(stem(page) + ".md");
       Files.writeString(file, report.markdown(pictures));
-      say(file);
+      printLine(file);
     }
     return 0;
   }
@@ -112,7 +112,7 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
     }
     var folder = page.resolveSibling(stem(page) + "-png");
     var files = Pictures.draw(chromium.get(), page, report.figures(), folder);
-    say("%s (%d pictures)".formatted(folder, files.size()));
+    printLine("%s (%d pictures)".formatted(folder, files.size()));
     return files;
   }
 
@@ -121,7 +121,7 @@ public final class ReportMain extends Subcommand implements Callable<Integer> {
     return name.substring(0, name.length() - HTML.length());
   }
 
-  private void say(Object line) {
+  private void printLine(Object line) {
     print(line + "\n");
   }
 

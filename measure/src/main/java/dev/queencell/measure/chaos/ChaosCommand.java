@@ -73,11 +73,11 @@ public final class ChaosCommand extends Subcommand implements Callable<Integer> 
     try (var stage =
         new ScriptStage(CellHome.read(home), out, beganEpochMs, patience, requests, replies)) {
       try {
-        stage.tell("exit " + new ChaosRun(plan, stage, new Events(out, beganEpochMs, stage)).run());
+        stage.send("exit " + new ChaosRun(plan, stage, new Events(out, beganEpochMs, stage)).run());
       } catch (ChaosRun.Abort e) {
-        stage.tell((e.runId.isEmpty() ? "die " : "die_of " + e.runId + " ") + e.getMessage());
+        stage.send((e.runId.isEmpty() ? "die " : "die_of " + e.runId + " ") + e.getMessage());
       } catch (IOException e) {
-        stage.tell("die " + e.getMessage());
+        stage.send("die " + e.getMessage());
       }
     }
     return 0;

@@ -59,7 +59,7 @@ final class ChaosRun {
   int run() throws IOException, InterruptedException {
     chooseFaults();
     int durationS = plan.durationS(possible);
-    stage.say(
+    stage.print(
         plan.isRandom()
             ? "random faults for %d min, seed %d: %s"
                 .formatted(plan.minutes(), plan.seed(), names(possible))
@@ -76,7 +76,7 @@ final class ChaosRun {
     } else {
       runInOrder(lastBeginEpochMs);
     }
-    stage.say("the faults are over; waiting for the end of the load");
+    stage.print("the faults are over; waiting for the end of the load");
     await(plannedEndEpochMs - stage.nowEpochMs(), () -> !loadsRun());
     stage.endLoads();
     return conclude();
@@ -96,7 +96,7 @@ final class ChaosRun {
   }
 
   private void startLoads() throws IOException, InterruptedException {
-    stage.say(
+    stage.print(
         "starting the loads %s, and waiting until messages come through"
             .formatted(names(plan.modes())));
     for (var mode : plan.modes()) {
@@ -163,13 +163,13 @@ final class ChaosRun {
     if (stage.restartAfter(fault)) {
       events.add(fault, "started", "it stays down after a stop; vm-cell.sh up started it");
     }
-    if (!await(recoveryMs(), () -> stage.unwellUnits().isEmpty())) {
+    if (!await(recoveryMs(), () -> stage.unhealthyUnits().isEmpty())) {
       notRecovered.add(fault);
-      events.add(fault, "not-well", since(endedEpochMs), unwell());
+      events.add(fault, "not-well", since(endedEpochMs), unhealthy());
       return;
     }
-    long wellMs = since(endedEpochMs);
-    events.add(fault, "well", wellMs, "all processes are healthy " + later(wellMs));
+    long healthyMs = since(endedEpochMs);
+    events.add(fault, "well", healthyMs, "all processes are healthy " + later(healthyMs));
     if (awaitDelivery(fault, secondsBefore, endedEpochMs) && loadsRun()) {
       long deliveringMs = since(endedEpochMs);
       events.add(fault, "delivering", deliveringMs, "messages come through " + later(deliveringMs));
@@ -202,14 +202,14 @@ final class ChaosRun {
       events.add(verdict.witness(), "verdict", verdict.text());
       worst = verdict.passes() ? worst : VERDICT_FAILS;
     }
-    if (!stage.unwellUnits().isEmpty()) {
+    if (!stage.unhealthyUnits().isEmpty()) {
       notRecovered.add("end");
-      events.add("end", "not-well", unwell());
+      events.add("end", "not-well", unhealthy());
     }
-    stage.say(
+    stage.print(
         "%d of %d kinds of fault were injected; not possible here: %s"
             .formatted(possible.size() - leftOut.size(), plan.faults().size(), names(skipped)));
-    stage.say(
+    stage.print(
         "not recovered from: %s; left out: %s; verdict status %d"
             .formatted(names(notRecovered), names(leftOut), worst));
     boolean isComplete = notRecovered.isEmpty() && (plan.isRandom() || leftOut.isEmpty());
@@ -229,7 +229,7 @@ final class ChaosRun {
       events.add(runId, "verdict", "%s (status %d)".formatted(last, ended.status()));
       ended.output().stream()
           .filter(line -> line.matches("tenant [0-9]+ accepted.*"))
-          .forEach(line -> stage.say("          " + line));
+          .forEach(line -> stage.print("          " + line));
     }
     return worst;
   }
@@ -255,8 +255,8 @@ final class ChaosRun {
     return stage.deliveredBySecond(runId).stream().skip(second).anyMatch(count -> count > 0);
   }
 
-  private String unwell() throws InterruptedException {
-    var units = stage.unwellUnits();
+  private String unhealthy() throws InterruptedException {
+    var units = stage.unhealthyUnits();
     return "not healthy within %d s: %s"
         .formatted(plan.recoveryS(), units.isEmpty() ? "healthy again just after" : names(units));
   }

@@ -48,7 +48,7 @@ final class Events {
 
   void add(String fault, String event, Long ms, String note) throws IOException {
     long now = stage.nowEpochMs();
-    stage.say("%8s  %-14s %-12s %s".formatted(seconds(now - beganEpochMs), fault, event, note));
+    stage.print("%8s  %-14s %-12s %s".formatted(seconds(now - beganEpochMs), fault, event, note));
     var row =
         "%d,%s,%s,%s,\"%s\"\n"
             .formatted(now, fault, event, Objects.toString(ms, ""), note.replace("\"", "\"\""));

@@ -62,12 +62,12 @@ final class ScriptStage implements Stage, AutoCloseable {
   }
 
   /** Sends a request that has no reply. */
-  void tell(String request) {
+  void send(String request) {
     requests.append(request.replace('\n', ' ')).append('\n').flush();
   }
 
-  private String ask(String request) throws IOException {
-    tell(request);
+  private String call(String request) throws IOException {
+    send(request);
     var reply = replies.readLine();
     if (reply == null) {
       throw new IOException("the script did not respond to '" + request + "'");
@@ -86,43 +86,43 @@ final class ScriptStage implements Stage, AutoCloseable {
   }
 
   @Override
-  public void say(String line) {
-    tell("say " + line);
+  public void print(String line) {
+    send("say " + line);
   }
 
   @Override
   public Optional<String> whyImpossible(String fault) throws IOException {
-    return Optional.of(ask("missing " + fault)).filter(why -> !why.isEmpty());
+    return Optional.of(call("missing " + fault)).filter(why -> !why.isEmpty());
   }
 
   @Override
   public Begun begin(String fault) throws IOException {
-    var reply = ask("begin " + fault).split(" ", 2);
+    var reply = call("begin " + fault).split(" ", 2);
     return new Begun(reply[1], reply[0].equals("held"));
   }
 
   @Override
   public void end(String fault) throws IOException {
-    ask("end " + fault);
+    call("end " + fault);
   }
 
   @Override
   public boolean restartAfter(String fault) throws IOException {
-    return ask("restart " + fault).equals("started");
+    return call("restart " + fault).equals("started");
   }
 
   @Override
-  public List<String> unwellUnits() throws InterruptedException {
-    var unwell = new ArrayList<String>();
+  public List<String> unhealthyUnits() throws InterruptedException {
+    var unhealthy = new ArrayList<String>();
     for (var unit : home.units()) {
-      if (!isWell(unit)) {
-        unwell.add(unit);
+      if (!isHealthy(unit)) {
+        unhealthy.add(unit);
       }
     }
-    return unwell;
+    return unhealthy;
   }
 
-  private boolean isWell(String unit) throws InterruptedException {
+  private boolean isHealthy(String unit) throws InterruptedException {
     if (unit.endsWith("pg")) {
       return isReady(home.folder().resolve(unit, "postmaster.pid"));
     }
@@ -149,7 +149,7 @@ final class ScriptStage implements Stage, AutoCloseable {
 
   @Override
   public void provision(int tenants) throws IOException {
-    ask("provision " + tenants);
+    call("provision " + tenants);
   }
 
   @Override
@@ -160,7 +160,7 @@ final class ScriptStage implements Stage, AutoCloseable {
         throw new IOException("another run is using " + out + "; use another --out");
       }
     }
-    var pid = ask("load " + runId + " " + String.join(" ", options));
+    var pid = call("load " + runId + " " + String.join(" ", options));
     loads.put(runId, ProcessHandle.of(Long.parseLong(pid)));
   }
 
@@ -184,7 +184,7 @@ final class ScriptStage implements Stage, AutoCloseable {
 
   @Override
   public Ended awaitLoad(String runId) throws IOException {
-    int status = Integer.parseInt(ask("await " + runId));
+    int status = Integer.parseInt(call("await " + runId));
     return new Ended(status, lines(out.resolve(runId + "-run.txt")));
   }
 

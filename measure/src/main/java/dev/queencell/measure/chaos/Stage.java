@@ -23,7 +23,7 @@ interface Stage {
   void sleep(long ms) throws InterruptedException;
 
   /** Prints a line for the person who watches. */
-  void say(String line);
+  void print(String line);
 
   /** Why the fault can't be injected here; empty when it can. */
   Optional<String> whyImpossible(String fault) throws IOException;
@@ -40,7 +40,7 @@ interface Stage {
   boolean restartAfter(String fault) throws IOException;
 
   /** The units that are unhealthy now. */
-  List<String> unwellUnits() throws InterruptedException;
+  List<String> unhealthyUnits() throws InterruptedException;
 
   /** Makes the tenants that a load through the proxy needs. */
   void provision(int tenants) throws IOException;

@@ -50,7 +50,7 @@ final class Witnesses implements AutoCloseable {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
   /** The send times of the pushes to the unread queue that the server confirmed. */
-  private final List<Long> answered = new ArrayList<>();
+  private final List<Long> confirmed = new ArrayList<>();
 
   private volatile boolean isEnding;
   private Future<?> producer;
@@ -76,11 +76,11 @@ final class Witnesses implements AutoCloseable {
     settings.putObject("options").put("leaseTime", 10);
     for (var way : consumers.entrySet()) {
       var consumer = way.getValue();
-      var answer = consumer.api.send("POST", API + "configure", settings.toString());
-      if (answer.status() != 200) {
+      var response = consumer.api.send("POST", API + "configure", settings.toString());
+      if (response.status() != 200) {
         throw new IOException(
             "the %s did not create the queue: %d %s"
-                .formatted(way.getKey(), answer.status(), answer.body()));
+                .formatted(way.getKey(), response.status(), response.body()));
       }
       Files.writeString(consumer.file, "");
       consumer.running = threads.submit(consumer::consume);
@@ -106,7 +106,7 @@ final class Witnesses implements AutoCloseable {
       join(consumer.running);
     }
     join(producer);
-    verdicts.add(unreadVerdict(answered, readUnread(deadline), beganEpochMs));
+    verdicts.add(unreadVerdict(confirmed, readUnread(deadline), beganEpochMs));
     for (var consumer : consumers.values()) {
       consumer.api.send("DELETE", API + "resources/queues/" + queue, "");
     }
@@ -142,12 +142,12 @@ final class Witnesses implements AutoCloseable {
     Void consume() throws IOException, InterruptedException {
       while (!isEnding) {
         Thread.sleep(PAUSE);
-        var answer = api.get(API + "pop/queue/" + queue + "?batch=1&wait=true&timeout=2000");
-        if (answer.status() == 200) {
-          answer = acknowledge(answer);
+        var response = api.get(API + "pop/queue/" + queue + "?batch=1&wait=true&timeout=2000");
+        if (response.status() == 200) {
+          response = acknowledge(response);
         }
-        if (answer.status() >= 300 && !answer.body().contains("timeout")) {
-          refusal = answer.status() + " " + answer.body().replaceAll("[^\\p{Alnum} :,_]", "");
+        if (response.status() >= 300 && !response.body().contains("timeout")) {
+          refusal = response.status() + " " + response.body().replaceAll("[^\\p{Alnum} :,_]", "");
           append(file, refusal);
           moved.release();
           break;
@@ -165,12 +165,12 @@ final class Witnesses implements AutoCloseable {
       }
       // Simulates processing, so that a fault hits an acknowledgement as often as a pop.
       Thread.sleep(PAUSE);
-      var answer = api.send("POST", API + "ack", ack.toString());
-      if (answer.json().findPath("success").asBoolean(false)) {
+      var response = api.send("POST", API + "ack", ack.toString());
+      if (response.json().findPath("success").asBoolean(false)) {
         append(file, System.currentTimeMillis());
         moved.release();
       }
-      return answer;
+      return response;
     }
 
     Verdict judge(String name, Duration deadline) throws InterruptedException {
@@ -189,7 +189,7 @@ final class Witnesses implements AutoCloseable {
       Thread.sleep(PAUSE);
       long sentEpochMs = System.currentTimeMillis();
       if (push(broker, unreadQueue, sentEpochMs)) {
-        answered.add(sentEpochMs);
+        confirmed.add(sentEpochMs);
         append(out.resolve("unread-answered.txt"), sentEpochMs);
       }
     }
@@ -201,8 +201,8 @@ final class Witnesses implements AutoCloseable {
     var body = JsonNodeFactory.instance.objectNode();
     var item = body.putArray("items").addObject().put("queue", queue).put("payload", 1);
     item.put("transactionId", Long.toString(sentEpochMs));
-    var answer = api.send("POST", API + "push", body.toString());
-    return KEPT.contains(answer.json().findPath("status").asString(""));
+    var response = api.send("POST", API + "push", body.toString());
+    return KEPT.contains(response.json().findPath("status").asString(""));
   }
 
   /** Takes the unread queue's messages until the broker's spool and the queue are empty. */
@@ -211,14 +211,14 @@ final class Witnesses implements AutoCloseable {
     long deadlineNanos = System.nanoTime() + deadline.toNanos();
     while (System.nanoTime() - deadlineNanos < 0) {
       long spooled = broker.get(API + "status/buffers").json().findPath("pending").asLong(-1);
-      var answer = broker.get(API + "pop/queue/" + unreadQueue + "?batch=100&autoAck=true");
-      if (spooled == 0 && answer.status() == 204) {
+      var response = broker.get(API + "pop/queue/" + unreadQueue + "?batch=100&autoAck=true");
+      if (spooled == 0 && response.status() == 204) {
         break;
       }
-      for (var message : answer.json().path("messages")) {
+      for (var message : response.json().path("messages")) {
         found.add(message.path("transactionId").asLong(0));
       }
-      if (answer.status() != 200) {
+      if (response.status() != 200) {
         Thread.sleep(PAUSE);
       }
     }
@@ -227,14 +227,14 @@ final class Witnesses implements AutoCloseable {
   }
 
   /** Compares send times, and names each run of lost pushes by its size and its time. */
-  static Verdict unreadVerdict(List<Long> answered, List<Long> found, long beganEpochMs) {
+  static Verdict unreadVerdict(List<Long> confirmed, List<Long> found, long beganEpochMs) {
     var distinct = new HashSet<>(found);
     int doubled = found.size() - distinct.size();
     int missing = 0;
     var runs = new StringBuilder();
-    for (int from = 0, to; from < answered.size(); from = to + 1) {
+    for (int from = 0, to; from < confirmed.size(); from = to + 1) {
       to = from;
-      while (to < answered.size() && !distinct.contains(answered.get(to))) {
+      while (to < confirmed.size() && !distinct.contains(confirmed.get(to))) {
         to++;
       }
       if (to > from) {
@@ -243,14 +243,14 @@ final class Witnesses implements AutoCloseable {
             "; lost %d sent from %s to %s"
                 .formatted(
                     to - from,
-                    Events.seconds(answered.get(from) - beganEpochMs),
-                    Events.seconds(answered.get(to - 1) - beganEpochMs)));
+                    Events.seconds(confirmed.get(from) - beganEpochMs),
+                    Events.seconds(confirmed.get(to - 1) - beganEpochMs)));
       }
     }
     return new Verdict(
         "unread",
-        missing + doubled == 0 && !answered.isEmpty(),
-        "%d answered, %d missing, %d double%s".formatted(answered.size(), missing, doubled, runs));
+        missing + doubled == 0 && !confirmed.isEmpty(),
+        "%d answered, %d missing, %d double%s".formatted(confirmed.size(), missing, doubled, runs));
   }
 
   private static void append(Path file, Object line) throws IOException {

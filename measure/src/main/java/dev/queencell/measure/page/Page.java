@@ -66,8 +66,8 @@ public final class Page {
     page.put(
         "tenants",
         Stream.concat(
-                measured.capacities().values().stream().map(TenantAnswers::ofCapacity),
-                measured.neighbours().values().stream().map(TenantAnswers::ofNeighbours))
+                measured.capacities().values().stream().map(TenantSection::ofCapacity),
+                measured.neighbours().values().stream().map(TenantSection::ofNeighbours))
             .toList());
     page.put("hasPoints", !points.isEmpty());
     page.put("title", title);

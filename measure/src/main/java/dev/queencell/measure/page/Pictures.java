@@ -33,7 +33,8 @@ public final class Pictures {
           "google-chrome-stable");
 
   private static final int DEADLINE_SECONDS = 120;
-  private static final Pattern ANSWER = Pattern.compile("<pre id=\"pictures\"[^>]*>([^<]*)</pre>");
+  private static final Pattern PICTURES_ELEMENT =
+      Pattern.compile("<pre id=\"pictures\"[^>]*>([^<]*)</pre>");
   private static final String DATA_URL = "data:image/png;base64,";
 
   /** Chromium prints the document and makes no network requests. */
@@ -69,12 +70,12 @@ public final class Pictures {
       throws IOException, InterruptedException {
     var profile = Files.createTempDirectory("report-chromium");
     try {
-      var answer = ANSWER.matcher(dump(chromium, page, profile));
-      if (!answer.find()) {
+      var element = PICTURES_ELEMENT.matcher(dump(chromium, page, profile));
+      if (!element.find()) {
         throw new IOException("%s drew nothing".formatted(chromium));
       }
       Files.createDirectories(folder);
-      var drawn = Json.mapper().readTree(answer.group(1).replace("&amp;", "&"));
+      var drawn = Json.mapper().readTree(element.group(1).replace("&amp;", "&"));
       var files = new LinkedHashMap<String, Path>();
       for (var figure : figures) {
         var data = drawn.path(figure.id()).asString("");

@@ -20,7 +20,7 @@ import java.util.Map;
  */
 final class MetricsProbe implements Sampling.Probe {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final int ANSWER_BYTES_MAX = 4 * 1024 * 1024;
+  private static final int RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
   private static final int SERIES_MAX = 5_000;
   private static final List<String> HEADER =
       List.of("monotonicMs", "epochMs", "source", "series", "value");
@@ -78,7 +78,7 @@ final class MetricsProbe implements Sampling.Probe {
     var request = HttpRequest.newBuilder(url).timeout(TIMEOUT).GET().build();
     var response = http.send(request, HttpResponse.BodyHandlers.ofInputStream());
     try (var body = response.body()) {
-      var bytes = body.readNBytes(ANSWER_BYTES_MAX);
+      var bytes = body.readNBytes(RESPONSE_BYTES_MAX);
       if (response.statusCode() != 200) {
         throw new IOException("answered " + response.statusCode());
       }

@@ -37,7 +37,8 @@ record Neighbours(
   /**
    * One snapshot: the cumulative CPU time of the machine and of the cell, and the cell's processes.
    */
-  record Look(long nanos, ProcFs processes, long machineMicros, long cellMicros, Set<Long> cell) {}
+  record Snapshot(
+      long nanos, ProcFs processes, long machineMicros, long cellMicros, Set<Long> cell) {}
 
   /** Another program's process, and how many CPUs it used. */
   record Busy(long pid, String name, double cpus) {}
@@ -49,7 +50,7 @@ record Neighbours(
    * Takes a snapshot. The total and its instant come first, since the rest is slow on a busy
    * machine.
    */
-  static Look look(SampledCell cell, long nanos) throws IOException {
+  static Snapshot snapshot(SampledCell cell, long nanos) throws IOException {
     long machineMicros = ProcFs.machineMicros(cell.proc());
     var processes = ProcFs.read(cell.proc());
     var pids = new HashSet<Long>();
@@ -60,7 +61,7 @@ record Neighbours(
     pids.removeIf(pid -> !processes.has(pid));
     var ofSlice = cell.groupUsage(SampledCell.SLICE).cpuMicros();
     long cellMicros = ofSlice.orElse(processes.cpuMicros(pids));
-    return new Look(nanos, processes, machineMicros, cellMicros, pids);
+    return new Snapshot(nanos, processes, machineMicros, cellMicros, pids);
   }
 
   /**
@@ -69,7 +70,7 @@ record Neighbours(
    * @param cpus the machine's CPUs
    * @param pointPid the process of the calling point
    */
-  static Neighbours between(Look before, Look after, int cpus, long pointPid) {
+  static Neighbours between(Snapshot before, Snapshot after, int cpus, long pointPid) {
     double micros = (after.nanos() - before.nanos()) / NANOS_PER_MICRO;
     var then = before.processes();
     var now = after.processes();

@@ -27,7 +27,7 @@ final class Postgres implements AutoCloseable {
 
   private static final String OWN_DATABASE = "postgres";
   private static final int CONNECT_TIMEOUT_S = 3;
-  private static final int ANSWER_TIMEOUT_S = 5;
+  private static final int RESPONSE_TIMEOUT_S = 5;
   private static final Pattern URL = Pattern.compile("(jdbc:postgresql://[^/]*/)([^?]+)(\\?.*)?");
 
   private final String urlStart;
@@ -60,7 +60,7 @@ final class Postgres implements AutoCloseable {
     properties.setProperty("ApplicationName", APPLICATION_NAME);
     properties.setProperty("connectTimeout", Integer.toString(CONNECT_TIMEOUT_S));
     properties.setProperty("loginTimeout", Integer.toString(CONNECT_TIMEOUT_S));
-    properties.setProperty("socketTimeout", Integer.toString(ANSWER_TIMEOUT_S));
+    properties.setProperty("socketTimeout", Integer.toString(RESPONSE_TIMEOUT_S));
     properties.setProperty("readOnly", "true");
   }
 

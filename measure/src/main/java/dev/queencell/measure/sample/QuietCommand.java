@@ -36,9 +36,9 @@ public final class QuietCommand extends Subcommand implements Callable<Integer> 
   @Override
   public Integer call() throws IOException, InterruptedException {
     var cell = SampledCell.at(home);
-    var before = Neighbours.look(cell, System.nanoTime());
+    var before = Neighbours.snapshot(cell, System.nanoTime());
     Thread.sleep(lookMs);
-    var after = Neighbours.look(cell, System.nanoTime());
+    var after = Neighbours.snapshot(cell, System.nanoTime());
     int cpus = Runtime.getRuntime().availableProcessors();
     var seen = Neighbours.between(before, after, cpus, pointPid);
     JsonFile.write(report, seen.json(forced));

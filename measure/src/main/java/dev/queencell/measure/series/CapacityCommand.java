@@ -224,7 +224,7 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     var ladders = ladders(folder, plan);
     print(CapacityText.render(CapacityText.steps(ladders)) + "\n");
     for (var ladder : ladders) {
-      print(new CapacityAnswer(ladder, costs(folder, plan, ladder)).text() + "\n");
+      print(new CapacityResult(ladder, costs(folder, plan, ladder)).text() + "\n");
     }
     var costs = costs(folder, plan, ladders.getFirst());
     if (costs.isPresent()) {
@@ -242,13 +242,13 @@ public final class CapacityCommand extends SeriesCommand<CapacityPlan> {
     var answers = findings.putArray("answers");
     var steps = new ArrayList<Map<String, Object>>();
     for (var ladder : ladders) {
-      var answer = new CapacityAnswer(ladder, costs(folder, plan, ladder));
+      var result = new CapacityResult(ladder, costs(folder, plan, ladder));
       answers
           .addObject()
           .put("target", ladder.target())
-          .put("tenants", answer.tenants().orElse(null))
-          .put("limitedBy", answer.limitedBy().orElse(null))
-          .put("text", answer.text());
+          .put("tenants", result.tenants().orElse(null))
+          .put("limitedBy", result.limitedBy().orElse(null))
+          .put("text", result.text());
       ladder.steps().forEach(step -> steps.add(row(ladder.target(), step)));
     }
     findings.putPOJO("steps", steps).putPOJO("stepTable", CapacityText.steps(ladders));

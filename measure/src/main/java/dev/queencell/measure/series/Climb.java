@@ -76,8 +76,8 @@ public record Climb(
 
   /** The configured rate, else the one that was offered; NaN when neither is known. */
   static double rate(Point point) {
-    var asked = RATE.matcher(point.record().path("config").asString(""));
-    double rate = asked.find() ? Double.parseDouble(asked.group(1)) : 0;
+    var configured = RATE.matcher(point.record().path("config").asString(""));
+    double rate = configured.find() ? Double.parseDouble(configured.group(1)) : 0;
     return rate > 0 ? rate : Math.rint(point.number("offeredPerSec"));
   }
 

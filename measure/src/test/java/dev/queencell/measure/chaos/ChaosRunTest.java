@@ -55,7 +55,7 @@ class ChaosRunTest {
     }
 
     @Override
-    public void say(String line) {
+    public void print(String line) {
       said.add(line.strip().replaceAll(" +", " "));
     }
 
@@ -84,7 +84,7 @@ class ChaosRunTest {
     }
 
     @Override
-    public List<String> unwellUnits() {
+    public List<String> unhealthyUnits() {
       return nowMs - faultEndedMs < wellAfterMs ? List.of("broker") : List.of();
     }
 
@@ -275,12 +275,12 @@ class ChaosRunTest {
 
   @Test
   void pushesThatWereAnsweredAndNotFoundAreNamedWithTheirTimes() {
-    var answered = List.of(1000L, 2000L, 3000L, 4000L, 5000L);
+    var confirmed = List.of(1000L, 2000L, 3000L, 4000L, 5000L);
     assertEquals(
         "FAIL: 5 answered, 3 missing, 1 double; lost 2 sent from 2.0 s to 3.0 s;"
             + " lost 1 sent from 5.0 s to 5.0 s",
-        Witnesses.unreadVerdict(answered, List.of(1000L, 4000L, 4000L), 0).text());
-    assertTrue(Witnesses.unreadVerdict(answered, answered, 0).passes());
+        Witnesses.unreadVerdict(confirmed, List.of(1000L, 4000L, 4000L), 0).text());
+    assertTrue(Witnesses.unreadVerdict(confirmed, confirmed, 0).passes());
     assertFalse(Witnesses.unreadVerdict(List.of(), List.of(), 0).passes());
   }
 }

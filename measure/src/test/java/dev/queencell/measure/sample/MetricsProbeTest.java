@@ -45,12 +45,12 @@ class MetricsProbeTest {
 
   @Test
   void onlyAValueThatChangedIsWrittenAgain() throws Exception {
-    var answer = new AtomicReference<>("a 1\nb 1\n");
+    var response = new AtomicReference<>("a 1\nb 1\n");
     var server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/metrics",
         exchange -> {
-          var body = answer.get().getBytes(StandardCharsets.UTF_8);
+          var body = response.get().getBytes(StandardCharsets.UTF_8);
           exchange.sendResponseHeaders(200, body.length);
           exchange.getResponseBody().write(body);
           exchange.close();
@@ -59,7 +59,7 @@ class MetricsProbeTest {
     var url = URI.create("http://127.0.0.1:%d/metrics".formatted(server.getAddress().getPort()));
     try (var probe = new MetricsProbe(Map.of("broker", url), folder, "r1")) {
       probe.sample(NOW);
-      answer.set("a 2\nb 1\n");
+      response.set("a 2\nb 1\n");
       probe.sample(NOW);
     } finally {
       server.stop(0);

@@ -36,22 +36,22 @@ class NeighboursTest {
     machine.arguments(POINT, "bash", "/kit/runpt.sh", "out", "p1");
   }
 
-  private Neighbours.Look look(long second) throws IOException {
-    return Neighbours.look(cell, TimeUnit.SECONDS.toNanos(second));
+  private Neighbours.Snapshot snapshot(long second) throws IOException {
+    return Neighbours.snapshot(cell, TimeUnit.SECONDS.toNanos(second));
   }
 
-  private static Neighbours between(Neighbours.Look before, Neighbours.Look after) {
+  private static Neighbours between(Neighbours.Snapshot before, Neighbours.Snapshot after) {
     return Neighbours.between(before, after, 2, POINT);
   }
 
   @Test
   void whatTheCellAndThePointItselfUseDisturbsNobody() throws IOException {
-    var before = look(0);
+    var before = snapshot(0);
     machine.process(BROKER, 1, 650, 10);
     machine.process(POINT, 1, 1, 100, 900);
     machine.process(101, POINT, 60, 950);
     machine.machine(1_000 + 150 + 160 + 20, 0, 50_070);
-    var seen = between(before, look(2));
+    var seen = between(before, snapshot(2));
     assertTrue(seen.isQuiet(), seen::text);
     assertEquals("quiet: others use 0.10 of 2 CPUs", seen.text());
   }
@@ -59,11 +59,11 @@ class NeighboursTest {
   @Test
   void aBusyStrangerIsRefusedByNameAndItsChildrensPastIsNotItsPresent() throws IOException {
     machine.process(STRANGER, 1, 40, 100);
-    var before = look(0);
+    var before = snapshot(0);
     machine.process(STRANGER, 1, 160, 9_000, 100);
     machine.process(301, STRANGER, 30, 2_000);
     machine.machine(1_150, 0, 50_250);
-    var seen = between(before, look(2));
+    var seen = between(before, snapshot(2));
     assertFalse(seen.isQuiet());
     assertEquals(
         "the machine is not quiet enough to measure: others use 0.75 of its 2 CPUs, over 0.20"
@@ -77,9 +77,9 @@ class NeighboursTest {
 
   @Test
   void timeThatNobodyHereUsedCountsToo() throws IOException {
-    var before = look(0);
+    var before = snapshot(0);
     machine.machine(1_020, 40, 50_340);
-    var seen = between(before, look(2));
+    var seen = between(before, snapshot(2));
     assertEquals(
         "the machine is not quiet enough to measure: others use 0.30 of its 2 CPUs, over"
             + " 0.20 (no visible process)",
@@ -92,7 +92,7 @@ class NeighboursTest {
     machine.arguments(STRANGER, "bash", "./runpt.sh", "--home", "/b", "out", "p2");
     machine.process(301, STRANGER, 0, 801);
     machine.arguments(301, "bash", "./runpt.sh", "--home", "/b", "out", "p2");
-    var seen = between(look(0), look(2));
+    var seen = between(snapshot(0), snapshot(2));
     assertEquals(
         "another point runs on this machine and would disturb this one"
             + " (process 300: bash ./runpt.sh --home /b out p2)",
@@ -100,25 +100,25 @@ class NeighboursTest {
     assertEquals(1, seen.json(false).path("otherPoints").size());
     machine.process(STRANGER, 1, 0, 901);
     machine.process(301, STRANGER, 0, 902);
-    assertTrue(between(look(0), look(2)).isQuiet());
+    assertTrue(between(snapshot(0), snapshot(2)).isQuiet());
   }
 
   @Test
   void aPointInAFolderWithAnAccentIsSeenInAnyLocale() throws IOException {
     machine.process(STRANGER, 1, 0, 800);
     machine.arguments(STRANGER, "/bin/bash", "/café/runpt.sh");
-    assertFalse(between(look(0), look(2)).isQuiet());
+    assertFalse(between(snapshot(0), snapshot(2)).isQuiet());
   }
 
   @Test
   void whoOnlyReadsOrEditsTheScriptIsNoPoint() throws IOException {
     machine.process(STRANGER, 1, 0, 800);
     machine.arguments(STRANGER, "vi", "runpt.sh");
-    assertTrue(between(look(0), look(2)).isQuiet());
+    assertTrue(between(snapshot(0), snapshot(2)).isQuiet());
   }
 
   @Test
   void aQuietMachineIsNotForced() throws IOException {
-    assertFalse(between(look(0), look(2)).json(true).path("forced").asBoolean());
+    assertFalse(between(snapshot(0), snapshot(2)).json(true).path("forced").asBoolean());
   }
 }

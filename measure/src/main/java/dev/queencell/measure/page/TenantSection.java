@@ -13,22 +13,22 @@ import tools.jackson.databind.JsonNode;
  * @param answers the conclusions at the top of the page
  * @param notes the sentences below the tables
  */
-record TenantAnswers(
+record TenantSection(
     String title, List<String> answers, List<Table<JsonNode>> tables, List<String> notes) {
   /** From {@code capacity.json}. */
-  static TenantAnswers ofCapacity(JsonNode document) {
-    return new TenantAnswers(
+  static TenantSection ofCapacity(JsonNode document) {
+    return new TenantSection(
         "How many tenants fit",
         document.path("answers").valueStream().map(one -> one.path("text").asString("")).toList(),
         Stream.of(document.path("costTable"), document.path("stepTable"))
             .filter(rows -> !rows.isEmpty())
-            .map(TenantAnswers::table)
+            .map(TenantSection::table)
             .toList(),
         document.path("advice").valueStream().map(line -> line.asString("")).toList());
   }
 
   /** From {@code neighbours.json}. */
-  static TenantAnswers ofNeighbours(JsonNode document) {
+  static TenantSection ofNeighbours(JsonNode document) {
     var table =
         Table.of(document.path("kinds").valueStream().toList())
             .text("neighbour", kind -> kind.path("name").asString(""))
@@ -39,10 +39,10 @@ record TenantAnswers(
                 "slowest new connection",
                 Unit.MS,
                 kind -> kind.path("worstNewConnectionMs").doubleValue(Double.NaN))
-            .text("result", TenantAnswers::result);
+            .text("result", TenantSection::result);
     var verdict = document.path("verdict").asString("");
     var cutShort = document.path("partial").asBoolean(false) ? " (cut short)" : "";
-    return new TenantAnswers(
+    return new TenantSection(
         "Quiet tenants beside heavy ones", List.of(verdict + cutShort), List.of(table), List.of());
   }
 

@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param costs empty until a step has passed
  */
-record CapacityAnswer(TenantLadder ladder, Optional<TenantCosts> costs) {
+record CapacityResult(TenantLadder ladder, Optional<TenantCosts> costs) {
   /** Empty when no step has passed. */
   Optional<Integer> tenants() {
     return costs.map(TenantCosts::tenants).or(() -> ladder.fit().map(TenantLadder.Step::tenants));
