@@ -145,7 +145,6 @@ final class JournalStage implements AutoCloseable {
     }
   }
 
-  /** Ends the journal's thread. */
   @Override
   public void close() {
     if (executor != null) {

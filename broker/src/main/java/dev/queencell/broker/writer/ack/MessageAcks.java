@@ -174,14 +174,12 @@ final class MessageAcks implements Acks {
       cursor.offloaded().loadAt(List.copyOf(offsets), waiter::resumeInTime);
     } else if (!byKey.isEmpty()) {
       var keys = byKey.stream().map(index -> batch.keys[index]).distinct().toList();
-      cursor
-          .offloaded()
-          .loadByKeys(
-              keys,
-              () -> {
-                byKey.stream().filter(this::isNotInMemory).forEach(notInRows::set);
-                waiter.resumeInTime();
-              });
+      Runnable then =
+          () -> {
+            byKey.stream().filter(this::isNotInMemory).forEach(notInRows::set);
+            waiter.resumeInTime();
+          };
+      cursor.offloaded().loadByKeys(keys, then);
     } else {
       return false;
     }

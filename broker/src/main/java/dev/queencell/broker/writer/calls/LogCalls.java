@@ -199,7 +199,6 @@ public record LogCalls(WriterCalls calls) {
     return new PartitionState.WithReaders(stateOf(partition), readersOf(writer, partition));
   }
 
-  /** Whether a tenant has a partition. */
   public boolean exists(UUID tenant, PartitionId id) {
     return calls.onPartitions(
         tenant, used -> used.add(id), writer -> writer.directory.find(tenant, id) != null);
@@ -308,29 +307,23 @@ public record LogCalls(WriterCalls calls) {
   public Optional<List<PartitionWrite>> writtenSince(
       UUID tenant, String queue, long sinceMicros, SortKey after, int count) {
     var timeline = calls.timeline();
-    boolean isByName = sinceMicros == PartitionWrite.BY_NAME;
+    var order = sinceMicros == PartitionWrite.BY_NAME ? Order.NAME : Order.LAST_WRITE;
+    // The rows of the paged-out partitions, then those of the partitions in memory.
+    PartitionLists.Copier<List<Map<SortKey, PartitionWrite>>> copier =
+        (_, found, pagedOut) ->
+            List.of(
+                first(pagedOut, timeline, sinceMicros, after, count),
+                first(found.partitions.values(), timeline, sinceMicros, after, count));
     var rows = new TreeMap<SortKey, PartitionWrite>();
     var lists = new PartitionLists(calls, tenant, queue);
     var from = storedBefore(timeline, sinceMicros, after);
     for (int stored = 0; from != null && stored < count; ) {
-      var page =
-          lists
-              .page(
-                  isByName ? Order.NAME : Order.LAST_WRITE,
-                  from,
-                  count,
-                  false,
-                  (_, found, partitions) ->
-                      Map.entry(
-                          first(partitions, timeline, sinceMicros, after, count),
-                          first(found.partitions.values(), timeline, sinceMicros, after, count)))
-              .orElse(null);
+      var page = lists.page(order, from, count, false, copier).orElse(null);
       if (page == null) {
         return Optional.empty();
       }
-      rows.putAll(page.value().getKey());
-      rows.putAll(page.value().getValue());
-      stored += page.value().getKey().size();
+      page.value().forEach(rows::putAll);
+      stored += page.value().getFirst().size();
       from = page.next();
     }
     return Optional.of(rows.values().stream().limit(count).toList());

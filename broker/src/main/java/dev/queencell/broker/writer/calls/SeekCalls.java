@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.DeferredSweep;
 import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
@@ -249,19 +250,14 @@ public record SeekCalls(WriterCalls calls) {
   }
 
   private static List<Move> movesOf(Stream<Partition> partitions, String group, long since) {
-    return partitions
-        .map(
-            one -> {
-              var cursor = one.cursor(group);
-              boolean skipsAll =
-                  since == Long.MAX_VALUE || (one.open == null && since > one.newestAtMicros);
-              boolean readsAll = one.firstOffset < one.sealedEnd() && since <= one.oldestAtMicros;
-              return new Move(
-                  one.id,
-                  cursor == null ? -1 : cursor.passedByPops(),
-                  readsAll ? one.firstOffset : one.nextOffset,
-                  !skipsAll && !readsAll);
-            })
-        .toList();
+    return partitions.map(one -> moveOf(one, one.cursor(group), since)).toList();
+  }
+
+  private static Move moveOf(Partition one, GroupCursor cursor, long since) {
+    boolean skipsAll = since == Long.MAX_VALUE || (one.open == null && since > one.newestAtMicros);
+    boolean readsAll = one.firstOffset < one.sealedEnd() && since <= one.oldestAtMicros;
+    long passed = cursor == null ? -1 : cursor.passedByPops();
+    long start = readsAll ? one.firstOffset : one.nextOffset;
+    return new Move(one.id, passed, start, !skipsAll && !readsAll);
   }
 }

@@ -87,7 +87,6 @@ public record SqsCalls(WriterCalls calls) {
     return calls.timeline();
   }
 
-  /** The current time of the wall clock. */
   public long wallMicros() {
     return calls.clock.wallMicros();
   }

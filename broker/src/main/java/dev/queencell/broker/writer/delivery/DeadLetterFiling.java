@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.engine.MessageLimits.Redrive;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.RedriveHistory;
-import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.intake.Appends;
@@ -51,9 +50,7 @@ public record DeadLetterFiling(
     /** The size of the message that was found. */
     public int bytes(long offset) {
       if (measuredOffset != offset) {
-        var frames = new Frames.Reader(segment.frames());
-        frames.skip((int) (offset - segment.base()));
-        measuredBytes = frames.skipOne();
+        measuredBytes = segment.frameAt(offset).sizeBytes();
         measuredOffset = offset;
       }
       return measuredBytes;

@@ -245,15 +245,11 @@ public final class Requeue {
     if (rest.isEmpty()) {
       next.run();
     } else {
-      var first = rest.getFirst().offset();
+      var rows = cursor.offloaded();
+      boolean isRedelivery = rows.isOffloaded(rest.getFirst().offset());
       var alike =
-          rest.stream()
-              .map(Copy::offset)
-              .filter(
-                  offset ->
-                      cursor.offloaded().isOffloaded(offset)
-                          == cursor.offloaded().isOffloaded(first));
-      cursor.offloaded().loadAt(alike.toList(), () -> save(cursor, rest, next));
+          rest.stream().map(Copy::offset).filter(one -> rows.isOffloaded(one) == isRedelivery);
+      rows.loadAt(alike.toList(), () -> save(cursor, rest, next));
     }
   }
 

@@ -48,7 +48,6 @@ public final class CommandMeters {
     byKind.get(command.kind()).refused.increment();
   }
 
-  /** Counts the commands of a durable commit. */
   public void committed(List<Command> commands) {
     var kinds = EnumSet.noneOf(CommandKind.class);
     for (var command : commands) {

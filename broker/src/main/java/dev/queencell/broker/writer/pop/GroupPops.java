@@ -78,7 +78,6 @@ public final class GroupPops implements Group.Consumers {
     touch(null);
   }
 
-  /** The pops that wait in the group. */
   List<PopCommand> waiting() {
     var all = new ArrayList<>(parked);
     pinned.values().forEach(all::addAll);

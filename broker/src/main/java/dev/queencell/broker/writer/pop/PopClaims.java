@@ -235,7 +235,6 @@ public final class PopClaims {
     return patient && bytes < allowance;
   }
 
-  /** Counts a message into the response. */
   void count(int frameBytes) {
     bytes += frameBytes + PopResult.MESSAGE_OVERHEAD_BYTES;
   }

@@ -143,7 +143,6 @@ public final class PopCommand extends Command implements PopTicket {
     return waits && calls.clock().nanoTime() - deadlineNanos >= 0;
   }
 
-  /** Cancels the pop's wait for the next term, if it has one. */
   public void stopWaitingForTerm() {
     CompletableFuture<?> left;
     synchronized (this) {
@@ -154,7 +153,6 @@ public final class PopCommand extends Command implements PopTicket {
     }
   }
 
-  /** Notes that the commit which served the pop is in doubt. */
   public void markInDoubt() {
     inDoubt = true;
   }
@@ -308,7 +306,6 @@ public final class PopCommand extends Command implements PopTicket {
     mayHold = true;
   }
 
-  /** Whether the caller allows an empty pop to be held for the next messages. */
   boolean mayHold() {
     return mayHold;
   }

@@ -68,7 +68,6 @@ public final class PopDiscovery {
     }
   }
 
-  /** Parks a discovery pop. */
   void arrive(PopCommand pop) {
     waiting.computeIfAbsent(pop.tenant, key -> new LinkedHashSet<>()).add(pop);
     mark(pop);

@@ -29,7 +29,6 @@ public final class TableSlots {
     written.remove(ring);
   }
 
-  /** Whether a row has been written to a ring's current slot. */
   public boolean isWritten(Ring ring) {
     return written.contains(ring);
   }
