@@ -126,7 +126,7 @@ class BrokerArchitectureTest {
               Map.entry("auth", List.of())));
 
   /**
-   * Each room of the writer with the rooms that it may use, beside "tenant". No room knows the
+   * Each subpackage of the writer with those that it may use, beside "tenant". None uses the
    * writer's own package.
    */
   private static final Map<String, List<String>> CAPACITY_MAY_USE =
@@ -185,7 +185,7 @@ class BrokerArchitectureTest {
   }
 
   @Test
-  void everyRoomOfTheWriterUsesOnlyThoseItMayKnow() {
+  void everySubpackageOfTheWriterUsesOnlyThoseItMayKnow() {
     var against = new TreeSet<String>();
     for (var type : writerTypes().filter(BrokerArchitectureTest::isInCapacity).toList()) {
       var own = capacityOf(type);
@@ -203,7 +203,7 @@ class BrokerArchitectureTest {
 
   /** A class gets the parts that it uses. One that hands its parts on would be a bag of fields. */
   @Test
-  void noClassInARoomReachesAPartOfTheWriterThroughAnother() {
+  void noClassInASubpackageReachesAPartOfTheWriterThroughAnother() {
     var parts =
         CLASSES.get(ROOT + ".writer.WriterParts").getFields().stream()
             .map(JavaField::getRawType)
@@ -307,7 +307,9 @@ class BrokerArchitectureTest {
     return CLASSES.stream().filter(BrokerArchitectureTest::isInWriter);
   }
 
-  /** The types that other packages may use; what is public in a room is so for other rooms. */
+  /**
+   * The types that other packages may use; a public type of a subpackage is for the writer only.
+   */
   private static Stream<JavaClass> entrances() {
     return writerTypes().filter(type -> !isHidden(type));
   }
