@@ -248,7 +248,7 @@ final class Invariants {
         fetching += cursor != null && cursor.fetching ? 1 : 0;
         open += cursor instanceof MessageCursor messages ? messages.open.size() : 0;
         offloaded +=
-            cursor instanceof MessageCursor messages ? messages.offloaded().offloadedCount() : 0;
+            cursor instanceof MessageCursor messages ? messages.offloaded().redeliveryCount() : 0;
       }
       require(open + offloaded == group.openMessages, "a group's open messages add up", group.name);
       openMessages += open;
@@ -336,14 +336,14 @@ final class Invariants {
     int due = 0;
     for (var row : stored.values()) {
       boolean isDeferred = cursor.offloaded().isDeferred(row.offset());
-      boolean isOffloaded = cursor.offloaded().isOffloaded(row.offset());
+      boolean isRedelivery = cursor.offloaded().isRedelivery(row.offset());
       require(
-          (isDeferred ? 1 : 0) + (isOffloaded ? 1 : 0)
+          (isDeferred ? 1 : 0) + (isRedelivery ? 1 : 0)
               == (cursor.open.at(row.offset()) == null ? 1 : 0),
           "an open message is in memory, deferred or shelved",
           row);
       require(
-          !isOffloaded
+          !isRedelivery
               || (!row.leased() && (row.copyBytes() > 0 || row.offset() > cursor.committed)),
           "a shelved message has no lease, and keeps its segment or has a copy",
           row);

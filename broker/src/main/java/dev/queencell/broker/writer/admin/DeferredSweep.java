@@ -34,7 +34,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   private final Target target;
   private final Seek seek;
   private final long below;
-  private boolean hasSoughtOffloaded;
+  private boolean hasSoughtRedeliveries;
   private Swept swept;
 
   /** A cursor to sweep, and the offset after which it will start once it has moved. */
@@ -70,7 +70,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     if (queue.copyBytes == 0) {
       return targets;
     }
-    boolean sweepsOffloaded = seek == null || seek.isByTime();
+    boolean sweepsRedeliveries = seek == null || seek.isByTime();
     for (var partition : queue.partitions.values()) {
       var place = committed.apply(partition);
       for (var cursor : partition.cursors()) {
@@ -78,8 +78,8 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
             && (group == null || group.equals(cursor.group.name))
             && cursor instanceof MessageCursor messages
             && ((seek != null && messages.offloaded().needsSweep(place, seek))
-                || (sweepsOffloaded
-                    && messages.offloaded().offloadedFrom(0) < partition.firstOffset))) {
+                || (sweepsRedeliveries
+                    && messages.offloaded().redeliveryFrom(0) < partition.firstOffset))) {
           targets.add(
               new Target(cursor.group.name, new PartitionId(queue.id, partition.id), place));
         }
@@ -101,11 +101,11 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     var partition = directory.find(tenant, target.partitionId);
     if (partition == null || !(partition.cursor(target.group) instanceof MessageCursor cursor)) {
       finish(new Swept(0, 0));
-    } else if (!hasSoughtOffloaded
+    } else if (!hasSoughtRedeliveries
         && (below == Long.MAX_VALUE || below == 0)
         && seek.isByTime()
-        && cursor.offloaded().offloadedCount() > 0) {
-      hasSoughtOffloaded = true;
+        && cursor.offloaded().redeliveryCount() > 0) {
+      hasSoughtRedeliveries = true;
       cursor.redeliveries().seekCopies(seek, 0, this::resume);
     } else if (below == 0 || cursor.offloaded().deferredCount() == 0) {
       finish(new Swept(0, 0));

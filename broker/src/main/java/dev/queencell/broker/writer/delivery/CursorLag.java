@@ -18,10 +18,10 @@ public record CursorLag(MessageCursor cursor) {
    */
   private OpenMessage first() {
     if (cursor.keepsOrder()) {
-      return earlier(cursor.open.after(-1), cursor.offloaded().firstOffloaded());
+      return earlier(cursor.open.after(-1), cursor.offloaded().firstRedelivery());
     }
     var deferred = cursor.offloaded().firstDeferred();
-    var first = earlier(cursor.open.firstNotWaiting(), cursor.offloaded().firstOffloaded());
+    var first = earlier(cursor.open.firstNotWaiting(), cursor.offloaded().firstRedelivery());
     if (deferred != null && deferred.dueMicros <= cursor.nowMicros()) {
       deferred.become(State.VISIBLE);
       first = first == null || since(deferred) < since(first) ? deferred : first;
@@ -57,7 +57,7 @@ public record CursorLag(MessageCursor cursor) {
   public OpenMessage oldestBeside(Head head) {
     var oldest =
         earlier(
-            earlier(cursor.open.after(-1), cursor.offloaded().firstOffloaded()),
+            earlier(cursor.open.after(-1), cursor.offloaded().firstRedelivery()),
             cursor.offloaded().firstDeferred());
     boolean retries = oldest != null && !cursor.keepsOrder() && awaitsRetry(oldest);
     return oldest == null || (oldest.offset == head.offset() && !retries) ? null : oldest;

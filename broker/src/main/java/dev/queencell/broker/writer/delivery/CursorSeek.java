@@ -33,7 +33,7 @@ record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {
         || !seek.keeps(message.isScheduledAfter(seek.sinceMicros()), skips);
   }
 
-  long closesOffloadedFrom() {
+  long closesRedeliveriesFrom() {
     // Of a seek by time, a DeferredSweep decides on the messages whose segments are gone.
     long from = seek.isByTime() ? firstOffset : 0;
     return seek.back() ? handedOut + 1 : from;

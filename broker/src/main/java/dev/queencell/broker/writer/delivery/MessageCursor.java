@@ -134,18 +134,18 @@ public final class MessageCursor extends GroupCursor {
 
   /** The messages in memory that a pop may take now, in the order of their delivery. */
   public Iterator<OpenMessage> returned() {
-    return open.visibleBelow(offloaded().offloadedFrom(0), ordered);
+    return open.visibleBelow(offloaded().redeliveryFrom(0), ordered);
   }
 
   /** Whether offloaded redeliveries follow the last {@link #returned} message; -1 for none. */
-  public boolean reachesOffloaded(long lastReturned) {
+  public boolean reachesRedeliveries(long lastReturned) {
     var next = ordered ? open.after(lastReturned) : null;
-    return offloaded().offloadedFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
+    return offloaded().redeliveryFrom(0) < (next == null ? Long.MAX_VALUE : next.offset);
   }
 
   /** Whether new messages may follow, once all {@link #returned} ones are taken. */
   public boolean admitsNew() {
-    return offloaded().offloadedCount() == 0 && (!ordered || open.visible().size() == open.size());
+    return offloaded().redeliveryCount() == 0 && (!ordered || open.visible().size() == open.size());
   }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
@@ -177,7 +177,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public int openCount() {
-    return open.size() + offloaded().deferredCount() + offloaded().offloadedCount();
+    return open.size() + offloaded().deferredCount() + offloaded().redeliveryCount();
   }
 
   /** Whether messages that wait long leave memory. In order, a partition has few open messages. */
@@ -215,7 +215,7 @@ public final class MessageCursor extends GroupCursor {
     boolean waits =
         first != null
             && first.state() == State.WAITING
-            && first.offset < offloaded().offloadedFrom(0);
+            && first.offset < offloaded().redeliveryFrom(0);
     return Math.max(super.blockedUntilMicros(), waits ? first.dueMicros : 0);
   }
 
@@ -294,7 +294,7 @@ public final class MessageCursor extends GroupCursor {
   boolean outlivesSegments() {
     var first = open.after(-1);
     return (first != null && first.offset < partition.firstOffset)
-        || offloaded().offloadedFrom(0) < partition.firstOffset
+        || offloaded().redeliveryFrom(0) < partition.firstOffset
         || (deferred != null && deferred.countBelow(partition.firstOffset) > 0);
   }
 
@@ -315,7 +315,7 @@ public final class MessageCursor extends GroupCursor {
     var first = open.after(segment.base() - 1);
     return super.needs(segment)
         || (first != null && first.offset < segment.end())
-        || offloaded().offloadedFrom(segment.base()) < segment.end();
+        || offloaded().redeliveryFrom(segment.base()) < segment.end();
   }
 
   @Override
@@ -331,7 +331,7 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long deliverable() {
     long messages = returned().hasNext() ? open.visible().size() : 0;
-    if (redeliveries != null && !starved && (messages > 0 || reachesOffloaded(-1))) {
+    if (redeliveries != null && !starved && (messages > 0 || reachesRedeliveries(-1))) {
       messages += redeliveries.count();
     }
     messages += starved ? 0 : offloaded().dueDeferredCount();
@@ -345,7 +345,7 @@ public final class MessageCursor extends GroupCursor {
   public long deliverableAfterRead() {
     // New messages may follow once the offloaded redeliveries are in memory.
     return Math.min(
-        deliverable() + (offloaded().offloadedCount() > 0 ? undelivered() : 0), concurrencyLeft());
+        deliverable() + (offloaded().redeliveryCount() > 0 ? undelivered() : 0), concurrencyLeft());
   }
 
   /** How many more messages {@code partitionConcurrency} lets be leased. */

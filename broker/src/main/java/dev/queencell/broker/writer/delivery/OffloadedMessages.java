@@ -69,27 +69,27 @@ public record OffloadedMessages(MessageCursor cursor) {
         && (cursor.deferred == null || cursor.deferred.isSettled());
   }
 
-  public int offloadedCount() {
+  public int redeliveryCount() {
     return cursor.redeliveries == null ? 0 : cursor.redeliveries.count();
   }
 
   /** The first offloaded redelivery from an offset on; {@link Long#MAX_VALUE} for none. */
-  public long offloadedFrom(long offset) {
+  public long redeliveryFrom(long offset) {
     return cursor.redeliveries == null ? Long.MAX_VALUE : cursor.redeliveries.firstFrom(offset);
   }
 
-  public boolean isOffloaded(long offset) {
+  public boolean isRedelivery(long offset) {
     return cursor.redeliveries != null && cursor.redeliveries.contains(offset);
   }
 
   /** The first offloaded redelivery, as a copy; null without one. */
-  public OpenMessage firstOffloaded() {
+  public OpenMessage firstRedelivery() {
     return cursor.redeliveries == null ? null : cursor.redeliveries.first();
   }
 
   /** Whether an open message is only in its row, and must be loaded before it can change. */
   public boolean contains(long offset) {
-    return isDeferred(offset) || isOffloaded(offset);
+    return isDeferred(offset) || isRedelivery(offset);
   }
 
   void addOffsetsTo(Roaring64NavigableMap offsets) {
@@ -103,7 +103,7 @@ public record OffloadedMessages(MessageCursor cursor) {
 
   /** Loads some of the messages: the redeliveries, else the deferred ones. */
   public void loadAt(List<Long> offsets, Runnable then) {
-    if (offsets.stream().anyMatch(this::isOffloaded)) {
+    if (offsets.stream().anyMatch(this::isRedelivery)) {
       cursor.redeliveries.loadAt(offsets, then);
     } else {
       cursor.deferred().loadAt(offsets, then);
@@ -112,11 +112,11 @@ public record OffloadedMessages(MessageCursor cursor) {
 
   /** Loads the offloaded messages that have some transaction keys. */
   public void loadByKeys(List<TransactionKey> keys, Runnable then) {
-    Runnable ofOffloaded = () -> cursor.redeliveries().loadByKeys(keys, then);
+    Runnable ofRedeliveries = () -> cursor.redeliveries().loadByKeys(keys, then);
     if (deferredCount() == 0) {
-      ofOffloaded.run();
+      ofRedeliveries.run();
     } else {
-      cursor.deferred.loadByKeys(keys, offloadedCount() == 0 ? then : ofOffloaded);
+      cursor.deferred.loadByKeys(keys, redeliveryCount() == 0 ? then : ofRedeliveries);
     }
   }
 
@@ -178,7 +178,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   /** Completes the messages that a seek ends; see {@link DeferredMessages#closeAbove}. */
   void close(CursorSeek move, Predicate<Long> hasRow) {
     if (cursor.redeliveries != null) {
-      cursor.redeliveries.closeBetween(move.closesOffloadedFrom(), Long.MAX_VALUE);
+      cursor.redeliveries.closeBetween(move.closesRedeliveriesFrom(), Long.MAX_VALUE);
     }
     if (cursor.deferred != null) {
       cursor.deferred.closeAbove(move.closesDeferredAbove(), hasRow);

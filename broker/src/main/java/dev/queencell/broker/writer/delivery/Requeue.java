@@ -246,9 +246,9 @@ public final class Requeue {
       next.run();
     } else {
       var rows = cursor.offloaded();
-      boolean isRedelivery = rows.isOffloaded(rest.getFirst().offset());
+      boolean isRedelivery = rows.isRedelivery(rest.getFirst().offset());
       var alike =
-          rest.stream().map(Copy::offset).filter(one -> rows.isOffloaded(one) == isRedelivery);
+          rest.stream().map(Copy::offset).filter(one -> rows.isRedelivery(one) == isRedelivery);
       rows.loadAt(alike.toList(), () -> save(cursor, rest, next));
     }
   }

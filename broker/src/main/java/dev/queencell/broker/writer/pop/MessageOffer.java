@@ -99,7 +99,7 @@ public final class MessageOffer implements PopClaims.Offer {
     }
     left = Math.min(claims.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
     if (left == 0
-        || loadsOffloaded()
+        || loadsRedeliveries()
         || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {
       return;
     }
@@ -116,8 +116,8 @@ public final class MessageOffer implements PopClaims.Offer {
     tooEarly.forEach((message, dueMicros) -> cursor.place(message, State.WAITING, null, dueMicros));
     // The offer may never be taken, and then nothing settles the cursor.
     cursor.charge();
-    if (end == End.EXHAUSTED && cursor.offloaded().offloadedCount() > 0) {
-      end = pieces.isEmpty() && loadsOffloaded() ? End.READING : End.COMPLETE;
+    if (end == End.EXHAUSTED && cursor.offloaded().redeliveryCount() > 0) {
+      end = pieces.isEmpty() && loadsRedeliveries() ? End.READING : End.COMPLETE;
     }
     if (end == End.EXHAUSTED && !cursor.starved && cursor.offloaded().dueDeferredCount() > 0) {
       end = loadDeferred();
@@ -246,8 +246,8 @@ public final class MessageOffer implements PopClaims.Offer {
   }
 
   /** Loads offloaded redeliveries if the pop will reach them; true when it waits for that. */
-  private boolean loadsOffloaded() {
-    if (cursor.offloaded().offloadedCount() == 0 || !claims.hasCapacity()) {
+  private boolean loadsRedeliveries() {
+    if (cursor.offloaded().redeliveryCount() == 0 || !claims.hasCapacity()) {
       return false;
     }
     int missing = left;
@@ -259,7 +259,7 @@ public final class MessageOffer implements PopClaims.Offer {
         return false;
       }
     }
-    if (!cursor.reachesOffloaded(last)) {
+    if (!cursor.reachesRedeliveries(last)) {
       return false;
     }
     int available = budget.capacityToLoad(cursor.group) - claims.opening;
@@ -268,7 +268,7 @@ public final class MessageOffer implements PopClaims.Offer {
       return false;
     }
     if (missing == left) {
-      closeIfAlone(cursor.offloaded().firstOffloaded());
+      closeIfAlone(cursor.offloaded().firstRedelivery());
     }
     load(cursor.redeliveries()::loadFirst, missing, available);
     return true;

@@ -177,7 +177,7 @@ public final class PopClaims {
       reading.add(cursor);
       boolean loadsRows =
           cursor instanceof MessageCursor messages
-              && messages.offloaded().offloadedCount() + messages.offloaded().dueDeferredCount()
+              && messages.offloaded().redeliveryCount() + messages.offloaded().dueDeferredCount()
                   > 0;
       longReads +=
           !loadsRows

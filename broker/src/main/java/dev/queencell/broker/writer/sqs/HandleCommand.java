@@ -44,7 +44,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
 
   public final void process(QueueDirectory directory, QueueMinutes history) {
     var queue = directory.find(tenant, queueName);
-    if (queue != null && loadsOffloaded(directory, queue)) {
+    if (queue != null && loadsRedeliveries(directory, queue)) {
       return;
     }
     var outcomes = new HandleOutcome[handles.size()];
@@ -61,10 +61,10 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   }
 
   /** Loads one partition's offloaded messages that handles name; true when the command waits. */
-  private boolean loadsOffloaded(QueueDirectory directory, Queue queue) {
+  private boolean loadsRedeliveries(QueueDirectory directory, Queue queue) {
     for (var handle : handles) {
       var cursor = cursor(directory, queue, handle);
-      if (cursor != null && cursor.offloaded().isOffloaded(handle.offset())) {
+      if (cursor != null && cursor.offloaded().isRedelivery(handle.offset())) {
         var same = handles.stream().filter(each -> each.partitionId().equals(handle.partitionId()));
         cursor.offloaded().loadAt(same.map(Handle::offset).toList(), this::resumeInTime);
         return true;
