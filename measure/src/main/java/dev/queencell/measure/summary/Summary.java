@@ -62,7 +62,7 @@ final class Summary {
     return summary.out;
   }
 
-  /** Appends a slice of a paired run to {@code slices}, with its costs and the run's verdict. */
+  /** Appends a slice of a paired run to the summary, with its costs and the run's verdict. */
   private void slice(Summary slice) {
     slice.copy(point.record(), "verdict");
     slice.copy(slice.point.record(), "side", "target", "deliveredPerSec", "latencyMs");
