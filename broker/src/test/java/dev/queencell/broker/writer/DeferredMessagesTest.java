@@ -25,7 +25,6 @@ import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SeekCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.broker.writer.state.Seek;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,10 +50,6 @@ class DeferredMessagesTest {
   @AfterEach
   void close() {
     simulation.close();
-  }
-
-  private void pass(int seconds) {
-    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
   }
 
   private void schedule(int count, int delaySeconds) {
@@ -100,9 +95,9 @@ class DeferredMessagesTest {
     assertEquals(0, inMemory());
     assertEquals(10, queue.cursor().open().waiting());
 
-    pass(DAY - 1);
+    simulation.passBeyond(DAY - 1);
     assertEquals(List.of(), queue.pop(10, null, FOUR));
-    pass(1);
+    simulation.passBeyond(1);
     assertEquals(0, queue.cursor().open().waiting());
     assertEquals(0, inMemory());
     got = queue.pop(10, null, FOUR);
@@ -124,7 +119,7 @@ class DeferredMessagesTest {
 
     assertEquals(List.of("now"), texts(queue.pop(4, null, FOUR)));
     assertEquals(delivery.equals("shared") ? 1 : 5, inMemory());
-    pass(60);
+    simulation.passBeyond(60);
     assertEquals(2, failing.pop(1).getFirst().deliveries());
   }
 
@@ -133,7 +128,7 @@ class DeferredMessagesTest {
     queue.push("good", "bad");
     queue.ack(queue.pop(2), FAILED);
     assertEquals(0, inMemory());
-    pass(60);
+    simulation.passBeyond(60);
 
     assertEquals(List.of("good"), texts(queue.pop(2)));
     assertEquals(List.of("bad"), texts(queue.pop(2)));
@@ -170,7 +165,7 @@ class DeferredMessagesTest {
     var held = queue.pop(4, null, FOUR);
     for (int seconds = 0; seconds < 2; seconds++) {
       assertEquals(PopResult.LIMITED, simulation.engine().pop(request).result().join());
-      pass(1);
+      simulation.passBeyond(1);
       assertTrue(queue.cursor().delivery().limited());
     }
     queue.ack(held, COMPLETED);
@@ -183,7 +178,7 @@ class DeferredMessagesTest {
     queue.push("first");
     drain();
     schedule(3, 600);
-    pass(2);
+    simulation.passBeyond(2);
     assertTrue(queue.cursor().dueAt().isAfter(now().plusSeconds(590)));
 
     queue.push("due");
@@ -191,7 +186,7 @@ class DeferredMessagesTest {
     assertFalse(pushedAt.isAfter(now().plusMillis(1)));
     assertEquals(3, queue.cursor().open().waiting());
     assertEquals(1, queue.cursor().oldest().offset());
-    pass(700);
+    simulation.passBeyond(700);
     assertEquals(pushedAt, queue.cursor().dueAt());
     assertEquals(0, queue.cursor().open().waiting());
   }
@@ -219,7 +214,7 @@ class DeferredMessagesTest {
             .getFirst()
             .success());
     assertEquals(Outcome.DONE, groups().deadLetter(place("p"), 1, "by hand"));
-    pass(60);
+    simulation.passBeyond(60);
     assertEquals(List.of(), drain());
     assertEquals(1, queue.view().deadLetters());
   }
@@ -228,9 +223,9 @@ class DeferredMessagesTest {
   void aSeekBackAndAPurgeTakeManyScheduledJobsInSteps() {
     queue.pop(1);
     schedule(10, DAY);
-    pass(2);
+    simulation.passBeyond(2);
     schedule(4_500, DAY);
-    pass(3);
+    simulation.passBeyond(3);
     assertEquals(4_510, queue.cursor().open().waiting());
 
     var back = new Seek(0, true);
@@ -242,14 +237,14 @@ class DeferredMessagesTest {
             back,
             Long.MAX_VALUE);
     assertEquals(10, queue.cursor().open().messages());
-    pass(8);
+    simulation.passBeyond(8);
     assertEquals(4_510, queue.cursor().open().waiting());
 
     assertEquals(
         4_510,
         new QueueCalls(simulation.engine().calls()).purge(queue.tenant(), "q", null).orElseThrow());
     simulation.kill();
-    pass(DAY);
+    simulation.passBeyond(DAY);
     assertEquals(List.of(), drain());
     assertEquals(0, queue.view().retainedBytes());
   }
@@ -261,15 +256,15 @@ class DeferredMessagesTest {
     schedule(2, 500);
     queue.push("now");
     drain();
-    pass(20);
+    simulation.passBeyond(20);
     assertEquals(0, queue.view().segments());
     assertEquals(2, queue.view().retained());
 
-    pass(500);
+    simulation.passBeyond(500);
     var got = queue.pop(1, null, MessageLimits.ordinary(1));
     assertEquals(List.of("0"), texts(got));
     queue.ack(got, COMPLETED);
-    pass(500);
+    simulation.passBeyond(500);
     assertEquals(0, queue.view().pending());
     assertEquals(0, queue.view().retainedBytes());
   }
@@ -278,14 +273,14 @@ class DeferredMessagesTest {
   void theStorageQuotaBoundsDeferredRows() {
     schedule(100, 600);
     queue.pop(1, null, FOUR.deferring(1));
-    pass(1);
+    simulation.passBeyond(1);
     int open = queue.cursor().open().messages();
     schedule(100, 600);
-    pass(60);
+    simulation.passBeyond(60);
     queue.pop(1, null, FOUR.deferring(1));
 
     assertTrue(queue.cursor().open().messages() <= open + 3);
-    pass(600);
+    simulation.passBeyond(600);
     assertEquals(200, drain().size());
   }
 
@@ -298,7 +293,7 @@ class DeferredMessagesTest {
     new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
 
     assertEquals(List.of(), drain());
-    pass(3_600);
+    simulation.passBeyond(3_600);
     assertEquals(List.of("later"), drain());
   }
 
@@ -315,7 +310,7 @@ class DeferredMessagesTest {
           dueAt.put("job " + step, now().plusSeconds(delay));
           queue.pushTo("p", delay, "job " + step);
         }
-        case 3, 4 -> pass(random.nextInt(15));
+        case 3, 4 -> simulation.passBeyond(random.nextInt(15));
         case 5 -> {
           if (random.nextInt(4) == 0) {
             simulation.kill();
@@ -338,7 +333,7 @@ class DeferredMessagesTest {
         }
       }
     }
-    pass(300);
+    simulation.passBeyond(300);
     assertEquals(dueAt.keySet().stream().sorted().toList(), drain().stream().sorted().toList());
     assertEquals(0, queue.view().pending());
   }

@@ -20,7 +20,6 @@ import dev.queencell.broker.engine.SqsCommands.SqsQueue;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.SqsCalls;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -68,16 +67,12 @@ class HandleCommandTest {
     return sqs().hide(named(queue.tenant(), queue.name()), change, 100).join().getFirst();
   }
 
-  private void pass(long seconds) {
-    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
-  }
-
   @Test
   void aHandleReachesAPagedOutMessage() {
     simulation.restartWith(Simulation.SMALL_SIZES);
     IntStream.range(0, 6).forEach(n -> ordered.pushTo("p" + n, 0, "m"));
     var received = ordered.pop(6, null, lease(0));
-    pass(60);
+    simulation.passBeyond(60);
     assertTrue(simulation.pagedOutPartitions() > 0);
 
     received.forEach(message -> assertEquals(HandleOutcome.DONE, complete(ordered, message)));
@@ -89,7 +84,7 @@ class HandleCommandTest {
   void aHandleOutlivesItsLeaseOnASharedQueue() {
     shared.push("a");
     var first = shared.pop(1, null, lease(10)).getFirst();
-    pass(10);
+    simulation.passBeyond(10);
     simulation.kill();
     assertEquals(DONE, hide(shared, first, 5));
     assertEquals(List.of(), shared.pop(1));
@@ -110,13 +105,13 @@ class HandleCommandTest {
   void aHandleEndsWithItsLeaseOnAnOrderedQueueUnlessTheLeaseHidNothing() {
     ordered.push("a");
     var first = ordered.pop(1, null, lease(10)).getFirst();
-    pass(10);
+    simulation.passBeyond(10);
     assertEquals(EXPIRED, complete(ordered, first));
     assertEquals(EXPIRED, hide(ordered, first, 5));
 
     ordered.pop(1, null, lease(0));
     var third = ordered.pop(1, null, lease(0)).getFirst();
-    pass(1);
+    simulation.passBeyond(1);
     assertEquals(3, third.deliveries());
     assertEquals(DONE, complete(ordered, third));
     assertEquals(0, ordered.view().pending());
@@ -141,12 +136,12 @@ class HandleCommandTest {
     var leaseId = UUID.randomUUID();
     assertTrue(repeat(leaseId).leaseIdFree());
     var got = ordered.pop(10, leaseId, lease(10));
-    pass(9);
+    simulation.passBeyond(9);
 
     var again = SimulatedQueue.messages(repeat(leaseId).result());
     assertEquals(
         got.stream().map(Received::handle).toList(), again.stream().map(Received::handle).toList());
-    pass(9);
+    simulation.passBeyond(9);
     assertEquals(DONE, complete(ordered, got.getFirst()));
     assertEquals(List.of(), repeat(leaseId).result().claims());
     assertFalse(repeat(leaseId).leaseIdFree());

@@ -26,7 +26,6 @@ import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SeekCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.broker.writer.state.Seek;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -55,10 +54,6 @@ class OffloadedMessagesTest {
     simulation.close();
   }
 
-  private void pass(int seconds) {
-    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
-  }
-
   private int inMemory() {
     return simulation.engine().calls().onWriter(null, writer -> (int) writer.budget.use().used());
   }
@@ -71,7 +66,7 @@ class OffloadedMessagesTest {
   private List<Received> leave(String... texts) {
     queue.push(texts);
     var got = IntStream.range(0, texts.length).mapToObj(_ -> queue.pop(1).getFirst()).toList();
-    pass(UNTIL_OFFLOADED);
+    simulation.passBeyond(UNTIL_OFFLOADED);
     assertEquals(0, inMemory());
     return got;
   }
@@ -95,9 +90,9 @@ class OffloadedMessagesTest {
     queue.configure("'delivery':'" + delivery + "'").push(numbers(2_500));
     queue.ack(queue.pop(2_500), RETRY);
     queue.push("new");
-    pass(4);
+    simulation.passBeyond(4);
     assertEquals(2_500, inMemory());
-    pass(2);
+    simulation.passBeyond(2);
     assertEquals(0, inMemory());
     assertEquals(2_500, queue.cursor().open().messages());
 
@@ -117,9 +112,9 @@ class OffloadedMessagesTest {
   void lagAndCountsAreThoseOfJobsInMemory(String delivery) {
     queue.configure("'delivery':'" + delivery + "'").push("a", "b", "c");
     var got = queue.pop(2);
-    pass(11);
+    simulation.passBeyond(11);
     var before = List.of(queue.cursor(), queue.view());
-    pass(5);
+    simulation.passBeyond(5);
 
     assertEquals(0, inMemory());
     assertEquals(before, List.of(queue.cursor(), queue.view()));
@@ -143,7 +138,7 @@ class OffloadedMessagesTest {
     queue.configure("'retryLimit':1").push("poison");
     for (int lease = 0; lease < 6; lease++) {
       assertEquals(List.of("poison"), texts(queue.pop(1)));
-      pass(UNTIL_OFFLOADED);
+      simulation.passBeyond(UNTIL_OFFLOADED);
       assertEquals(0, inMemory());
     }
 
@@ -154,7 +149,7 @@ class OffloadedMessagesTest {
   void theJobsOfAnExpiredBatchComeAgainOneByOne() {
     queue.push("good", "bad");
     queue.pop(2);
-    pass(UNTIL_OFFLOADED);
+    simulation.passBeyond(UNTIL_OFFLOADED);
 
     assertEquals(List.of("good"), texts(queue.pop(2)));
     assertEquals(List.of("bad"), texts(queue.pop(2)));
@@ -197,7 +192,7 @@ class OffloadedMessagesTest {
   void aPopStepsOverShelvedJobsThatHaveOutlivedTheirTtl() {
     queue.configure("'ttl':12").push(numbers(100));
     queue.ack(queue.pop(100), RETRY);
-    pass(UNTIL_OFFLOADED);
+    simulation.passBeyond(UNTIL_OFFLOADED);
     queue.push("new");
 
     assertEquals(List.of("new"), texts(queue.pop(1)));
@@ -207,9 +202,9 @@ class OffloadedMessagesTest {
   void shelvedJobsKeepTheirSegmentsUntilTheyAreStragglersAndGoByAge() {
     queue.configure(FREES_SEGMENTS + ",'retentionSeconds':600");
     leave(numbers(70));
-    pass(280);
+    simulation.passBeyond(280);
     assertEquals(1, queue.view().segments());
-    pass(10);
+    simulation.passBeyond(10);
     assertEquals(List.of(0L, 70L), List.of(queue.view().segments(), queue.view().retained()));
     assertEquals(0, inMemory());
     long bytes = queue.view().retainedBytes();
@@ -217,7 +212,7 @@ class OffloadedMessagesTest {
     assertEquals(bytes, queue.view().retainedBytes());
     assertEquals(List.of("0"), texts(queue.pop(1)));
 
-    pass(300);
+    simulation.passBeyond(300);
     assertEquals(List.of(0L, 0L), List.of(queue.view().pending(), queue.view().retainedBytes()));
   }
 
@@ -225,7 +220,7 @@ class OffloadedMessagesTest {
   void retentionByAgeAndAPurgeTakeShelvedJobsWithTheirSegments() {
     queue.configure("'retentionEnabled':true,'retentionSeconds':60");
     leave("a", "b");
-    pass(60);
+    simulation.passBeyond(60);
     assertEquals(0, queue.view().pending());
 
     leave("c", "d");
@@ -267,11 +262,11 @@ class OffloadedMessagesTest {
   @ValueSource(booleans = {false, true})
   void aSeekByTimeTellsShelvedJobsWithoutSegmentsApart(boolean back) {
     queue.configure(FREES_SEGMENTS).push("old");
-    pass(1);
+    simulation.passBeyond(1);
     long sinceMicros = simulation.engine().calls().term().nowMicros();
     queue.push("young");
     queue.ack(queue.pop(2), RETRY);
-    pass(310);
+    simulation.passBeyond(310);
     assertEquals(List.of(0L, 0L), List.of(queue.view().segments(), (long) inMemory()));
 
     seek(2, new Seek(sinceMicros, back));
@@ -282,12 +277,12 @@ class OffloadedMessagesTest {
   @Test
   void aSeekByTimeSkipsAJobThatIsShelvedWhileTheSeekIsUnderWay() {
     queue.configure(FREES_SEGMENTS).push("old");
-    pass(1);
+    simulation.passBeyond(1);
     long sinceMicros = simulation.engine().calls().term().nowMicros();
     queue.push("young");
     var got = queue.pop(2);
     queue.ack(got, RETRY);
-    pass(310);
+    simulation.passBeyond(310);
     assertTrue(ackWithoutLease(got.getFirst(), RETRY).success());
     assertEquals(1, inMemory());
 
@@ -304,7 +299,7 @@ class OffloadedMessagesTest {
       var each = new SimulatedQueue(simulation, queue.tenant(), "q" + i);
       each.configure("'delivery':'shared','leaseTime':1").push(numbers(50));
       each.pop(50).forEach(message -> left.put(message, each.name()));
-      pass(7);
+      simulation.passBeyond(7);
     }
     assertEquals(List.of(1_000, 0), List.of(left.size(), inMemory()));
     var failing = left.pollLastEntry().getKey();
@@ -315,9 +310,9 @@ class OffloadedMessagesTest {
     assertTrue(hidden > 50 && hidden < left.size(), hidden + " jobs are hidden");
     assertFalse(ackWithoutLease(failing, RETRY).success());
     assertTrue(ackWithoutLease(completed, COMPLETED).success());
-    pass(6);
+    simulation.passBeyond(6);
     assertEquals(hidden, inMemory());
-    pass(30);
+    simulation.passBeyond(30);
     assertEquals(0, inMemory());
     assertTrue(ackWithoutLease(failing, RETRY).success());
   }

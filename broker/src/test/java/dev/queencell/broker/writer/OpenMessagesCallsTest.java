@@ -52,11 +52,6 @@ class OpenMessagesCallsTest {
     simulation.close();
   }
 
-  /** Lets some seconds pass, and a little more. */
-  private void pass(long seconds) {
-    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
-  }
-
   @Test
   void aTransactionMayNameAPartitionInTwoSpellings() {
     queue.push("a");
@@ -100,7 +95,7 @@ class OpenMessagesCallsTest {
                 simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
             .getFirst();
     assertEquals(AckOutcome.UNRESOLVABLE, again.error());
-    pass(30);
+    simulation.passBeyond(30);
     assertEquals(List.of("after 30"), texts(queue.pop(10)));
   }
 
@@ -112,7 +107,7 @@ class OpenMessagesCallsTest {
     var waiting = queue.start(10, 60_000, null, ORDINARY);
 
     assertTrue(queue.ack(got.getFirst(), COMPLETED).success());
-    pass(10);
+    simulation.passBeyond(10);
     assertFalse(waiting.isDone());
     queue.configure("'paused':{'pops':false}");
     assertEquals(List.of("expires", "new"), texts(waiting.getNow(List.of())));
@@ -121,9 +116,9 @@ class OpenMessagesCallsTest {
   @Test
   void aGroupThatStartsAtAnInstantMissesNothingWhenTheOptionsChangeMeanwhile() {
     queue.push("before");
-    pass(1);
+    simulation.passBeyond(1);
     var from = simulation.clock().instant();
-    pass(1);
+    simulation.passBeyond(1);
     queue.push("a", "b");
     simulation.holdReads(true);
     var request =

@@ -49,23 +49,18 @@ class OpenMessagesTest {
     simulation.close();
   }
 
-  /** Lets some seconds pass, and a little more. */
-  private void pass(long seconds) {
-    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
-  }
-
   @Test
   void eachMessageHasItsOwnDeadlineAlsoAfterAKill() {
     queue.configure("'leaseTime':10").push("a", "b");
     var a = queue.pop(1).getFirst();
-    pass(5);
+    simulation.passBeyond(5);
     queue.pop(1);
     simulation.kill();
     var waiting = queue.start(10, 60_000, null, ORDINARY);
 
-    pass(4);
+    simulation.passBeyond(4);
     assertFalse(waiting.isDone());
-    pass(1);
+    simulation.passBeyond(1);
     assertEquals(List.of("a"), texts(waiting.getNow(List.of())));
     assertEquals(AckOutcome.LEASE_INVALID, queue.ack(a, COMPLETED).error());
   }
@@ -77,12 +72,12 @@ class OpenMessagesTest {
     for (int seconds : new int[] {2, 4, 5, 5}) {
       queue.ack(bad, FAILED);
       simulation.kill();
-      pass(seconds - 1);
+      simulation.passBeyond(seconds - 1);
       queue.push("good");
       var others = queue.pop(10);
       assertEquals(List.of("good"), texts(others));
       queue.ack(others, COMPLETED);
-      pass(1);
+      simulation.passBeyond(1);
       bad = queue.pop(1).getFirst();
     }
     assertEquals(5, bad.deliveries());
@@ -93,12 +88,12 @@ class OpenMessagesTest {
     queue.configure("'leaseTime':1,'retryLimit':0,'retryLimitCounts':'deliveries'");
     queue.push("poison", "innocent");
     queue.pop(10);
-    pass(1);
+    simulation.passBeyond(1);
 
     assertEquals(List.of("poison"), texts(queue.pop(10)));
     queue.ack(queue.pop(10), COMPLETED);
     simulation.kill();
-    pass(1);
+    simulation.passBeyond(1);
 
     assertEquals(List.of("poison"), deadLetters());
     assertEquals(0, queue.view().pending());
@@ -134,7 +129,7 @@ class OpenMessagesTest {
     other.push("b");
     var held = queue.pop(1, null, one);
     var waiting = other.start(1, 60_000, null, one);
-    pass(1);
+    simulation.passBeyond(1);
     assertFalse(waiting.isDone());
 
     queue.ack(held, COMPLETED);
@@ -167,14 +162,14 @@ class OpenMessagesTest {
   void aWaitingPopGetsAMessageAsSoonAsTheRateAllows() {
     queue.configure("'partitionRate':2,'partitionRateSeconds':10").push("a", "b", "c", "d");
     queue.pop(1);
-    pass(4);
+    simulation.passBeyond(4);
     assertEquals(List.of("b"), texts(queue.pop(10)));
     simulation.kill();
     var waiting = queue.start(10, 60_000, null, ORDINARY);
 
-    pass(5);
+    simulation.passBeyond(5);
     assertFalse(waiting.isDone());
-    pass(1);
+    simulation.passBeyond(1);
     assertEquals(List.of("c"), texts(waiting.getNow(List.of())));
   }
 
@@ -199,7 +194,7 @@ class OpenMessagesTest {
   }
 
   private int partitionsAfter(long seconds) {
-    pass(seconds);
+    simulation.passBeyond(seconds);
     simulation
         .engine()
         .calls()
@@ -217,7 +212,7 @@ class OpenMessagesTest {
   void aMessageThatCameBackStaysVisibleWhenTheClockGoesBack() {
     queue.configure("'leaseTime':10").push("expired", "failed");
     queue.ack(queue.pop(2).getLast(), FAILED);
-    pass(10);
+    simulation.passBeyond(10);
     simulation.jumpWallClock(Duration.ofHours(-1), true);
     simulation.kill();
 
@@ -229,7 +224,7 @@ class OpenMessagesTest {
   void anOpenMessageThatHasBecomeTooOldIsNotDeliveredAgain() {
     queue.configure("'ttl':10,'leaseTime':20").push("a");
     queue.pop(1);
-    pass(20);
+    simulation.passBeyond(20);
 
     assertEquals(List.of(), queue.pop(1));
     assertEquals(0, queue.view().pending());
@@ -239,7 +234,7 @@ class OpenMessagesTest {
   void retentionByAgeTakesOpenMessages() {
     queue.configure("'maxWaitTimeSeconds':10").push("a");
     queue.pop(1);
-    pass(10);
+    simulation.passBeyond(10);
 
     assertEquals(0, queue.cursor().open().messages());
   }
@@ -271,9 +266,9 @@ class OpenMessagesTest {
   void retentionByAgeTakesAStraggler() {
     leaveStraggler(",'retentionSeconds':600");
     simulation.kill();
-    pass(298);
+    simulation.passBeyond(298);
     assertEquals(1, queue.view().pending());
-    pass(2);
+    simulation.passBeyond(2);
     assertEquals(0, queue.view().pending());
   }
 
@@ -283,9 +278,9 @@ class OpenMessagesTest {
     queue.push("c");
     var stuck = queue.pop(1).getFirst();
     queue.ack(queue.pop(10), COMPLETED);
-    pass(299);
+    simulation.passBeyond(299);
     assertEquals(3, queue.view().retained());
-    pass(1);
+    simulation.passBeyond(1);
     assertEquals(0, queue.view().segments());
     assertEquals(1, queue.view().retained());
     assertEquals(1, queue.view().pending());

@@ -488,6 +488,11 @@ public final class Simulation implements AutoCloseable {
     SimulatedRetention.run(term, storage);
   }
 
+  /** Lets some seconds and one millisecond pass, so that a timeout of that length has expired. */
+  public void passBeyond(long seconds) {
+    pass(Duration.ofSeconds(seconds).plusMillis(1));
+  }
+
   /** Sets the wall clock of the broker, and perhaps that of the database, forward or back. */
   public synchronized void jumpWallClock(Duration by, boolean ofDatabaseToo) {
     clock.jumpWall(by.toNanos());

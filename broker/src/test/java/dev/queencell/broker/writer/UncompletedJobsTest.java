@@ -18,7 +18,6 @@ import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SeekCalls;
 import dev.queencell.broker.writer.state.Seek;
 import dev.queencell.platform.Json;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -48,10 +47,6 @@ class UncompletedJobsTest {
     simulation.close();
   }
 
-  private void pass(int seconds) {
-    simulation.pass(Duration.ofSeconds(seconds).plusMillis(1));
-  }
-
   /** Leaves the old group with the only copy of a job in each state; returns the leased job. */
   private Received outliveSegments() {
     queue.push("running", "backoff", "returned");
@@ -59,8 +54,8 @@ class UncompletedJobsTest {
     queue.ack(queue.pop(1), FAILED);
     queue.ack(queue.pop(1), GIVE_BACK);
     queue.pushTo("p", DAY, "scheduled");
-    pass(400);
-    pass(20);
+    simulation.passBeyond(400);
+    simulation.passBeyond(20);
     assertEquals(0, queue.view().segments());
     return running;
   }
@@ -90,12 +85,12 @@ class UncompletedJobsTest {
 
   private void assertScheduledJobComesOnceAndOnTime(String group, int secondsLeft) {
     simulation.kill();
-    pass(secondsLeft - 2);
+    simulation.passBeyond(secondsLeft - 2);
     assertEquals(List.of(), take(group));
-    pass(4);
+    simulation.passBeyond(4);
     assertEquals(List.of("scheduled"), take(group));
     delete(OLD);
-    pass(20);
+    simulation.passBeyond(20);
     assertEquals(List.of(), take(group));
     assertEquals(0, queue.view().retainedBytes());
     assertEquals(0, queue.view().deadLetters());
@@ -118,7 +113,7 @@ class UncompletedJobsTest {
     var running = outliveSegments().frame();
     delete(OLD);
     simulation.kill();
-    pass(1_000);
+    simulation.passBeyond(1_000);
     assertEquals(4, queue.view().retained());
     queue.configure("'delivery':'%s'".formatted(nextDelivery));
 
@@ -152,12 +147,12 @@ class UncompletedJobsTest {
   void aGroupOfNewMessagesTakesOverWhenTheOldGroupIsDeleted() {
     outliveSegments();
     queue.pushTo("p", DAY, "recent");
-    pass(2);
+    simulation.passBeyond(2);
     assertEquals(List.of(), take("v2", null, true, null));
     delete(OLD);
 
     assertEquals(List.of("backoff", "running"), take("v2"));
-    pass(DAY);
+    simulation.passBeyond(DAY);
     assertEquals(List.of("recent", "scheduled"), take("v2"));
     assertEquals(
         List.of("returned"),
@@ -171,7 +166,7 @@ class UncompletedJobsTest {
     outliveSegments();
     delete(OLD);
     simulation.kill();
-    pass(100);
+    simulation.passBeyond(100);
     assertEquals(DUE, sorted(take("v2", null, true, null)));
     assertEquals(List.of(), take("audit", null, true, null));
     delete("audit");
@@ -183,12 +178,12 @@ class UncompletedJobsTest {
     take("v1");
     queue.pushTo("p", DAY, "scheduled");
     queue.pushTo("p", 1, "done");
-    pass(2);
+    simulation.passBeyond(2);
     assertEquals(List.of("done"), take("v1"));
     queue.push("backlog");
     queue.pushTo("p", 50, "meanwhile");
     delete("v1");
-    pass(98);
+    simulation.passBeyond(98);
     assertEquals(List.of("meanwhile"), sorted(take("v1", null, true, null)));
     assertScheduledJobComesOnceAndOnTime("v1", DAY - 100);
   }
@@ -197,7 +192,7 @@ class UncompletedJobsTest {
   void aGroupThatLeavesNoJobsPassesNothingOn() {
     outliveSegments();
     delete(OLD);
-    pass(DAY);
+    simulation.passBeyond(DAY);
     assertEquals(4, take("v2", null, true, null).size());
     delete("v2");
     queue.push("before");
@@ -212,9 +207,9 @@ class UncompletedJobsTest {
     delete("v1");
     var _ = simulation.engine().pop(request("v2", null, true, null));
     simulation.kill();
-    pass(20);
+    simulation.passBeyond(20);
     var _ = simulation.engine().pop(request("v2", null, true, null));
-    pass(DAY);
+    simulation.passBeyond(DAY);
     var jobs = Stream.generate(() -> take("v2")).limit(10).flatMap(List::stream).toList();
     assertEquals(3_000, jobs.size());
     assertEquals(3_000, Set.copyOf(jobs).size());
@@ -225,8 +220,8 @@ class UncompletedJobsTest {
     queue.pop(1);
     take("workers");
     queue.pushTo("p", 60, "done");
-    pass(30);
-    pass(40);
+    simulation.passBeyond(30);
+    simulation.passBeyond(40);
     assertEquals(List.of("done"), take("workers"));
     delete(OLD);
     assertEquals(List.of(), take("workers"));
@@ -238,8 +233,8 @@ class UncompletedJobsTest {
     queue.configure("'delivery':'ordered'").push("first");
     queue.ack(queue.pop(1), FAILED);
     queue.push("second");
-    pass(400);
-    pass(20);
+    simulation.passBeyond(400);
+    simulation.passBeyond(20);
     delete(OLD);
     assertEquals(List.of("first", "second"), texts(take("v2", null, false, null)));
   }
@@ -249,13 +244,13 @@ class UncompletedJobsTest {
     take("v1");
     queue.pushTo(
         "p", DAY, IntStream.range(0, 3_000).mapToObj(Integer::toString).toArray(String[]::new));
-    pass(5);
-    pass(20);
+    simulation.passBeyond(5);
+    simulation.passBeyond(20);
     var _ = queue.start(1, 1_000, null, SimulatedQueue.ORDINARY);
     simulation.kill();
     assertTrue(queue.cursor().open().messages() < 3_000);
     var _ = queue.start(1, 1_000, null, SimulatedQueue.ORDINARY);
-    pass(2);
+    simulation.passBeyond(2);
     assertEquals(3_000, queue.cursor().open().messages());
 
     delete("v1");
@@ -267,13 +262,13 @@ class UncompletedJobsTest {
   void aFullQuotaStopsTheCopiesButNeitherTheNewGroupNorTheJobs() {
     take("v1");
     queue.pushTo("p", 100, "scheduled");
-    pass(2);
-    pass(20);
+    simulation.passBeyond(2);
+    simulation.passBeyond(20);
     queue.push("now");
     assertEquals(List.of("now"), texts(queue.pop(9, null, SimulatedQueue.ORDINARY.deferring(1))));
     assertEquals(0, queue.cursor().open().waiting());
     delete("v1");
-    pass(100);
+    simulation.passBeyond(100);
     assertEquals(List.of("scheduled"), take(OLD));
   }
 
@@ -304,7 +299,7 @@ class UncompletedJobsTest {
     queue.configure("'delivery':'%s'".formatted(delivery)).push("done");
     take("v1");
     queue.push("old", "old");
-    pass(100);
+    simulation.passBeyond(100);
     assertEquals(2, expiringUnder("retentionSeconds", 60));
     queue.push("new");
     assertEquals(2, expiringUnder("ttl", 60));
