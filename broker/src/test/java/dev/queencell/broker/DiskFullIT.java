@@ -83,15 +83,6 @@ class DiskFullIT {
     neighbour = OpenApi.checking(api).as(neighbour.tenant());
   }
 
-  private static void sql(String statement) {
-    try (var session = DATABASE.connect();
-        var sql = session.createStatement()) {
-      sql.execute(statement);
-    } catch (SQLException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
   /** Watches a disk on which so many bytes are free beside the reserve, and looks once. */
   private DiskWatch leaveFree(long bytes) {
     long used = DATABASE.number("SELECT pg_database_size(current_database())");
@@ -277,7 +268,7 @@ class DiskFullIT {
   @Test
   void aCleanUpThatFailsHoldsUpNoDeletion() {
     push(large, 1, 40);
-    sql("ALTER TABLE queen.dead_letter_sums RENAME TO out_of_reach");
+    DATABASE.execute("ALTER TABLE queen.dead_letter_sums RENAME TO out_of_reach");
     host.skip(engine, Duration.ofMinutes(2));
 
     large.delete("resources/queues/q").ok();
@@ -327,7 +318,7 @@ class DiskFullIT {
     large.postOk("configure", IN_RINGS);
     push(large, 10, 400_000);
     large.postOk("purge", "{'queue':'q'}");
-    sql(
+    DATABASE.execute(
         """
         INSERT INTO queen.transaction_keys
         SELECT (SELECT min(id) FROM queen.partitions), uuid_send(gen_random_uuid()), 1, 0, 1 FROM generate_series(1, 20000)\
@@ -381,7 +372,7 @@ class DiskFullIT {
         var lock = session.createStatement()) {
       lock.execute("BEGIN; LOCK queen.segments_7 IN SHARE MODE");
       assertTrue(large.delete("system/state?all=true").ok().get("complete").asBoolean());
-      sql("UPDATE queen.tenant_reclaims SET deleted_at = now() - interval '1 day'");
+      DATABASE.execute("UPDATE queen.tenant_reclaims SET deleted_at = now() - interval '1 day'");
       Await.until(
           "the reason is stored",
           () ->
@@ -398,7 +389,7 @@ class DiskFullIT {
 
   /** An update that leaves its page gives a row a new place, and leaves its value where it is. */
   private static void reverseRowsButNotTheirValues() {
-    sql(
+    DATABASE.execute(
         """
         DO $$ DECLARE place tid; BEGIN
           FOR place IN SELECT ctid FROM queen.segments_0 ORDER BY ctid DESC LOOP
@@ -416,7 +407,7 @@ class DiskFullIT {
     var watch = new DiskWatch(engine, new DiskWatch.Extent(null, 0));
     watch.look();
     long epoch = DATABASE.number(EPOCH);
-    sql(
+    DATABASE.execute(
         """
         CREATE FUNCTION no_space() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
           IF EXISTS (SELECT FROM pg_class WHERE relname = 'disk_reserve') THEN RAISE disk_full; END IF;
@@ -429,7 +420,7 @@ class DiskFullIT {
     assertEquals(REFUSED, neighbour.post("push", PUSH).refusal());
     assertEquals(sent, drain(large));
 
-    sql("DROP FUNCTION no_space CASCADE");
+    DATABASE.execute("DROP FUNCTION no_space CASCADE");
     Await.until(
         "the reserve is held again",
         () -> {

@@ -10,7 +10,6 @@ import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.IOException;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -206,15 +205,12 @@ class EphemeralIT {
   }
 
   @Test
-  void messagesOutliveAReloadOfTheSameOwner() throws SQLException {
+  void messagesOutliveAReloadOfTheSameOwner() {
     push("p", "a");
     var waiting = meanwhile(() -> pop(WAIT + "&partition=other"));
     client.awaitMetric(WAITING, 1);
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      statement.execute(
-          "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE '%journal%'");
-    }
+    DATABASE.execute(
+        "SELECT pg_terminate_backend(pid, 30000) FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE '%journal%'");
     configure("{}");
     assertEquals(0, waiting.join().size());
     assertEquals("a", each(pop(""), "payload"));

@@ -9,7 +9,6 @@ import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Breadth;
 import dev.queencell.testsupport.TestDatabase;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -45,11 +44,8 @@ class FetchTakeOverIT {
   void noMessageAppearsAtOrBelowASafeTimeThatWasTold() throws Exception {
     // The owner's clock runs a day ahead of the standby's.
     ApiFixture.engineOn(DATABASE).close();
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      statement.execute(
-          "UPDATE queen.safe_time SET told_micros = (extract(epoch FROM now()) + 86400) * 1e6");
-    }
+    DATABASE.execute(
+        "UPDATE queen.safe_time SET told_micros = (extract(epoch FROM now()) + 86400) * 1e6");
     try (var owner = BrokerProcessIT.startOn(DATABASE)) {
       var direct = OpenApi.checking(document).asNewTenant().at(owner.awaitReady());
       try (var standby = BrokerProcessIT.startOn(DATABASE)) {
@@ -77,13 +73,9 @@ class FetchTakeOverIT {
     }
   }
 
-  private static Instant storedSafeTime() throws SQLException {
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement();
-        var row = statement.executeQuery("SELECT told_micros FROM queen.safe_time")) {
-      row.next();
-      return Instant.EPOCH.plus(row.getLong(1), ChronoUnit.MICROS);
-    }
+  private static Instant storedSafeTime() {
+    long micros = DATABASE.number("SELECT told_micros FROM queen.safe_time");
+    return Instant.EPOCH.plus(micros, ChronoUnit.MICROS);
   }
 
   private void readBesidePushes(ApiClient client) {

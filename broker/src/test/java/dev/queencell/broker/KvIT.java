@@ -344,10 +344,7 @@ class KvIT extends StateCase {
 
   @Test
   void aRowThatPostgresRefusesFailsItsCallAndNoLaterOne() throws SQLException {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute("ALTER TABLE queen.entries ADD CHECK (key <> 'poison')");
-    }
+    DATABASE.execute("ALTER TABLE queen.entries ADD CHECK (key <> 'poison')");
     var refused = client.send("POST", "kv", "[" + put("poison", "1", "") + "]");
     assertEquals(
         "503 kv_unavailable no", error(refused) + " " + refused.header(HttpProblem.DONE_HEADER));

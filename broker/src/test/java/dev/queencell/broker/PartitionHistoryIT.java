@@ -92,12 +92,9 @@ class PartitionHistoryIT extends BrokerCase {
   }
 
   private static void cutAllSessions() throws Exception {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(
-          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-              + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
-    }
+    DATABASE.execute(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+            + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
   }
 
   /** One tenant's clients and what they saw. */

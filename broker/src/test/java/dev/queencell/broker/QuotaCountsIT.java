@@ -10,7 +10,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Message;
-import java.sql.SQLException;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -87,16 +86,13 @@ class QuotaCountsIT extends StateCase {
 
   @Test
   void whatMovesAndFormerOwnersHaveLeftGoes() throws Exception {
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      statement.execute(
-          """
+    DATABASE.execute(
+        """
           INSERT INTO queen.former_partitions
           SELECT gen_random_uuid(), gen_random_uuid(), gen_random_uuid(), now() + days * interval '1 day'
           FROM unnest('{-1,1}'::integer[]) AS days;
           INSERT INTO queen.entry_marks SELECT -n, 0 FROM generate_series(1, 1100) AS n
           """);
-    }
     cell.reload();
     Await.until("the expired id has gone", () -> cell.count("queen.former_partitions") == 1);
     assertEquals(1, cell.count("queen.former_partitions WHERE expires_at > now()"));
@@ -109,10 +105,7 @@ class QuotaCountsIT extends StateCase {
     trace(client);
     long one = counted(client, "traceBytes");
     assertTrue(one > 10_000 && one < 12_000, "bytes of one trace: " + one);
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      statement.execute("UPDATE queen.traces SET kept_since = now() - interval '31 days'");
-    }
+    DATABASE.execute("UPDATE queen.traces SET kept_since = now() - interval '31 days'");
     trace(client);
     trace(other);
 
@@ -173,16 +166,10 @@ class QuotaCountsIT extends StateCase {
     return list.get("stateBytes").longValue() + list.at("/queues/0/retainedBytes").asLong(0);
   }
 
-  private static long tableBytes() throws SQLException {
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement();
-        var row =
-            statement.executeQuery(
-                "SELECT sum(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r'"
-                    + " AND relname ~ '^(segments_|transaction_hashes_|entries$)'")) {
-      row.next();
-      return row.getLong(1);
-    }
+  private static long tableBytes() {
+    return DATABASE.number(
+        "SELECT sum(pg_total_relation_size(oid)) FROM pg_class WHERE relkind = 'r'"
+            + " AND relname ~ '^(segments_|transaction_hashes_|entries$)'");
   }
 
   private void store(String what, int count) {

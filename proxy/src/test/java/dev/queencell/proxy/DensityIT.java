@@ -7,7 +7,6 @@ import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Executors;
@@ -178,7 +177,7 @@ class DensityIT {
   }
 
   /** Tenants PREFIX1 and so on, on a plan of that name; the key of each is {@code qk_SLUG}. */
-  private static void provision(String prefix, int tenants) throws SQLException {
+  private static void provision(String prefix, int tenants) {
     sql(
         """
         WITH plan AS (
@@ -195,11 +194,8 @@ class DensityIT {
             .formatted(prefix, tenants));
   }
 
-  private static void sql(String text) throws SQLException {
-    try (var connection = STATE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute("SET search_path = queen_proxy; " + text);
-    }
+  private static void sql(String text) {
+    STATE.execute("SET search_path = queen_proxy; " + text);
   }
 
   private int push(String slug, String queue, String partition) {

@@ -403,13 +403,12 @@ class FamiliesIT extends EdgeFixture {
 
   /** Runs a statement, and has the broker forget its memory. */
   private static void changeRows(String sql) throws SQLException {
-    try (var session = BROKER.database().connect();
-        var statement = session.createStatement()) {
-      statement.execute(sql);
-      statement.execute(
-          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-              + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
-    }
+    BROKER
+        .database()
+        .execute(
+            sql,
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+                + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
   }
 
   private boolean brokerKnowsBlock() {

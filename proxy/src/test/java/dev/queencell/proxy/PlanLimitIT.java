@@ -196,19 +196,15 @@ class PlanLimitIT extends EdgeFixture {
       assertEquals(200, get(tenant, "/health").status());
     }
     // A text can only come from somebody's own SQL: the plan's 5 per second stand.
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(
-          "UPDATE queen_proxy.clusters SET limit_overrides = '{\"max_req_per_sec\": \"900\"}'"
-              + " WHERE slug = '"
-              + tenant.slug()
-              + "'");
-      statement.execute(
-          "INSERT INTO queen_proxy.changes (kind, cluster_id, cluster_slug) SELECT 'cluster', id,"
-              + " slug FROM queen_proxy.clusters WHERE slug = '"
-              + tenant.slug()
-              + "'");
-    }
+    DATABASE.execute(
+        "UPDATE queen_proxy.clusters SET limit_overrides = '{\"max_req_per_sec\": \"900\"}'"
+            + " WHERE slug = '"
+            + tenant.slug()
+            + "'",
+        "INSERT INTO queen_proxy.changes (kind, cluster_id, cluster_slug) SELECT 'cluster', id,"
+            + " slug FROM queen_proxy.clusters WHERE slug = '"
+            + tenant.slug()
+            + "'");
     Await.until(
         "the plan's value stands",
         Duration.ofSeconds(20),

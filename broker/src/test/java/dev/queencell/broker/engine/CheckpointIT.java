@@ -38,8 +38,9 @@ class CheckpointIT {
       cell.push("only", "p", "a");
       cell.push("only", "p", "b");
       cell.engine.close();
-      execute("UPDATE queen.partitions SET next_offset = 0, segment_count = 0, retained_bytes = 0");
-      execute(marks);
+      DATABASE.execute(
+          "UPDATE queen.partitions SET next_offset = 0, segment_count = 0, retained_bytes = 0");
+      DATABASE.execute(marks);
 
       cell.start();
       cell.push("only", "p", "c");
@@ -47,13 +48,6 @@ class CheckpointIT {
 
       assertEquals(List.of(true), marksCoverAllSegments());
       assertEquals(List.of("a", "b", "c"), texts(cell.pop("only", 9)));
-    }
-  }
-
-  private static void execute(String sql) throws SQLException {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(sql);
     }
   }
 

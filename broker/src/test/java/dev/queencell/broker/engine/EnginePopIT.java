@@ -15,7 +15,6 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.TestDatabase;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -93,16 +92,13 @@ class EnginePopIT {
     return EngineResults.await(cell.engine.startAck(TENANT, "g", items));
   }
 
-  private void restartWithMessagesADayOlder() throws SQLException {
+  private void restartWithMessagesADayOlder() {
     cell.engine.close();
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(
-          "UPDATE queen.segments s SET created_at_micros = s.created_at_micros - 86400000000"
-              + " FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id"
-              + " WHERE p.id = s.partition_id AND q.tenant = '%s' AND q.name = '%s'"
-                  .formatted(TENANT, queue));
-    }
+    DATABASE.execute(
+        "UPDATE queen.segments s SET created_at_micros = s.created_at_micros - 86400000000"
+            + " FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id"
+            + " WHERE p.id = s.partition_id AND q.tenant = '%s' AND q.name = '%s'"
+                .formatted(TENANT, queue));
     cell.start();
   }
 

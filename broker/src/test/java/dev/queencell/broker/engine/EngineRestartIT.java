@@ -263,12 +263,9 @@ class EngineRestartIT {
   void aWallClockThatJumpedBackHoldsNoLeaseForEver() throws Exception {
     cell.push("jump", "p", "1");
     var got = cell.pop("jump", 1).getFirst();
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(
-          "UPDATE queen.cursors SET lease_until = now() + interval '30 years'"
-              + " WHERE lease_until IS NOT NULL");
-    }
+    DATABASE.execute(
+        "UPDATE queen.cursors SET lease_until = now() + interval '30 years'"
+            + " WHERE lease_until IS NOT NULL");
     cell.restart();
     var renewed = EngineResults.await(cell.engine.startExtend(TENANT, got.leaseId(), 1));
     assertEquals(1, renewed.renewed());
@@ -328,7 +325,7 @@ class EngineRestartIT {
     cell.push("writes", "p", "1", "2", "3");
     cell.ackAll(cell.pop("writes", 1));
     cell.engine.close();
-    execute("UPDATE queen.cursors SET revision = 2147483646");
+    DATABASE.execute("UPDATE queen.cursors SET revision = 2147483646");
     cell.start();
     for (var text : List.of("2", "3")) {
       var got = cell.pop("writes", 1);
@@ -339,21 +336,11 @@ class EngineRestartIT {
     assertEquals(List.of(), cell.pop("writes", 1));
   }
 
-  private static void execute(String sql) throws SQLException {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(sql);
-    }
-  }
-
   private static void cutJournals() throws SQLException {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(
-          "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
-              + " WHERE application_name LIKE 'queencell-journal%'"
-              + " AND datname = current_database()");
-    }
+    DATABASE.execute(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
+            + " WHERE application_name LIKE 'queencell-journal%'"
+            + " AND datname = current_database()");
   }
 
   private static boolean pushes(String queue, String partition, String text) {

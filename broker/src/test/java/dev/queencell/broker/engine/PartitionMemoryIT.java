@@ -16,7 +16,6 @@ import dev.queencell.testsupport.RunsAlone;
 import dev.queencell.testsupport.TestDatabase;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryType;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.UUID;
@@ -59,13 +58,10 @@ class PartitionMemoryIT {
 
   /** PostgreSQL would plan the read of each partition anew, which takes longer than the read. */
   @BeforeAll
-  static void keepPlans() throws SQLException {
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      statement.execute(
-          "ALTER DATABASE %s SET plan_cache_mode = force_generic_plan"
-              .formatted(DATABASE.database()));
-    }
+  static void keepPlans() {
+    DATABASE.execute(
+        "ALTER DATABASE %s SET plan_cache_mode = force_generic_plan"
+            .formatted(DATABASE.database()));
   }
 
   @Test

@@ -47,12 +47,9 @@ class RefusedCommitIT {
   static void open() throws SQLException {
     cell = new EngineFixture(DATABASE, 1 << 20);
     executor = Executors.newVirtualThreadPerTaskExecutor();
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(
-          "ALTER TABLE queen.queues ADD CONSTRAINT forbidden"
-              + " CHECK (name NOT LIKE 'forbidden%%' OR tenant <> '%s')".formatted(TENANT));
-    }
+    DATABASE.execute(
+        "ALTER TABLE queen.queues ADD CONSTRAINT forbidden"
+            + " CHECK (name NOT LIKE 'forbidden%%' OR tenant <> '%s')".formatted(TENANT));
   }
 
   @AfterAll

@@ -76,13 +76,6 @@ class RetentionIT {
     }
   }
 
-  private static void execute(String sql) throws SQLException {
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(sql);
-    }
-  }
-
   /** The first tenant's; its neighbour has queues of the same names. */
   private static final String OWN = " AND q.tenant = '" + TENANT + "'";
 
@@ -241,7 +234,7 @@ class RetentionIT {
     cell.push("left", "p", "1");
     cell.push("left", "p", "2");
     cell.engine.close();
-    execute(
+    DATABASE.execute(
         "UPDATE queen.partitions p SET first_offset = 1, segment_count = 1, sweep_due = true"
             + " FROM queen.queues q WHERE q.id = p.queue_id AND q.name = 'left'"
             + OWN);
@@ -252,7 +245,7 @@ class RetentionIT {
 
   @Test
   void aSessionThatIsCutIsOpenedAgain() throws Exception {
-    execute(
+    DATABASE.execute(
         "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
             + " WHERE application_name = 'queencell-retention' AND datname = current_database()");
     cell.push("cut", "p", "1");
@@ -286,7 +279,7 @@ class RetentionIT {
     cell.push("in-line", "p", "1");
     configure("steady", "retentionEnabled", "true", "retentionSeconds", "1");
     // Each round then lasts until further messages have expired.
-    execute(
+    DATABASE.execute(
         """
         CREATE FUNCTION public.linger() RETURNS trigger LANGUAGE plpgsql
           AS 'BEGIN PERFORM pg_sleep(0.1); RETURN NULL; END';
@@ -299,7 +292,7 @@ class RetentionIT {
       assertTrue(cell.engine.deleteQueue(TENANT, "in-line"));
       awaitWhile(push, "the deleted queue's rows are gone", () -> number(LEFT_BEHIND) == 0);
     } finally {
-      execute("DROP FUNCTION public.linger() CASCADE");
+      DATABASE.execute("DROP FUNCTION public.linger() CASCADE");
     }
     awaitEmpty("steady");
   }
@@ -344,11 +337,11 @@ class RetentionIT {
 
   /** A queue is gone that had more partitions than one step takes. */
   private static void leaveBehind(long queueId) throws SQLException {
-    execute(
+    DATABASE.execute(
         "INSERT INTO queen.partitions (id, queue_id, name, created_at_micros)"
             + " SELECT %1$d + 2 * n, %1$d, 'p' || n, 1 FROM generate_series(1, 1500) n"
                 .formatted(queueId));
-    execute("INSERT INTO queen.queue_reclaims VALUES (%d)".formatted(queueId));
+    DATABASE.execute("INSERT INTO queen.queue_reclaims VALUES (%d)".formatted(queueId));
   }
 
   @Test
@@ -369,7 +362,7 @@ class RetentionIT {
   @Test
   void deletedGroupsOfAHugeQueueDelayNoOtherGroupAndGoInTheEnd() throws Exception {
     cell.engine.close();
-    execute(
+    DATABASE.execute(
         """
         INSERT INTO queen.partitions (id, queue_id, name, created_at_micros)
         SELECT -n, CASE n WHEN 1 THEN -2 ELSE -1 END, 'p' || n, 0 FROM generate_series(1, 12000) n;
@@ -389,7 +382,7 @@ class RetentionIT {
 
     cell.start();
     Await.until("the slow walk has ended", () -> DATABASE.number(left) == 0);
-    execute("DELETE FROM queen.partitions WHERE id < 0");
+    DATABASE.execute("DELETE FROM queen.partitions WHERE id < 0");
   }
 
   @Test
@@ -416,14 +409,14 @@ class RetentionIT {
     Await.until("two are empty", () -> rows("unused") == 1);
     cell.engine.close();
     long days = 31L * 86_400 * 1_000_000;
-    execute(
+    DATABASE.execute(
         "UPDATE queen.partitions SET newest_at_micros = newest_at_micros - %d, created_at_micros = created_at_micros - %d WHERE queue_id ="
                 .formatted(days, days)
             + " (SELECT q.id FROM queen.queues q WHERE q.name = 'unused'"
             + OWN
             + ")");
     // The saved state has the time of the last pop.
-    execute("DELETE FROM queen.saved_queues");
+    DATABASE.execute("DELETE FROM queen.saved_queues");
     cell.start();
     Await.until("the unused one is gone", () -> view("unused").partitionCount() == 2);
     assertEquals(

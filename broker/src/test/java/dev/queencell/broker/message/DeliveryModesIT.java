@@ -18,7 +18,6 @@ import dev.queencell.testsupport.ApiRequest;
 import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Message;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -260,17 +259,14 @@ class DeliveryModesIT extends SkippingBrokerCase {
   }
 
   @Test
-  void aStragglerOutlivesItsSegmentAndASeekToBeforeIt() throws SQLException {
+  void aStragglerOutlivesItsSegmentAndASeekToBeforeIt() {
     var options = ",\"retentionEnabled\":true,\"completedRetentionSeconds\":1,\"leaseTime\":3600";
     queue("shared", options, "stuck", "b");
     var got = pop(2);
     assertDone(client.ack(got.get(1), "completed"));
-    try (var connection = DATABASE.connect();
-        var statement = connection.createStatement()) {
-      statement.execute(
-          "UPDATE queen.open_messages SET opened_at_micros = 0 WHERE partition_id = "
-              + PartitionId.parse(got.getFirst().partitionId()).partition());
-    }
+    DATABASE.execute(
+        "UPDATE queen.open_messages SET opened_at_micros = 0 WHERE partition_id = "
+            + PartitionId.parse(got.getFirst().partitionId()).partition());
     restart();
     Await.until("the segment is gone", () -> listed().at("/messages/total").intValue() == 1);
     for (var query : List.of("", "&contains=stuck", "&transactionId=stuck", "&status=processing")) {
@@ -363,14 +359,8 @@ class DeliveryModesIT extends SkippingBrokerCase {
   }
 
   private static long openRows(long partition) {
-    var sql = "SELECT count(*) FROM queen.open_messages WHERE partition_id = " + partition;
-    try (var connection = DATABASE.connect();
-        var rows = connection.createStatement().executeQuery(sql)) {
-      rows.next();
-      return rows.getLong(1);
-    } catch (SQLException e) {
-      throw new AssertionError(e);
-    }
+    return DATABASE.number(
+        "SELECT count(*) FROM queen.open_messages WHERE partition_id = " + partition);
   }
 
   @Test

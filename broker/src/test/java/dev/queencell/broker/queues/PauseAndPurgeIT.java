@@ -14,7 +14,6 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Message;
-import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -233,17 +232,7 @@ class PauseAndPurgeIT extends BrokerCase {
   }
 
   private static long segments(Message message) {
-    try (var session = DATABASE.connect();
-        var query =
-            session.prepareStatement(
-                "SELECT count(*) FROM queen.segments WHERE partition_id = ?")) {
-      query.setLong(1, PartitionId.parse(message.partitionId()).partition());
-      try (var row = query.executeQuery()) {
-        row.next();
-        return row.getLong(1);
-      }
-    } catch (SQLException e) {
-      throw new AssertionError(e);
-    }
+    long partition = PartitionId.parse(message.partitionId()).partition();
+    return DATABASE.number("SELECT count(*) FROM queen.segments WHERE partition_id = " + partition);
   }
 }

@@ -8,7 +8,6 @@ import dev.queencell.broker.BrokerDatabase;
 import dev.queencell.platform.sql.Primary;
 import dev.queencell.platform.sql.SchemaHistory;
 import dev.queencell.testsupport.TestDatabase;
-import java.sql.SQLException;
 import java.util.List;
 import org.flywaydb.core.api.exception.FlywayValidateException;
 import org.junit.jupiter.api.Test;
@@ -20,10 +19,10 @@ class SchemaHistoryIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
 
   @Test
-  void onlyTheHistoryThatFlywayWroteForThisBuildSkipsFlyway() throws SQLException {
+  void onlyTheHistoryThatFlywayWroteForThisBuildSkipsFlyway() {
     assertFalse(isCurrent());
     database().migrate();
-    run("CREATE TABLE written AS TABLE " + HISTORY);
+    DATABASE.execute("CREATE TABLE written AS TABLE " + HISTORY);
     for (var change :
         List.of(
             "UPDATE " + HISTORY + " SET checksum = checksum + 1",
@@ -31,9 +30,9 @@ class SchemaHistoryIT {
             "UPDATE " + HISTORY + " SET description = 'another'",
             "DELETE FROM " + HISTORY)) {
       assertTrue(isCurrent());
-      run(change + " WHERE version = '10'");
+      DATABASE.execute(change + " WHERE version = '10'");
       assertThrows(FlywayValidateException.class, database()::migrate, change);
-      run("DELETE FROM " + HISTORY + "; INSERT INTO " + HISTORY + " TABLE written");
+      DATABASE.execute("DELETE FROM " + HISTORY + "; INSERT INTO " + HISTORY + " TABLE written");
     }
   }
 
@@ -44,12 +43,5 @@ class SchemaHistoryIT {
 
   private static Database database() {
     return BrokerDatabase.sessions(DATABASE);
-  }
-
-  private static void run(String sql) throws SQLException {
-    try (var session = DATABASE.connect();
-        var statement = session.createStatement()) {
-      statement.execute(sql);
-    }
   }
 }

@@ -177,12 +177,24 @@ public final class TestDatabase implements BeforeAllCallback, AfterAllCallback, 
     return dataSource().getConnection();
   }
 
-  /** The whole number that a query answers first. */
+  /** Runs statements in order, in a new session. */
+  public void execute(String... statements) {
+    try (var session = connect();
+        var statement = session.createStatement()) {
+      for (var sql : statements) {
+        statement.execute(sql);
+      }
+    } catch (SQLException e) {
+      throw new IllegalStateException(e);
+    }
+  }
+
+  /** The first column of a query's first row, as a whole number. */
   public long number(String query) {
     return read(query, row -> row.getLong(1)).getFirst();
   }
 
-  /** The rows that a query answers, each with blanks between its columns. */
+  /** The rows of a query, each with blanks between its columns. */
   public List<String> rows(String query) {
     return read(
         query,
