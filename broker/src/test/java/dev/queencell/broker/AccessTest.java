@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tokens at the door of the API. */
+/** Tests the API's authentication and authorization by token. */
 class AccessTest {
   private final FixtureEngine engine = new FixtureEngine();
   private ApiFixture api;

@@ -325,7 +325,7 @@ class BrokerApiTest {
       var popped = second.get("pop/queue/q?batch=1&wait=true&timeout=30000");
       assertEquals(200, popped.status());
       assertEquals(1, popped.json().get("messages").size());
-      // Should this answer get lost, the next try gives back what was leased for it.
+      // If this response is lost, the retry releases the messages that were leased for it.
       assertNotNull(((PopRequest) engine.asked.take().details()).leaseId());
       assertEquals(
           201, second.post(PUSH, "{\"items\":[{\"queue\":\"q\",\"payload\":2}]}").status());
@@ -344,7 +344,7 @@ class BrokerApiTest {
   void aBrokerThatCanNotDecideAsksForPatience() {
     engine.role = Role.STANDBY;
     engine.ownerUrl = ApiFixture.OWN_URL;
-    // Two standbys that take each other for the owner must not ask each other for ever.
+    // Two standbys that take each other for the owner must not forward in a loop.
     var standby = api.with("x-queen-forwarded", "true").post(PUSH, "{\"items\":[]}");
     assertEquals(503, standby.status());
     assertEquals("1", standby.header("Retry-After"));
@@ -356,7 +356,7 @@ class BrokerApiTest {
     assertEquals("1", loading.header("Retry-After"));
     assertEquals("loading", loading.json().get("code").stringValue());
     assertEquals("no", loading.header("x-queen-done"));
-    // The word without which published client libraries end their consumers.
+    // Without this text in the error, published client libraries stop their consumers.
     assertTrue(loading.json().get("error").stringValue().contains("timeout"));
   }
 

@@ -94,7 +94,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
           client.ackBatch(got, "completed", signal, "completed", "completed", "completed");
       assertEquals(5, results.size());
       for (int i = 0; i < 5; i++) {
-        // What stands behind the failure comes again, and is told so.
+        // The messages after the failed one are redelivered, and their results say so.
         assertEquals(i < 2, results.get(i).get("success").booleanValue(), results.toString());
         var error = results.get(i).get("error").asString("");
         assertEquals(i >= 2, error.contains("it redelivers"), results.toString());
@@ -303,7 +303,7 @@ class BrokerConformanceIT extends SkippingBrokerCase {
 
   @Test
   void check18TheLeaseDependsOnWhoCreatedTheQueue() {
-    // A namespace of its own: what other tests left may be more than one answer holds.
+    // Its own namespace: other tests may have left more messages than one response holds.
     var pushed = "implicit-lease." + queue;
     client.push(pushed, "p", "1");
     var detail = client.get("resources/queues/" + pushed).json();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Brokers as processes: start, stand by, take over, stop. */
+/** Tests broker processes: start, standby, takeover and stop. */
 @Timeout(180)
 class BrokerProcessIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
@@ -105,7 +105,7 @@ class BrokerProcessIT {
       Await.until(
           "the pop is parked", () -> at(url).metrics().contains("queen_parked_long_polls 1.0"));
       broker.terminate();
-      // Nothing until now is an answer; the next poll finds another broker.
+      // The pop ends empty; the client's next poll finds another broker.
       assertEquals(204, parked.get().status());
       broker.exitCode(STOP_DEADLINE);
     }

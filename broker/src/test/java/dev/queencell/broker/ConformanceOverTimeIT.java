@@ -31,9 +31,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Those checks of conformance with Queen MQ's API that need retention, transactions and a spool;
- * the others are in {@link BrokerConformanceIT}. And what ages count from. Here too a second tenant
- * has the same names and must not notice anything.
+ * The checks of conformance with Queen MQ's API that need retention, transactions or a spool, and
+ * tests of when a message's age starts. The other checks are in {@link BrokerConformanceIT}. A
+ * second tenant uses the same names and must be unaffected.
  */
 @Timeout(120)
 class ConformanceOverTimeIT {
@@ -149,7 +149,7 @@ class ConformanceOverTimeIT {
     var expected = new ArrayList<>(List.of("before"));
     for (int i = 0; i < 50; i++) {
       expected.add("m" + i);
-      // Twice, as a producer does that got no answer; and once more what is stored already.
+      // Push twice, like a producer that got no response, and repeat a stored message.
       client.push(queue, "p", "m" + i);
       for (var row : client.push(queue, "p", "m" + i, "before")) {
         assertEquals("buffered", row.get("status").stringValue());

@@ -47,15 +47,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A broker process is killed at six points of its commits' way, with every kind of operation under
- * way at each, and started again. What was answered must be there; what was not must be there whole
- * or not at all; and asking again must lead to what asking once would have.
+ * Kills a broker process at six points of a commit, with every kind of operation in flight at each,
+ * and restarts it. A confirmed operation must be stored, an unconfirmed one must be stored whole or
+ * not at all, and a retry must have the same effect as a single request.
  *
- * <p>The operations of one {@link Commit} share a broker, a database and one commit: they gather
- * behind a gate, and go on together to the point. When all writers stand there, the process of
- * these brokers gets its SIGKILL. That the operations do share the commit shows at {@link
- * Point#DURABLE}, where each must have happened. A second tenant has queues of the same names,
- * which must not change.
+ * <p>The operations of one {@link Commit} share a broker, a database and one commit: they wait at a
+ * gate, and proceed together to the point. When all writers are there, the brokers' process gets
+ * SIGKILL. {@link Point#DURABLE} proves that they share the commit, since each must be stored
+ * there. A second tenant has queues of the same names, which must not change.
  */
 @Timeout(600)
 class CrashMatrixIT {
@@ -86,7 +85,7 @@ class CrashMatrixIT {
     SENT_AND_FENCED(Outcome.NOTHING),
     /** PostgreSQL has committed. */
     DURABLE(Outcome.ALL),
-    /** The client has read its answer. */
+    /** The client has read its response. */
     RESPONDED(Outcome.ALL);
 
     private final Outcome outcome;
@@ -203,7 +202,7 @@ class CrashMatrixIT {
       Await.until(
           "the broker owns its database",
           () -> client.get("/health").body().contains("\"role\":\"owner\""));
-      // The writer answers once it has applied the cursor log, which the views don't read.
+      // The writer responds once it has applied the cursor log, which the views don't read.
       client.send(ApiRequest.pop("applied", ""));
     }
   }

@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * All that a queue shows, in a line: its messages, where its groups stand, its dead letters, its
- * option, the entries that bear its name, and the messages of the queue that goes with it.
+ * A queue's state as one line of text, for comparisons after a crash: its messages, its groups'
+ * cursors, its dead letters, its lease time, the keys and timers named after it, and the messages
+ * of its output queue.
  */
 record CrashView(
     boolean exists,

@@ -38,7 +38,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The water marks, the reserve and the compaction, on a database whose size is stated. */
+/** Tests the disk watermarks, the disk reserve and compaction, with a configured database size. */
 @Timeout(120)
 class DiskFullIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

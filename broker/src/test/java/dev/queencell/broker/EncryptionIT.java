@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Encrypted queues from push to pop, with keys that come and go. */
+/** Tests encrypted queues from push to pop, while keys are added and removed. */
 class EncryptionIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -30,7 +30,7 @@ class FetchTakeOverIT {
   private final ApiFixture document = new ApiFixture(new FixtureEngine(), true);
   private final ApiClient neighbour = OpenApi.checking(document).asNewTenant();
 
-  /** The safe time that was told last, and the offset behind all that was read after it. */
+  /** The last reported safe time, and the offset after the records that were read since. */
   private String safeTime = "";
 
   private long next;

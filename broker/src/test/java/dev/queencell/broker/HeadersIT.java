@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** A message's headers on every way into a queue and out of it. */
+/** Tests that message headers survive every way into and out of a queue. */
 @Timeout(180)
 class HeadersIT extends StateCase {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/** A proxy learns of each tenant whose inventory differs from the one that it has read. */
+/** Tests that the broker lists each tenant whose inventory changed since a proxy read it. */
 @Timeout(120)
 class InventoryChangesIT extends StateCase {
   private static final String PATH = "/internal/api/inventory";

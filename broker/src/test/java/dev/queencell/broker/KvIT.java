@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** The key-value state over HTTP, alone and as a rider of transactions. */
+/** Tests the key-value API over HTTP, alone and within transactions. */
 @Timeout(180)
 class KvIT extends StateCase {
 

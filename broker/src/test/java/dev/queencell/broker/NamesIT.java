@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Names as people choose them, on every route that carries one in its path. */
+/** Tests names with special characters on every route that has a name in its path. */
 @Timeout(120)
 class NamesIT {
   @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Answers of the real broker against the schemas that its own document gives for them. */
+/** Validates the real broker's responses against the schemas of its OpenAPI document. */
 @Timeout(120)
 class OpenApiResponsesIT extends BrokerCase {
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** The document and the page about this API, and what is not in them. */
+/** Tests what the OpenAPI document and the API's page contain, and what they must leave out. */
 class OpenApiTest {
   private final FixtureEngine engine = new FixtureEngine();
   private final ApiFixture api = new ApiFixture(engine, false);

@@ -29,11 +29,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Many clients of two tenants with the same names push, pop, acknowledge and renew at once, while
- * every database session of the broker is cut now and then; what each was answered is judged by
- * {@link PartitionHistory}. Workers on a {@code shared} and an {@code ordered} queue go through the
- * same cuts, and are judged by {@link WorkQueueHistory}. A failure names its seed; {@code
- * -Dqueencell.seed=N} runs that one, though the threads take their own turns.
+ * Many clients of two tenants with the same names push, pop, acknowledge and renew concurrently,
+ * while the broker's database sessions are cut repeatedly. {@link PartitionHistory} checks the
+ * responses. Workers on a {@code shared} and an {@code ordered} queue go through the same cuts, and
+ * {@link WorkQueueHistory} checks theirs. A failure names its seed; {@code -Dqueencell.seed=N}
+ * repeats the draws, but not the scheduling of threads.
  */
 @Timeout(180)
 class PartitionHistoryIT extends BrokerCase {
@@ -305,7 +305,7 @@ class PartitionHistoryIT extends BrokerCase {
       // An id that no push repeats.
       var key = partition + "-" + ids.incrementAndGet();
       var last = pop.messages().getLast();
-      // One in four comes under a lease that nobody was given.
+      // One in four uses a forged lease id.
       boolean forged = random.nextInt(4) == 0;
       var lease = forged ? UUID.randomUUID().toString() : pop.lease();
       if (forged) {

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What the terms of a plan, as a proxy names them, do to queues; and what goes with age. */
+/** Tests how the plan limits in a proxy's headers affect queues, and what is deleted with age. */
 @Timeout(120)
 class PlanTermsIT extends SkippingBrokerCase {
 

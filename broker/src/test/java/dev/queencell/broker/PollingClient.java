@@ -24,7 +24,7 @@ final class PollingClient implements AutoCloseable {
 
     final int emptyStatus;
 
-    /** Stands in an answer whose message nobody has had before. */
+    /** Text that occurs in the response to a message's first delivery. */
     final String firstDelivery;
 
     Kind(int emptyStatus, String firstDelivery) {
@@ -64,7 +64,7 @@ final class PollingClient implements AutoCloseable {
     }
   }
 
-  /** The payload of a message; nothing else in an answer begins like one. */
+  /** The payload of a message; no other text in a response has its prefix. */
   static String payload(String text) {
     return "payload-of-" + text;
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** The tries of a push that a proxy has named, in the orders in which they may reach a broker. */
+/** Tests retries of a push with a proxy's request id, in each order in which they can arrive. */
 @Timeout(120)
 class RepeatedPushIT extends StateCase {
 

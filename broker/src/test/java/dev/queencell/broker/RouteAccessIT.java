@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Every route that is registered, asked by every role. */
+/** Calls every registered route with every role. */
 class RouteAccessIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 
@@ -33,7 +33,7 @@ class RouteAccessIT {
   private static OwnerEngine engine;
   private static ApiFixture api;
 
-  /** Has the queue, partition and group by whose names every route is asked. */
+  /** Has a queue, a partition and a group of the names that the requests use. */
   private static Neighbour neighbour;
 
   @BeforeAll

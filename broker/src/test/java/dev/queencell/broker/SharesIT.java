@@ -33,7 +33,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * One tenant's large reads and due timers beside another tenant, under a small budget of answers.
+ * Tests that one tenant's large reads and due timers don't starve another tenant, under a small
+ * memory budget for responses.
  */
 @Timeout(120)
 class SharesIT {
@@ -246,7 +247,7 @@ class SharesIT {
     }
   }
 
-  /** Asks for a page, and reads only the first byte of the answer, which comes without chunks. */
+  /** Requests a page without chunked encoding, and reads only the first byte of the response. */
   private Socket unread(String path) throws IOException {
     var socket = new Socket();
     socket.setReceiveBufferSize(64 * 1024);

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A standby whose owner reads a request whole, and goes away without an answer. */
+/** Tests a standby's retries when the owner reads a request and disconnects without responding. */
 class StandbyRepeatTest {
   private final AtomicInteger tries = new AtomicInteger();
 

@@ -188,7 +188,7 @@ class StateKillIT {
         .at("/results/0");
   }
 
-  /** The answer; a missing node when the broker died before it. */
+  /** The response's JSON; a missing node if the broker died before responding. */
   private static JsonNode response(ApiClient who, ApiRequest request) {
     try {
       return who.send(request).ok();

@@ -188,7 +188,7 @@ class ThreadlessGatesTest {
     return responses.stream().map(ApiResponse::status).toList();
   }
 
-  /** The count of a push over a link, or else the status and the header fields of its answer. */
+  /** The count of a push over a link, or else the status and headers of its response. */
   private static String push(RawConnection link, String headers) throws IOException {
     var response = link.send("POST /api/v1/push", headers, PUSH).response();
     if (response.status() == RawConnection.HANDED_BACK) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** What the API says of tenants that are not in memory, can't be loaded, or find memory full. */
+/** Tests the API for tenants that are unloaded, fail to load, or find memory full. */
 @Timeout(120)
 class UnloadedTenantsIT extends StateCase {
 

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A second tenant with a queue, a partition and a group of the same names as the first one's. It
- * pushes its own, completes one of them, and must find the others untouched in the end, whatever
- * the first tenant did in between: restarts of the broker are no matter.
+ * A second tenant with a queue, a partition and a group of the same names as the tested one's. It
+ * pushes three messages and completes one. {@link #check} asserts that the other two are untouched,
+ * also after broker restarts.
  */
 public record WireNeighbour(UUID tenant, String queue, String partition, String group) {
   private static final List<String> TEXTS =

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Random workers on one tenant's work queue, whose limits are so low that they bind. What the
- * workers are answered goes into a {@link WorkQueueHistory}. Thread-safe.
+ * Random workers on one tenant's work queue, whose limits are low enough to take effect. Their
+ * responses are recorded in a {@link WorkQueueHistory}. Thread-safe.
  */
 final class WorkQueueClients {
   private static final List<String> PARTITIONS = List.of("a", "b");

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who may do what, on the real tenant state: hosts, keys, scopes, routes and statuses. */
+/** Tests access control with the real tenant state: hosts, keys, scopes, routes and statuses. */
 class AccessIT extends EdgeFixture {
   private final RecordingBroker broker = bench.broker;
 

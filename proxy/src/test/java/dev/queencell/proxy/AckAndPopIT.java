@@ -173,7 +173,7 @@ class AckAndPopIT {
     return EdgeClient.read(socket.getInputStream(), "POST");
   }
 
-  /** Asks the broker itself, so that the question counts for no limit. */
+  /** Queries the broker directly, so that the request counts towards no limit. */
   private void awaitPending(String queue, int messages) {
     var depth =
         atBroker
@@ -261,7 +261,7 @@ class AckAndPopIT {
     assertEquals(1, firstOf(queue, 1).path("deliveryAttempt").asInt());
   }
 
-  /** The half-close races with the answer: whichever wins, no message stays leased unseen. */
+  /** The half-close races with the response: whichever wins, no message stays leased unseen. */
   @ParameterizedTest
   @CsvSource({"span,0", "shared,0", "shared,5000"})
   void aBatchOnItsWayToAClientThatHalfClosesArrivesOrGoesBack(String delivery, int paddingBytes)

@@ -25,7 +25,7 @@ class DensityIT {
   private static final Duration DEADLINE = Duration.ofMinutes(2);
   private static final int ROUND_MS = 100;
 
-  /** A round stands for a minute; without the feed, an entry would be asked for again in each. */
+  /** A round stands for a minute; without the feed, each round would look an entry up again. */
   private static final Map<String, String> QUICK =
       Map.of("QUEEN_PROXY_RECONCILE_MS", "" + ROUND_MS, "QUEENCELL_PROXY_KNOWN_TTL_MS", "50");
 
@@ -130,7 +130,7 @@ class DensityIT {
     assertTrue(page("?tenants=all").contains("cluster=\"store2\""));
     Await.until("the broker refuses", DEADLINE, () -> push("store1", "q", "p") == 403);
     assertEquals(201, push("store2", "q", "p"));
-    // The tenant is not in use at a new proxy: only the broker can tell it of the deletion.
+    // The tenant is not in use at a new proxy, so only the broker can report the deletion.
     bench.closeProxies();
     proxy = bench.proxy(QUICK);
     awaitRounds(2);

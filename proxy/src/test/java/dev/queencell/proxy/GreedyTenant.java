@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A tenant that sends drawn calls through the proxy. It repeats a call that was served with new
- * names until the call is refused, returns a lease only by chance, and leaves some answers unread.
+ * A tenant that sends random calls through the proxy. It repeats a successful call with new names
+ * until the call is refused, returns a lease only by chance, and leaves some responses unread.
  */
 final class GreedyTenant implements AutoCloseable {
   /** More than the waiting pops of the plan {@code free}. */
@@ -28,9 +28,9 @@ final class GreedyTenant implements AutoCloseable {
   private static final int REPEATS_MAX = 5;
   private static final int RESPONSE_TIMEOUT_MS = 120_000;
 
-  /** What a call was answered. */
+  /** Observes the response to each call. */
   interface Witness {
-    /** Takes a call's answer; the request is given as its target and body. */
+    /** Receives a call's response; the request is given as its target and body. */
     void saw(Call call, String request, EdgeClient.Response response);
   }
 
@@ -145,7 +145,7 @@ final class GreedyTenant implements AutoCloseable {
     }
   }
 
-  /** Closes the connections whose answers are unread. */
+  /** Closes the connections whose responses are unread. */
   @Override
   public void close() throws IOException {
     while (!unread.isEmpty()) {

@@ -199,7 +199,7 @@ class GreedyTenantsIT {
     }
   }
 
-  /** Leases one more message than the tenant's plan has room for; returns its acknowledgement. */
+  /** Leases one more message than the tenant's plan allows; returns its acknowledgement. */
   private String takeLongLease(TenantState.Tenant tenant) {
     cell.bench.state.overrides(tenant, "{}");
     Await.value(
@@ -316,7 +316,7 @@ class GreedyTenantsIT {
     }
   }
 
-  /** Draws the calls that have had no valid input yet, each pass with a tenant that has room. */
+  /** Draws the calls that have had no valid input yet, each pass with a tenant below its limits. */
   private void assertEveryCallGetsPastValidation() throws IOException {
     for (int pass = 0; pass < PASSES_MAX && !notValidated().isEmpty(); pass++) {
       try (var tenant = new GreedyTenant(calls, client, newTenant(), this::saw)) {

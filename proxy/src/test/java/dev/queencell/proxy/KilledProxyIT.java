@@ -25,7 +25,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A proxy that gets no chance to put anything in order, while nobody can tell the next one. */
+/** Tests a proxy that is killed, while its successor can't reach the tenant-state service. */
 @Tag(TenantState.OWN_PROCESS)
 class KilledProxyIT {
   private static final String FILE = "directory.snapshot";

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What changes while requests are under way, who signs in, and who smuggles. */
+/** Tests changes while requests are in flight, sign-in through the proxy, and request smuggling. */
 class LiveChangeIT extends EdgeFixture {
   private static final String WAITING = "/api/v1/pop/queue/q?wait=true&timeout=60000";
 
@@ -225,7 +225,7 @@ class LiveChangeIT extends EdgeFixture {
     for (int i = 0; i < 10; i++) {
       assertEquals(401, login(email, "another password").status());
     }
-    // The tenant state says when to come again; whoever waits for that is the client alone.
+    // The tenant-state service sets the time to retry; only the client waits for it.
     var refused = login(email, "a password of the test");
     assertEquals(429, refused.status(), refused::text);
     assertEquals("rate_limited", refused.code());

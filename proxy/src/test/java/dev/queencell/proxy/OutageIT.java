@@ -14,7 +14,9 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What tenants see of a broker or a tenant state that is down, silent or breaks off. */
+/**
+ * Tests what tenants see when the broker or the tenant-state service is down, hangs or disconnects.
+ */
 @Tag(TenantState.OWN_PROCESS)
 class OutageIT extends ForwardingFixture {
   @Test
@@ -105,7 +107,7 @@ class OutageIT extends ForwardingFixture {
 
   @Test
   void aPushIsNeverSentTwice() throws Exception {
-    // The broker takes the request and breaks off without an answer.
+    // The broker reads the request and disconnects without a response.
     try (var raw = new ScriptedBroker("")) {
       state.useBroker(raw.port());
       Await.until("the proxy asks the new broker", () -> call("GET", "/x").send().status() == 502);
@@ -146,7 +148,7 @@ class OutageIT extends ForwardingFixture {
     }
     broker = new RecordingBroker(port);
     assertEquals(201, call("POST", "/api/v1/push").body(ONE).send().status());
-    // Whether it is well may have been asked beside that.
+    // A health check may have arrived too.
     assertEquals(1, broker.seen().stream().filter(seen -> seen.method().equals("POST")).count());
   }
 

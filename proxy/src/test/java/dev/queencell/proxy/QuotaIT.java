@@ -95,7 +95,7 @@ class QuotaIT extends EdgeFixture {
     assertEquals(200, get(suspended).status());
     state.tenantStatus(suspended, "suspended");
     Await.until("the suspension arrives", () -> get(suspended).status() == 403);
-    // An answer that was asked for while the change came is not remembered; the next one is.
+    // A lookup that overlaps the change is not cached; the next one is.
     assertEquals(403, get(suspended).status());
     bench.closeProxies();
     state.process().pause();

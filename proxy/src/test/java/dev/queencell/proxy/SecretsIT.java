@@ -30,9 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sends keys through the edge, the right way and every wrong one, and looks for them afterwards.
- */
+/** Sends API keys through the proxy, in valid and invalid ways, and checks that none has leaked. */
 @Tag(TenantState.OWN_PROCESS)
 class SecretsIT {
   @RegisterExtension static final TestDatabase DATABASE = EdgeBench.stateDatabase();

@@ -87,7 +87,7 @@ class SharedLimitIT {
 
   private record Round(int admitted, double seconds, double calls) {}
 
-  /** A proxy whose reservation is answered late decides alone; a new tenant repeats that round. */
+  /** A proxy whose reservation returns late decides alone; a new tenant repeats that round. */
   private Round roundWithoutFallback(int burst) throws Exception {
     for (int i = 0; i < 5; i++) {
       tenant = bench.state.tenant("bench");

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** Browsing over HTTP on a real PostgreSQL; a second tenant has the same names, and other fates. */
+/**
+ * Tests browsing over HTTP on PostgreSQL. A second tenant has the same names, with messages in
+ * other states.
+ */
 @Timeout(120)
 class BrowseIT {
   @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What queues and groups make of a pop when nearly everything has to be read back from PostgreSQL,
- * and after a restart.
+ * Tests how queue and group options affect pops when nearly everything is read from PostgreSQL, and
+ * after a restart.
  */
 @Timeout(120)
 class EnginePopIT {

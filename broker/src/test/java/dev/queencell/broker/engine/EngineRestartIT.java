@@ -145,7 +145,7 @@ class EngineRestartIT {
             .put("retryLimitCounts", QueueOptions.COUNTS_DELIVERIES);
     cell.engine.configure(TENANT, "killer", null, null, options, false);
     cell.push("killer", "p", "fine", "deadly", "next");
-    // Nobody knows which of the three it was: from here on they come one by one.
+    // Any of the three may be the cause, so from now on they are delivered singly.
     assertEquals(3, popWhenItComes("killer", 3).size());
     var fine = popWhenItComes("killer", 3, 600);
     assertEquals(List.of("fine"), texts(fine));
@@ -289,7 +289,7 @@ class EngineRestartIT {
     var parked = cell.engine.pop(waiting("parked", null));
     var discovery = cell.engine.pop(waiting(null, "space"));
     cutJournals();
-    // Its commit meets the cut: nobody knows at first whether it happened.
+    // The cut hits this commit, so it is in doubt at first.
     assertTrue(cell.ack(leased, AckStatus.COMPLETED).success());
     assertEquals(List.of("2"), texts(cell.pop("reload", 1)));
     cell.push("parked", "p", "a");
@@ -303,10 +303,7 @@ class EngineRestartIT {
         TENANT, queue, null, namespace, null, "g", 5, 30, false, 60_000, 0, false, null);
   }
 
-  /**
-   * The checkpoint after the first cut covers the time of messages that only their segments tell
-   * of.
-   */
+  /** The checkpoint after the first cut covers the time of messages that only segments record. */
   @Test
   void offsetsSurviveTwoCutsWithACheckpointBetween() throws Exception {
     cell.push("cuts", "idle", "1");

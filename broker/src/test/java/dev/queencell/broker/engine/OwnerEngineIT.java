@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What of the engine's work only PostgreSQL and the writer's own thread can show. */
+/** Tests the engine behaviour that needs PostgreSQL and the real writer thread. */
 @Timeout(120)
 class OwnerEngineIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

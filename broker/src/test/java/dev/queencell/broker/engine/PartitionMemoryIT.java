@@ -31,13 +31,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a partition costs while it is idle, and with one leased message; and an unloaded tenant. */
+/**
+ * Measures the heap of an idle partition, of one with a leased message, and of an unloaded tenant.
+ */
 @Timeout(300)
 @RunsAlone
 class PartitionMemoryIT {
   private static final int PARTITIONS = 50_000;
 
-  /** Fewer do here: they give back megabytes more than is asked, and each costs a read. */
+  /** Fewer suffice here: they free megabytes more than required, and each costs a read. */
   private static final int DELETED_PARTITIONS = 10_000;
 
   /** Enough that {@link #NOISE_BYTES}, by which the rest of the heap varies, do not decide. */
@@ -265,7 +267,7 @@ class PartitionMemoryIT {
     }
   }
 
-  /** The clock keeps a finished call, with its request and answer, until its next check. */
+  /** The clock keeps a finished call, with its request and response, until its next check. */
   private static void awaitFinishedCallsForgotten() {
     // The first check is over only when the second one runs.
     for (int i = 0; i < 2; i++) {

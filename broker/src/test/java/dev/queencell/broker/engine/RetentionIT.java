@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What leaves a queue when, and what never does. */
+/** Tests which messages retention deletes and when, and which it must keep. */
 @Timeout(120)
 class RetentionIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
@@ -306,7 +306,7 @@ class RetentionIT {
         });
   }
 
-  /** Rows of queues, groups and partitions that are gone, and what tells of them. */
+  /** Rows of deleted queues, groups and partitions, and rows that refer to them. */
   private static final String LEFT_BEHIND =
       """
       SELECT (SELECT count(*) FROM queen.queue_reclaims) + (SELECT count(*) FROM queen.group_reclaims)

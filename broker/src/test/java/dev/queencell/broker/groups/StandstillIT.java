@@ -26,7 +26,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/** Why a group stands still, in the list of groups and in the metrics. */
+/**
+ * Tests the reported reason why a group makes no progress, in the list of groups and the metrics.
+ */
 @Timeout(240)
 class StandstillIT extends BrokerCase {
 

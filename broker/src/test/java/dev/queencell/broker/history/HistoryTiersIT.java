@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** What the broker stores of a queue's history, and what becomes of it with age. */
+/** Tests how the broker stores a queue's history, and how it downsamples and deletes old rows. */
 @Timeout(120)
 class HistoryTiersIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

@@ -126,7 +126,7 @@ class OldSnapshotIT {
       execute(other, "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
       var early = run(load, SAMPLE, SAMPLE);
       run(load, 2 * SAMPLE, COMMITS - SAMPLE);
-      // Statistics that tell of few rows must not change the plans.
+      // Statistics of nearly empty tables must not change the plans.
       onJournalSession(session -> execute(session, "ANALYZE queen." + load.table));
       var late = run(load, COMMITS + SAMPLE, SAMPLE);
       execute(other, "COMMIT");

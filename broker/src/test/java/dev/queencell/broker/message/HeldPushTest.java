@@ -42,7 +42,7 @@ class HeldPushTest {
         assertEquals(List.of(201, 201), List.of(unslowed.status(), neighbours.status()));
         assertFalse(first.isDone());
       } finally {
-        // The client's close waits for the held answer.
+        // Closing the client waits for the held response.
         holds.freeAll();
       }
       assertEquals(201, first.join().status());

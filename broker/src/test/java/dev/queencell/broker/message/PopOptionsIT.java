@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a pop asks for: conflation and width. */
+/** Tests a pop's parameters for conflation and for the number of partitions. */
 class PopOptionsIT extends PopsOverHttp {
   // Conflation.
 

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What the options of a queue do to pushes and pops once they were asked for. */
+/** Tests how configured queue options affect pushes and pops. */
 class QueueEffectsIT extends PopsOverHttp {
   @Test
   void ttlIsEnforcedOnceItWasAskedFor() {
@@ -74,7 +74,7 @@ class QueueEffectsIT extends PopsOverHttp {
     assertEquals(429, refused.status());
     assertEquals("1", refused.header("Retry-After"));
     assertEquals("queue_full", refused.json().get("code").stringValue());
-    // With something taken beside it, each item is told for itself.
+    // If another item is accepted, each item gets its own result.
     ((tools.jackson.databind.node.ArrayNode) body.get("items"))
         .addObject()
         .put("queue", queue + "-other")

@@ -50,7 +50,7 @@ class TransactionIT {
   }
 
   private static void start() {
-    // Next to no memory for windows and segments: most of what is asked for must be read.
+    // Almost no memory for deduplication windows and segments, so most lookups must read.
     engine = new EngineSetup(DATABASE, 4, 4).open();
   }
 

@@ -57,7 +57,7 @@ class SpoolIT {
   private static final UUID ANN = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");
   private static final UUID BOB = UUID.fromString("bbbbbbbb-0000-4000-8000-000000000002");
 
-  /** Longer than the engine keeps a commit in doubt before it tells who waits. */
+  /** Longer than the time after which requests with a commit in doubt fail. */
   private static final Duration DOUBT_DEADLINE = Duration.ofSeconds(60);
 
   private static final int PRODUCERS = 8;
@@ -322,7 +322,7 @@ class SpoolIT {
     Await.until("some are stored", () -> responded.size() > 500);
     crash();
     host.skip(engine, Duration.ofSeconds(26));
-    // Each had a push under way at the crash: the one that is answered as buffered first.
+    // Each tenant had a push in flight at the crash: its first push that is reported as buffered.
     Await.until("everybody was told", DOUBT_DEADLINE, () -> bufferedBy.size() == PRODUCERS);
     producing.set(false);
     for (var thread : threads) {

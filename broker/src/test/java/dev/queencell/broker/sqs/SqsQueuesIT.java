@@ -20,7 +20,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** The wire of SQS, and its actions on whole queues. */
+/** Tests the SQS wire protocols, and the actions on whole queues. */
 class SqsQueuesIT extends SqsCase {
   private static final String BAD_NAME = "400 InvalidAttributeName";
   private static final String BAD_VALUE = "400 InvalidAttributeValue";

@@ -20,7 +20,7 @@ class HealthIT {
     try (var engine = ApiFixture.engineOn(DATABASE);
         var api = new ApiFixture(engine, true)) {
       var client = api.asNewTenant();
-      // Sessions that open late must be there before the door closes.
+      // Lazily opened sessions must exist before the database refuses connections.
       client.push("q", "p", "before");
       onServer("ALTER DATABASE %s ALLOW_CONNECTIONS false");
       try {

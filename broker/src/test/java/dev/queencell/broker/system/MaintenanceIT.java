@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** The two pauses, over HTTP. */
+/** Tests pausing pushes and pausing pops, over HTTP. */
 @Timeout(120)
 class MaintenanceIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

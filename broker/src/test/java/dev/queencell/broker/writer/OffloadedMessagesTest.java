@@ -36,9 +36,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jobs that have come back and that no pop takes hold no memory, and behave as if they did. */
+/** Tests that returned jobs that no pop takes are offloaded from memory, and behave as before. */
 class OffloadedMessagesTest {
-  /** A lease of 10 s, and the 5 s after which its messages are shelved. */
+  /** A lease of 10 s, and the 5 s after which its messages are offloaded. */
   private static final int UNTIL_OFFLOADED = 16;
 
   private static final String FREES_SEGMENTS =
@@ -62,7 +62,10 @@ class OffloadedMessagesTest {
     return IntStream.range(0, count).mapToObj(Integer::toString).toArray(String[]::new);
   }
 
-  /** Leases a pop for each message, so that none comes again alone, and lets them be shelved. */
+  /**
+   * Leases each message by its own pop, so that none is redelivered alone, and lets them be
+   * offloaded.
+   */
   private List<Received> leave(String... texts) {
     queue.push(texts);
     var got = IntStream.range(0, texts.length).mapToObj(_ -> queue.pop(1).getFirst()).toList();

@@ -136,7 +136,7 @@ class CloudAgainstBrokerIT {
     var faults =
         "dup-push=%d,lose-msg=%d,drop-ack=%d,swap=%d,cross=%d"
             .formatted(dupPush, loseMsg, dropAck, swap, cross);
-    // A swap needs pushes that were sent after a cold broker has begun to answer.
+    // A swap needs pushes that were sent after a cold broker has begun to respond.
     assertEquals(
         3, run(run, "-duration 12 -rate 35 -lease-time 5 -drain 20 -fault " + faults), this::said);
     var record = record(run);

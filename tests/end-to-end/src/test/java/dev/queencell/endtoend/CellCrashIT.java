@@ -26,8 +26,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A measured point in small, through the proxy, with one process of the cell killed in the middle.
- * The loader judges: nothing missing, nothing at the wrong tenant, every duplicate explained.
+ * Runs a small load test through the proxy, and kills one process of the cell in the middle. The
+ * loader verifies that nothing is missing or at the wrong tenant, and that every duplicate is
+ * explained.
  */
 class CellCrashIT {
   /** The pushes of 40 s fit into the loader's 4,096 at once, so a long restart sheds none. */

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Recovery from the page. */
+/** Tests replaying and removing dead letters in the console. */
 class ConsoleDeadLettersIT extends ConsoleFixture {
   private static final int MANY = 10_000;
   private static final Duration REPLAY_DEADLINE = Duration.ofMinutes(5);

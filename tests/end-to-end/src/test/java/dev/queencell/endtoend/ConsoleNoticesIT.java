@@ -17,9 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/**
- * What people are told by mail and in the console: a dead consumer, a closing, and mail that fails.
- */
+/** Tests notices by mail and in the console: a dead consumer, a closing, and failed mail. */
 class ConsoleNoticesIT extends ConsoleFixture {
   private static final String ANN = "ann@shop.example";
   private static final String BOB = "bob@shop.example";

@@ -195,7 +195,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     confirm("Save");
   }
 
-  /** Answers the colleague's session, and ends at the sign-in page of another browser. */
+  /** Returns the colleague's session, and ends at the sign-in page of another browser. */
   private List<Cookie> join(String link) {
     openBrowser();
     page.navigate(link);
@@ -290,7 +290,7 @@ class ConsoleSelfServiceIT extends ConsoleFixture {
     return text;
   }
 
-  /** Waits for a mail, and answers its text. */
+  /** Waits for a mail, and returns its text. */
   static String mail(GreenMail smtp, String to, String subject) throws Exception {
     var mails =
         Await.value(

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Who is told of an incident, and when. A real broker and the real checks run on skipped time,
- * after a forward step of the wall clock.
+ * Tests who is notified of an incident, and when. A real broker and the real checks run on skipped
+ * time, after a forward step of the wall clock.
  */
 @Timeout(600)
 class IncidentNoticesIT {

@@ -123,7 +123,7 @@ class MoveIT {
     return sql(database, "SELECT count(*)" + rowsOf(cluster, "queues"));
   }
 
-  /** The body of a broker's answer to a request that must succeed. */
+  /** The body of a broker's response to a request that must succeed. */
   private static byte[] ask(String broker, String method, String path, byte[] body) {
     try (var client = new ApiClient(PORTS.get(broker))) {
       return client

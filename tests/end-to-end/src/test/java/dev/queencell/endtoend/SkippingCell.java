@@ -77,7 +77,7 @@ final class SkippingCell implements AutoCloseable {
     return new DatabaseAddress(database.jdbcUrl(), database.user(), database.password());
   }
 
-  /** Answers the id of the tenant's cluster. */
+  /** Returns the id of the tenant's cluster. */
   String addTenant(String slug) {
     var tenant = call("/api/cp/bootstrap", Json.object().put("tenant_slug", slug));
     return tenant.get("cluster_id").stringValue();

@@ -8,11 +8,11 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Waits for a condition with a deadline. The one place where a test's thread rests: it looks again
- * after 1 ms, then more and more seldom, up to every 50 ms.
+ * Polls a condition until it holds or a deadline passes. Tests sleep nowhere else. The polling
+ * interval starts at 1 ms and grows to 50 ms.
  */
 public final class Await {
-  /** Long enough for a loaded machine; a test that needs it all has failed anyway. */
+  /** Long enough for a loaded machine. */
   public static final Duration USUAL_DEADLINE = Duration.ofSeconds(30);
 
   private static final long FIRST_PAUSE_MS = 1;
@@ -36,9 +36,9 @@ public final class Await {
   }
 
   /**
-   * Asks for a value until it is as wanted and returns it.
+   * Polls a value until it matches, and returns it.
    *
-   * @throws AssertionError with the last value seen, when it is not within {@link #USUAL_DEADLINE}
+   * @throws AssertionError with the last value, if none matches within {@link #USUAL_DEADLINE}
    */
   public static <T> T value(String what, Supplier<T> source, Predicate<T> wanted) {
     return value(what, USUAL_DEADLINE, source, wanted);
@@ -50,7 +50,7 @@ public final class Await {
     long start = System.nanoTime();
     long pauseMs = FIRST_PAUSE_MS;
     while (true) {
-      // Read before the look, so that a stall after the look can't fail on an outdated value.
+      // Read the clock first, so that a stall after the poll can't fail on an outdated value.
       boolean lastLook = System.nanoTime() - start > deadline.toNanos();
       var value = source.get();
       if (wanted.test(value)) {

@@ -34,7 +34,7 @@ public final class JavaProcess implements AutoCloseable {
   private static final Duration START_DEADLINE = Duration.ofMinutes(3);
   private static final Duration KILL_DEADLINE = Duration.ofSeconds(20);
 
-  /** A jar grants it in its manifest. */
+  /** A service's jar grants native access in its manifest; a class path needs this flag. */
   private static final String NATIVE_ACCESS = "--enable-native-access=ALL-UNNAMED";
 
   private final Process process;
@@ -48,7 +48,7 @@ public final class JavaProcess implements AutoCloseable {
             new ServiceUser(Optional.empty()),
             "kill -KILL \"$1\"\n",
             List.of(Long.toString(process.pid())));
-    // Its number may belong to another process later.
+    // The pid may be reused, so the guard must not kill it later.
     var _ = process.onExit().thenRun(guard::dismiss);
   }
 
@@ -80,7 +80,7 @@ public final class JavaProcess implements AutoCloseable {
     return Path.of(URI.create(url.toString())).toString();
   }
 
-  /** Also that of a launcher that loads the tests by a loader of its own. */
+  /** This JVM's class path, including that of a launcher with its own class loader. */
   private static String classPath() {
     var path = new ArrayList<String>();
     if (JavaProcess.class.getClassLoader() instanceof URLClassLoader loader) {
@@ -92,7 +92,7 @@ public final class JavaProcess implements AutoCloseable {
     return String.join(File.pathSeparator, path);
   }
 
-  /** What a process is started with. */
+  /** A builder of a process's JVM flags, arguments and environment. */
   public static final class Launch {
     private final List<String> program;
     private final List<String> starters = new ArrayList<>();
@@ -139,7 +139,7 @@ public final class JavaProcess implements AutoCloseable {
       return this;
     }
 
-    /** Has a program start it by becoming it, such as {@code unshare --net}. */
+    /** Starts the JVM through a wrapper that execs it, such as {@code unshare --net}. */
     public Launch under(String... programs) {
       starters.addAll(List.of(programs));
       return this;
@@ -208,18 +208,18 @@ public final class JavaProcess implements AutoCloseable {
     return process.isAlive();
   }
 
-  /** Kills it, as the machine would. */
+  /** Kills the process with SIGKILL. */
   public void kill9() {
     process.destroyForcibly();
     exitCode(KILL_DEADLINE);
   }
 
-  /** Asks it to stop (SIGTERM); {@link #exitCode} says when and how it did. */
+  /** Sends SIGTERM; {@link #exitCode} waits for the exit. */
   public void terminate() {
     process.destroy();
   }
 
-  /** Freezes it: connections stay open and nothing answers. */
+  /** Freezes the process: its connections stay open, and it does not respond. */
   public void pause() {
     Signal.STOP.send(pid());
   }

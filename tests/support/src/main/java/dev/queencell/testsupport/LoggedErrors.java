@@ -43,7 +43,7 @@ public final class LoggedErrors implements BeforeEachCallback, AfterEachCallback
     return new LoggedErrors();
   }
 
-  /** From here on, to the test's end, an error whose message matches is no failure. */
+  /** Allows errors whose message matches, for the rest of the test. */
   public LoggedErrors expect(String messageRegex) {
     expected.add(Pattern.compile(messageRegex));
     return this;

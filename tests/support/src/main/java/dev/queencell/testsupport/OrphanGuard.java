@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Cleans up after this JVM when it can't do so itself, because it was killed. A small shell, in a
- * session of its own, waits on a pipe whose other end only this JVM holds; when the pipe closes
- * without a word, it runs the clean-up and ends. A dismissed guard does nothing.
+ * Runs a clean-up script if this JVM is killed. A shell in its own session reads a pipe whose other
+ * end only this JVM holds, and runs the script if the pipe closes without input. A dismissed guard
+ * does nothing.
  *
- * <p>The clean-up runs as the given user, so that it can reach no more than what it guards.
+ * <p>The script runs as the given user, so that it has no more rights than the guarded process.
  */
 public final class OrphanGuard {
   /** Ignores what a terminal sends to a whole group: the guard must outlive its parent. */
@@ -50,7 +50,7 @@ public final class OrphanGuard {
     try (var pipe = shell.getOutputStream()) {
       pipe.write("dismissed\n".getBytes(StandardCharsets.US_ASCII));
     } catch (IOException e) {
-      // It has ended already: then there is nothing to dismiss.
+      // The guard has exited already.
     }
   }
 }

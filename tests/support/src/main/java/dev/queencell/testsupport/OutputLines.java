@@ -11,8 +11,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Pattern;
 
 /**
- * The lines that a process prints, the oldest dropped beyond a bound. One thread reads, whoever
- * waits for a line is woken by it. Thread-safe.
+ * A bounded buffer of a process's output lines, which drops the oldest. One thread reads the
+ * output, and wakes the threads that wait for a line. Thread-safe.
  */
 final class OutputLines {
   private static final int KEPT_MAX = 20_000;
@@ -46,7 +46,7 @@ final class OutputLines {
     lock.lock();
     try {
       while (true) {
-        // Lines before the first kept one are gone; the rest is looked at once each.
+        // Dropped lines are skipped; every other line is examined once.
         long skip = examined - (printed - kept.size());
         var found =
             kept.stream().skip(Math.max(0, skip)).filter(line -> pattern.matcher(line).find());

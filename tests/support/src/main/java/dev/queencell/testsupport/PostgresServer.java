@@ -42,7 +42,7 @@ public final class PostgresServer implements AutoCloseable {
   private static final Map<String, String> BASE_SETTINGS =
       Map.of(
           "listen_addresses", HOST,
-          // The path of a socket is limited to 107 bytes and nobody here needs one.
+          // A socket's path is limited to 107 bytes, and no test needs a Unix socket.
           "unix_socket_directories", "",
           "jit", "off",
           "shared_buffers", "64MB",
@@ -194,7 +194,7 @@ public final class PostgresServer implements AutoCloseable {
 
   /** Kills the postmaster and every process of it, as when the machine loses power. */
   public void kill9() {
-    // First the postmaster: it would answer a dead child with a restart of its own.
+    // Kill the postmaster first: it would restart the server after a child's death.
     var children = childPids();
     Signal.KILL.send(postmaster.pid());
     Signal.KILL.send(children);
@@ -223,7 +223,7 @@ public final class PostgresServer implements AutoCloseable {
     start();
   }
 
-  /** Freezes every process of the server: connections stay open and nothing answers. */
+  /** Freezes every process of the server: connections stay open, and queries hang. */
   public void pause() {
     Signal.STOP.send(postmaster.pid());
     Signal.STOP.send(childPids());

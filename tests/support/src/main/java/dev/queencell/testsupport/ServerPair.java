@@ -4,10 +4,10 @@ import java.sql.SQLException;
 import java.util.Map;
 
 /**
- * A primary and its synchronous standby, with a database that an ordinary role owns. That role's
- * defaults ask for no synchronous commit and no warnings, which a service must not depend on.
+ * A PostgreSQL primary and its synchronous standby, with a database that an ordinary role owns.
+ * That role's defaults turn off synchronous commit and warnings, so a service must set both itself.
  *
- * @param first the primary at the beginning
+ * @param first the initial primary
  */
 public record ServerPair(PostgresServer first, PostgresServer second) implements AutoCloseable {
   /** The name of the role and of its database. */
@@ -64,7 +64,7 @@ public record ServerPair(PostgresServer first, PostgresServer second) implements
     Await.until(name + " is in force", () -> value.equals(sql(server, "SHOW " + name)));
   }
 
-  /** Runs a statement as the superuser; answers its first value, or null. */
+  /** Runs a statement as the superuser. Returns its first value, or null. */
   public static String sql(PostgresServer server, String sql) {
     try (var session = server.dataSource("postgres").getConnection();
         var statement = session.createStatement()) {

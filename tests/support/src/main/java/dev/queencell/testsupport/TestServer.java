@@ -7,9 +7,8 @@ import org.testcontainers.postgresql.PostgreSQLContainer;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * The one PostgreSQL server of a test JVM, of the kind that {@code -Dqueencell.pg} asks for: {@code
- * embedded} (the default) or {@code testcontainers}, whose image {@code -Dqueencell.pg.image}
- * names.
+ * The PostgreSQL server of a test JVM. {@code -Dqueencell.pg} selects its kind: {@code embedded}
+ * (the default), or {@code testcontainers} with the image in {@code -Dqueencell.pg.image}.
  */
 sealed interface TestServer extends AutoCloseable {
   String KIND_PROPERTY = "queencell.pg";
@@ -36,9 +35,9 @@ sealed interface TestServer extends AutoCloseable {
   }
 
   /**
-   * Starts it.
+   * Starts a server.
    *
-   * @throws IllegalStateException for another kind, and where no Docker engine answers
+   * @throws IllegalStateException for an unknown kind, or if Docker is unreachable
    */
   static TestServer start(String kind) {
     return switch (kind) {
@@ -50,7 +49,7 @@ sealed interface TestServer extends AutoCloseable {
     };
   }
 
-  /** A server out of the project's own jar. */
+  /** A server that runs the PostgreSQL binaries of the project's Maven dependency. */
   record Embedded(PostgresServer server) implements TestServer {
     @Override
     public String host() {

@@ -1,7 +1,7 @@
 /**
- * Gives every module's tests a database per class, child processes that can be killed and frozen,
- * an HTTP client, waits for conditions, and failure on a logged error.
+ * Shared test fixtures: a database per class, child processes that can be killed and frozen, an
+ * HTTP client, polling for conditions, and failing on a logged error.
  *
- * <p>Owns no test data and knows no schema: each module supplies its own.
+ * <p>Contains no test data and no schema: each module supplies its own.
  */
 package dev.queencell.testsupport;
