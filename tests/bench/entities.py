@@ -8,9 +8,9 @@ The script brings up its own cell of 1 CPU and 2 GiB from the built jars, and ne
   reminders   the same with a delayed message each, in a `shared` queue
   replay      a group seeks back over finished entities; with --against, also in a cell of that checkout
   returning   the CPU time of pushes to paged-out entities, with transaction ids and without
-  widths      the CPU time of draining a paged-out backlog, by pops of 1000 and of 10
+  widths      the CPU time of draining a paged-out backlog, by pops of 1000 and of 10; with --against, also there
   turns       up to 100,000 entities with five messages each, a tenth of them failing, beside a producer that goes on:
-              the longest wait of a partition in laps, and the live heap after each lap
+              the longest wait of a partition in laps, and for each lap its CPU time and the heap after a full GC
 
 The exit status is 1 if a message was refused, reordered or not delivered, if a partition waited for more than two laps,
 or if the neighbour saw an error.
@@ -149,6 +149,7 @@ class Bench:
         self.cell, self.options = cell, options
         self.neighbour: Client = Orders(cell).client
         self.rates: dict[str, float] = {}
+        self.micros_by_width: dict[int, float] = {}
         self.errors: list[str] = []
 
     def probe(self, done: threading.Event) -> str:
@@ -261,6 +262,7 @@ class Bench:
             orders.drain(names, width)
             micros = (self.cell.cpu_seconds() - began) * 1e6 / len(names)
             say(f"widths, CPU per message in pops of {width}: {micros:.0f} µs")
+            self.micros_by_width[width] = micros
 
     def turns(self) -> None:
         orders = Orders(self.cell, delivery="ordered", partitionConcurrency=1, retryDelay=1000, retryLimit=100)
@@ -268,11 +270,18 @@ class Bench:
         turns = Turns(orders, new_names(count))
         for _ in range(TURNS_MESSAGES * count // WIDTH):
             turns.produce(WIDTH)
+        heaps = [self.cell.live_heap_mb()]
         for lap in range(1, TURNS_LAPS + 1):
+            began = self.cell.cpu_seconds()
             with self.phase(f"turns, lap {lap}", orders, count):
                 while turns.turns < lap * count:
                     turns.produce(turns.work())
-            say(f"turns, live heap after lap {lap}: {self.cell.live_heap_mb():.1f} MB")
+            say(f"  CPU per turn, with its push and ack: {(self.cell.cpu_seconds() - began) * 1e6 / count:.0f} µs")
+            heaps.append(self.cell.live_heap_mb())
+        # Peaks are compared, since the heap drops whenever a queue over its share pages out half of its partitions.
+        half = len(heaps) // 2
+        say(f"turns, live heap at the start and after each lap: {', '.join(f'{mb:.0f}' for mb in heaps)} MB")
+        say(f"turns, peak of the later half to that of the earlier half: {max(heaps[half:]) / max(heaps[:half]):.2f}")
         say(f"turns, longest wait: {turns.longest_wait_laps():.2f} laps")
         if turns.longest_wait_laps() > WAIT_LAPS_MAX:
             raise BenchError(f"a partition waited for more than {WAIT_LAPS_MAX} laps")
@@ -287,7 +296,7 @@ def parse() -> argparse.Namespace:
     add = parser.add_argument
     add("count", nargs="?", type=int, default=1_000_000, help="entities, at least 1000 (default: %(default)s)")
     add("--parts", nargs="+", choices=PARTS, default=PARTS, help="default: all")
-    add("--against", type=Path, metavar="CHECKOUT", help="a built checkout, whose replay the rates are compared with")
+    add("--against", type=Path, metavar="CHECKOUT", help="a built checkout to compare the drains and the widths with")
     add("--against-count", type=int, default=30_000, help="the most entities of that replay (default: %(default)s)")
     add("--delay", type=int, help="seconds until the reminders are due (default: enough for 2000 pushes a second)")
     add("--settle", type=int, default=5, help="seconds of rest after the pushes (default: %(default)s)")
@@ -296,6 +305,19 @@ def parse() -> argparse.Namespace:
     if options.count < WIDTH:
         parser.error(f"count must be at least {WIDTH}")
     return options
+
+
+def compare(own: Bench, other: Bench) -> None:
+    """Runs the parts that have a counterpart in another checkout's cell."""
+    drains = {title: rate for title, rate in own.rates.items() if "drain" in title or title == "replay"}
+    if drains:
+        other.replay(min(own.options.count, own.options.against_count))
+    for title, rate in drains.items():
+        say(f"{title}: {rate / other.rates['replay']:.1f} times the rate of that replay")
+    if own.micros_by_width:
+        other.widths()
+    for width, micros in own.micros_by_width.items():
+        say(f"pops of {width}: {micros / other.micros_by_width[width]:.2f} times the CPU time of that checkout")
 
 
 def main(options: argparse.Namespace) -> None:
@@ -310,11 +332,7 @@ def main(options: argparse.Namespace) -> None:
     if options.against:
         say(f"{options.against}:")
         with new_cell(options.against, options.port_base) as cell:
-            other = Bench(cell, options)
-            other.replay(min(options.count, options.against_count))
-        for title, rate in bench.rates.items():
-            if not title.endswith("push") and not title.startswith("turns"):
-                say(f"{title}: {rate / other.rates['replay']:.1f} times the rate of that replay")
+            compare(bench, Bench(cell, options))
     if bench.errors:
         sys.exit(f"{len(bench.errors)} errors; the first: {bench.errors[0]}")
 
