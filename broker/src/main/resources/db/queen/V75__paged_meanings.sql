@@ -6,8 +6,9 @@ COMMENT ON TABLE paged_queues IS 'The sums and positions of a queue''s paged-out
 
 -- paged_ready: at the partition's last page-out, some group had a backlog there that was not known to be delayed.
 -- A group's lap finds those partitions by id. The index has id + 0, so that no plan walks the primary key instead,
--- through the partitions of all queues.
-ALTER TABLE partitions ADD COLUMN paged_ready boolean NOT NULL DEFAULT true;
+-- through the partitions of all queues. The rows that are already paged out count as not ready: the first lap over
+-- a queue whose state has the earlier format reads those too.
+ALTER TABLE partitions ADD COLUMN paged_ready boolean NOT NULL DEFAULT false;
 
 CREATE INDEX partitions_by_turn ON partitions (queue_id, paged_ready, (id + 0)) WHERE paged_epoch IS NOT NULL;
 

@@ -6,6 +6,9 @@ import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.OwnershipLostException;
 import dev.queencell.broker.store.PagedRows;
 import dev.queencell.broker.store.Rows.DeadLetterRow;
+import dev.queencell.broker.store.Rows.DeferredTotals;
+import dev.queencell.broker.store.Rows.PagedRow;
+import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.store.Rows.SegmentRow;
 import dev.queencell.broker.store.SegmentReader.Source;
@@ -26,6 +29,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
 
 /**
  * The twin of {@link PostgresStorage} in memory; {@link StorageContract} holds both to the same
@@ -89,6 +93,27 @@ public final class MemoryStorage implements Storage {
   /** Changes the rows of a tenant's queues behind the writer's back. */
   public void changeQueues(UUID tenant, UnaryOperator<QueueRow> change) {
     tables.queues.replaceAll((_, row) -> row.tenant().equals(tenant) ? change.apply(row) : row);
+  }
+
+  /**
+   * Replaces a queue's paging state, and pages out some partitions in epoch 1 with the rows of a
+   * release that had no laps.
+   */
+  public void plantPaging(PagingRow state, LongStream partitionIds) {
+    tables.pagingStates.put(state.queueId(), state);
+    tables.savedQueues.remove(state.queueId());
+    partitionIds.forEach(
+        id -> {
+          var contents = tables.checkpoints.get(id);
+          long used = contents.newestAtMicros();
+          tables.pagedOut.put(
+              id, new PagedRow(id, contents, 1, used, 0, 0, DeferredTotals.NONE, false));
+        });
+  }
+
+  /** Replaces the saved state of an unloaded queue. */
+  public void plantSavedQueue(long queueId, byte[] state) {
+    tables.savedQueues.put(queueId, state);
   }
 
   /** All entries with their values, by key. */

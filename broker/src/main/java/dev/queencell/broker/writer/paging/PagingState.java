@@ -119,7 +119,8 @@ final class PagingState {
       paged.resumedEpoch = in.number();
     }
     paged.byNameEpoch = in.hasMore() ? in.number() : ++paged.epoch;
-    boolean includesUnready = in.hasMore() && in.flag();
+    // Release 0.6 and earlier ones marked no row as ready.
+    boolean includesUnready = !in.hasMore() || in.flag();
     restoreDelays(paged, times);
     paged.groups.keySet().forEach(group -> keepReading(paged, group));
     for (var own : paged.groups.values()) {
