@@ -159,6 +159,23 @@ class TurnsTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aBacklogThatIsPagedOutInTheMiddleOfALapFinishesThatLap(int lap) {
+    start(1, "span", 0);
+    assertEquals(List.of(), startPop(PopRequest.QUEUE_MODE, 1, 1).resultNow());
+    IntStream.range(0, 3).forEach(_ -> push(IntStream.range(0, ENTITIES)));
+    IntStream.range(0, lap * ENTITIES - ENTITIES / 4).forEach(_ -> work(1, 0));
+    assertEquals(0, simulation.pagedOutPartitions());
+
+    simulation.pass(Duration.ofSeconds(30));
+    assertTrue(simulation.pagedOutPartitions() > ENTITIES / 2);
+    IntStream.range(0, ENTITIES / 4).forEach(_ -> work(1, 0));
+
+    assertEquals(
+        List.of(3 - lap), pending.values().stream().map(ArrayDeque::size).distinct().toList());
+  }
+
   @Test
   void noPartitionWaitsForMoreThanTwoLapsInDrawnHistories() {
     Seeds.run("TURNS", 6, this::runHistory);

@@ -7,6 +7,7 @@ import java.util.NavigableMap;
 import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The round robin of a group whose backlog is partly paged out, so that its ready list can't hold
@@ -76,6 +77,20 @@ public final class Lap {
     hasGap = false;
   }
 
+  /**
+   * Begins a lap at the partition whose turn is next, when paging first takes a backlog out of a
+   * long ready list. Otherwise the partitions that stay in memory would get two turns before the
+   * paged-out ones get one.
+   */
+  public void takeOver(long lastId) {
+    if (isOn() && group.readyCount() > group.queue.idle.sizes().windowStep()) {
+      begin(lastId);
+      atId = (group.isUnreadNext() ? group.firstUnread : group.ready.element().partition).id - 1;
+      hasGap = true;
+      putBack(group.ready.stream().filter(one -> one.fetched.isEmpty()));
+    }
+  }
+
   /** Adds the partitions that were created during the lap; false if that has been done before. */
   public boolean extend(long lastId) {
     if (isExtended) {
@@ -96,7 +111,7 @@ public final class Lap {
   public void restart() {
     atId = NOT_BEGUN;
     List.copyOf(window).forEach(this::endTurn);
-    putBack(group.ready.stream().filter(one -> !one.partition.isFresh() && !one.gone).toList());
+    putBack(group.ready.stream().filter(one -> !one.partition.isFresh()));
   }
 
   /** Empties the lap and the ready list of a group that has lost its cursors. */
@@ -206,15 +221,15 @@ public final class Lap {
             .filter(one -> !one.fetching && one.fetched.isEmpty())
             .toList();
     behind.forEach(this::endTurn);
-    putBack(behind.stream().filter(one -> one.inReady && !one.gone).toList());
+    putBack(behind.stream());
     // A cursor above atId was admitted by the previous lap, so returning to it skips ids.
     hasGap |= cursor.partition.id > atId;
     atId = cursor.partition.id - 1;
   }
 
   /** Moves cursors from the ready list to the waiting ones. */
-  private void putBack(List<GroupCursor> cursors) {
-    for (var cursor : cursors) {
+  private void putBack(Stream<GroupCursor> cursors) {
+    for (var cursor : cursors.filter(one -> one.inReady && !one.gone).toList()) {
       cursor.leaveReady();
       cursor.isPushed = false;
       addWaiting(cursor);
