@@ -310,7 +310,7 @@ public final class WriterParts {
   }
 
   private Pager newPager() {
-    var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache, ended, cursors);
+    var pageOut = new PageOut(commit, directory, retention, dedup.budget, cache);
     var walks = new Walks(commit, reader, directory, cursors, retention, newPageIn());
     return new Pager(
         clock,

@@ -155,7 +155,7 @@ final class Invariants {
   private static boolean isReplayLimited(Group group, long nowMicros) {
     var paged = PagedQueue.of(group.queue);
     return !group.queue.idle.admitsPage()
-        || (paged.replayAfter(group).isEnd()
+        || (!paged.hasReadyBacklog(group)
             && paged.hasDelayedBacklog(group)
             && PartitionsInStorage.dueMicros(group.queue) >= nowMicros);
   }

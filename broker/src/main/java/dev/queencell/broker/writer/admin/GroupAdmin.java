@@ -170,8 +170,8 @@ public record GroupAdmin(
   }
 
   /** Restarts a group's replay at the oldest partitions, after a seek of the whole queue. */
-  public void restartReplay(CursorKey key) {
-    named(key.tenant(), key.group(), key.queue()).forEach(cursors::restartReplay);
+  public void restartLap(CursorKey key) {
+    named(key.tenant(), key.group(), key.queue()).forEach(cursors::restartLap);
   }
 
   /** The progress of one step of a seek: the partitions processed, and how many of them existed. */

@@ -144,7 +144,7 @@ public record SeekCalls(WriterCalls calls) {
               writer -> {
                 var result = writer.groupAdmin.move(key, some, seek, groupsMax);
                 if (result != null && result.taken() == left && key.partition() == null) {
-                  writer.groupAdmin.restartReplay(key);
+                  writer.groupAdmin.restartLap(key);
                 }
                 return result;
               });

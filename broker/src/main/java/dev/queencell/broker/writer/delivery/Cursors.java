@@ -7,7 +7,6 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
-import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -106,15 +105,6 @@ public record Cursors(
         : group.queue.defersJobs() && group.queue.charge.admitsSpareCursors();
   }
 
-  /** Whether the disk, or the quota sent with the queue's last pop, allows no deferral. */
-  public boolean lacksStorageToDefer(Queue queue) {
-    return queue.groups.values().stream()
-        .filter(group -> group.terms != null)
-        .max(Comparator.comparingLong(group -> group.lastPopMicros))
-        .filter(budget::isFull)
-        .isPresent();
-  }
-
   /** Makes a cursor that a group needs at once, after a load or its subscription. */
   public void addIfNeeded(Group group, Partition partition) {
     if (partition.isFilled() && needsCursorsAtOnce(group)) {
@@ -123,7 +113,7 @@ public record Cursors(
   }
 
   /** Starts a new lap after a seek or subscription, if the queue is large enough to page. */
-  public void restartReplay(Group group) {
+  public void restartLap(Group group) {
     if (group.queue.idle.mayPageOut()) {
       group.lap.restart();
       group.consumers.touch(null);
@@ -255,7 +245,7 @@ public record Cursors(
 
   private void sortReady(Group group) {
     group.sortReady(Map.of());
-    restartReplay(group);
+    restartLap(group);
   }
 
   /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */

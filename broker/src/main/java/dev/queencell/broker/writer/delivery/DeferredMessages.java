@@ -6,6 +6,7 @@ import dev.queencell.broker.store.DeferredRows.DueKey;
 import dev.queencell.broker.store.Rows.OpenRow;
 import dev.queencell.broker.store.SqlFunction;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 import java.io.ByteArrayInputStream;
@@ -40,7 +41,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 public final class DeferredMessages {
 
   /** A shorter wait is spent in memory, which spares it a copy and two reads. */
-  public static final long WAIT_MICROS_MIN = 5 * MessageCursor.MICROS;
+  public static final long WAIT_MICROS_MIN = GroupCursor.DUE_LEAD_MICROS;
 
   /** What PostgreSQL takes for a row and its three index entries, beside the copy. */
   static final int ROW_OVERHEAD_BYTES = 320;

@@ -71,9 +71,15 @@ public final class EndedLeases {
     return byCursor.containsKey(cursor);
   }
 
-  /** Whether a transaction has acknowledged a message of one of a cursor's kept leases. */
-  public boolean hasTransactions(GroupCursor cursor) {
-    return of(cursor).stream().anyMatch(Lease::hasTransactions);
+  /**
+   * Whether a cursor's ended leases keep its partition from being paged out. A consumer that
+   * acknowledges only the last message of each batch leaves one on every partition, for minutes. An
+   * overfull queue drops those leases, or its laps would stall.
+   */
+  boolean needsMemory(GroupCursor cursor) {
+    return keepsAnyOf(cursor)
+        && (!cursor.partition.queue.idle.isOverfull()
+            || of(cursor).stream().anyMatch(Lease::hasTransactions));
   }
 
   /** A cursor's kept leases, oldest first; a copy. */

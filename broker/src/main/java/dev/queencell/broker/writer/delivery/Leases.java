@@ -44,7 +44,7 @@ public final class Leases {
   private final ColdReader reader;
   private final QueueMinutes history;
   private final DeadLetterFiling deadLetters;
-  private final EndedLeases ended;
+  final EndedLeases ended;
   private final Map<UUID, Covered> byId = new HashMap<>();
 
   /**
@@ -301,11 +301,6 @@ public final class Leases {
         cursor.giveBack(pop.leaseId(), 0);
       }
     }
-  }
-
-  /** Whether {@link EndedLeases} keeps a lease of a cursor. */
-  boolean hasEnded(SpanCursor cursor) {
-    return ended.keepsAnyOf(cursor);
   }
 
   /** Saves a span's live and ended leases. */

@@ -14,6 +14,7 @@ import dev.queencell.broker.store.Timeline;
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.Alarms;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
@@ -252,9 +253,34 @@ public final class MessageCursor extends GroupCursor {
     return others * DeferredMessages.ROW_OVERHEAD_BYTES + (deferred == null ? 0 : deferred.bytes());
   }
 
-  /** Whether the look-ahead has yet to decide on the first new message. */
-  public boolean awaitsLookAhead() {
-    return lookAhead != null && lookAhead.isPending();
+  /** Whether the look-ahead has yet to decide on the first new message, which may be delayed. */
+  private boolean isAboutToDefer() {
+    return lookAhead != null
+        && lookAhead.isPending()
+        && !group.isBeingDeleted()
+        && new DueTimes(partition).isRunningAt(nowMicros(), commit.timeline());
+  }
+
+  @Override
+  protected boolean hasDue() {
+    return super.hasDue() && !isAboutToDefer();
+  }
+
+  @Override
+  protected boolean needsMemory() {
+    return super.needsMemory() || isAboutToDefer() || (openCount() > 0 && !mayPageOutOpen());
+  }
+
+  /**
+   * Open messages without a lease need no memory until the next one falls due or expires. Failed
+   * ones stay like a backoff. Once paged out, only the storage quota bounds their rows.
+   */
+  private boolean mayPageOutOpen() {
+    return offloaded().isAllInRows()
+        && deferredUntilMicros() > nowMicros() + DUE_LEAD_MICROS
+        && (offloaded().startsWithJob() || partition.queue.idle.isCrowded())
+        && (offloaded().deferredCount() >= openCount()
+            || !budget.lacksStorageToDefer(partition.queue));
   }
 
   public DeferredMessages deferred() {

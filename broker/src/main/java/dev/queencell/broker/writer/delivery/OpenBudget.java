@@ -4,11 +4,13 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.WriterClock;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
 import dev.queencell.platform.share.Throttle;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -209,6 +211,15 @@ public final class OpenBudget {
     long bytes =
         (account == null ? 0 : account.deferredBytes) + directory.pagedDeferredBytes(tenant);
     return bytes >= bytesMax || lacksDisk.test(tenant);
+  }
+
+  /** The same by the quota sent with a queue's last pop. */
+  public boolean lacksStorageToDefer(Queue queue) {
+    return queue.groups.values().stream()
+        .filter(group -> group.terms != null)
+        .max(Comparator.comparingLong(group -> group.lastPopMicros))
+        .filter(this::isFull)
+        .isPresent();
   }
 
   /** Whether a recount may show that the quota is not full. */

@@ -55,6 +55,11 @@ public final class SpanCursor extends GroupCursor {
   }
 
   @Override
+  protected boolean needsMemory() {
+    return super.needsMemory() || lease != null || leases.ended.needsMemory(this);
+  }
+
+  @Override
   public void pass(long last) {
     committed = last;
     attempts = 0;
@@ -281,7 +286,7 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public boolean hasStateToSave() {
-    return super.hasStateToSave() || lease != null || leases.hasEnded(this);
+    return super.hasStateToSave() || lease != null || leases.ended.keepsAnyOf(this);
   }
 
   @Override

@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.DeferredMessages;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -18,11 +17,6 @@ import java.util.stream.Stream;
 
 /** The {@link Walks} through the paged-out partitions that hold delayed messages. */
 record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn pageIn) {
-  /**
-   * A backlog that is due so soon stays in memory. Its job is not deferred, and only a pop gets
-   * past it.
-   */
-  static final long DUE_LEAD_MICROS = DeferredMessages.WAIT_MICROS_MIN;
 
   private static final long READER_CHECK_MICROS = 100_000;
   private static final long CAPACITY_CHECK_MICROS = 1_000_000;
@@ -54,7 +48,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     read.queue.groups.values().forEach(group -> group.consumers.touch(null));
     for (int i = 0; i < read.rows.size(); i++) {
       long dueMicros = read.rows.get(i).dueMicros();
-      if (dueMicros > commit.nowMicros() + DUE_LEAD_MICROS) {
+      if (dueMicros > commit.nowMicros() + GroupCursor.DUE_LEAD_MICROS) {
         paged.dueAfter = Position.before(dueMicros);
         return;
       }
@@ -94,7 +88,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   private boolean hasCapacityForPage(Queue queue) {
     return !queue.idle.isOverfull()
         && queue.groups.values().stream().noneMatch(group -> group.seeding)
-        && !cursors.lacksStorageToDefer(queue);
+        && !cursors.budget().lacksStorageToDefer(queue);
   }
 
   /**

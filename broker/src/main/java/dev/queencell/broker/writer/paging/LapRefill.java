@@ -16,12 +16,6 @@ import java.util.function.Consumer;
  */
 public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
 
-  /** One pop reads the segments of at most so many partitions from PostgreSQL. */
-  private static final int PAGED_WIDTH_MAX = 512;
-
-  /** The largest window that is filled from pages. */
-  static final int SIZE_MAX = PAGED_WIDTH_MAX + PagingSizes.USUAL.windowStep();
-
   /** All pops wait so long for the pages of a refill, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
 
@@ -37,7 +31,7 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
     }
     int step = group.queue.idle.sizes().windowStep();
     int needed = Math.max(width, step);
-    int neededFromPages = Math.min(needed, PAGED_WIDTH_MAX);
+    int neededFromPages = Math.min(needed, Lap.PAGED_WIDTH_MAX);
     int before = lap.windowSize();
     if (before < needed && fillFromMemory(needed + step) && before < neededFromPages) {
       if (admitsPage()) {

@@ -2,14 +2,8 @@ package dev.queencell.broker.writer.paging;
 
 import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.writer.dedup.DedupBudget;
-import dev.queencell.broker.writer.delivery.Cursors;
-import dev.queencell.broker.writer.delivery.EndedLeases;
-import dev.queencell.broker.writer.delivery.MessageCursor;
-import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
-import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Group;
-import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -29,11 +23,8 @@ public record PageOut(
     QueueDirectory directory,
     RetentionSchedule retention,
     DedupBudget windows,
-    TailCache cache,
-    EndedLeases ended,
-    Cursors cursors) {
-  /** A group counts as consuming for so long after a pop. */
-  private static final long CONSUMING_MICROS = 10_000_000;
+    TailCache cache) {
+  private static final Comparator<Partition> BY_ID = Comparator.comparingLong(one -> one.id);
 
   /**
    * Pages out some partitions of a queue that has no read under way.
@@ -70,33 +61,24 @@ public record PageOut(
   }
 
   /**
-   * Makes the surplus of fresh partitions idle, newest first. Those that consumers want stay while
-   * the tenant's share of memory allows.
+   * Makes the surplus of fresh partitions idle, newest first. Partitions with a due message for an
+   * active consumer stay while the tenant's share of memory allows.
    */
   private void shed(Queue queue) {
-    var consuming =
-        queue.groups.values().stream()
-            .filter(group -> group.consumers.awaitsAny() || hasPoppedLately(group))
-            .toList();
+    var consuming = queue.groups.values().stream().filter(Group::isConsuming).toList();
     var byDemand =
         queue.partitions.values().stream()
             .filter(Partition::isFresh)
-            .sorted(Comparator.comparingLong(one -> one.id))
-            .collect(
-                Collectors.partitioningBy(
-                    one -> consuming.stream().anyMatch(group -> wants(group, one))));
-    int wanted = byDemand.get(true).size();
+            .collect(Collectors.partitioningBy(one -> consuming.stream().anyMatch(one::hasDueFor)));
+    var wanted = byDemand.get(true);
     int kept =
-        Math.max(queue.idle.sizes().fresh(), queue.charge.admitsReplay() ? wanted : wanted / 2);
-    var fresh = Stream.concat(byDemand.get(true).stream(), byDemand.get(false).stream());
+        Math.max(queue.idle.sizes().fresh(), wanted.size() / (queue.charge.admitsReplay() ? 1 : 2));
+    // Sorting 100,000 partitions would hold the writer up, and mostly all wanted ones stay.
+    var fresh =
+        Stream.concat(
+            kept < wanted.size() ? wanted.stream().sorted(BY_ID) : wanted.stream(),
+            byDemand.get(false).stream().sorted(BY_ID));
     queue.idle.shed(fresh.skip(kept).toList().reversed());
-  }
-
-  private boolean wants(Group group, Partition partition) {
-    var cursor = partition.cursor(group);
-    return cursor == null
-        ? partition.pendingFor(group) > 0
-        : !isDelayed(cursor) && !isAboutToDefer(cursor) && !cursor.isWaiting();
   }
 
   private boolean tryPageOut(Partition partition) {
@@ -114,62 +96,12 @@ public record PageOut(
   }
 
   private boolean mayLeave(Partition partition) {
-    if (partition.open != null
-        || partition.contentsChanged
-        || partition.sweepDue
-        || partition.windowLoading
-        || partition.windowPins > 0
-        || partition.openCount() > PartitionRead.DEFERRED_ROWS_MAX
-        || partition.queue.idle.isHeld(partition)
-        || hasDelayedSqsMessages(partition)
-        || retention.wakeMicros(partition) <= commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS) {
-      return false;
-    }
-    for (var cursor : partition.cursors()) {
-      if (cursor.dirty
-          || cursor.fetching
-          || !cursor.fetched.isEmpty()
-          || needsSuspension(cursor)
-          || (cursor instanceof MessageCursor messages && needsOpenMessages(messages))
-          || (cursor instanceof SpanCursor span && span.lease != null)
-          || isAboutToDefer(cursor)
-          || needsEndedLease(cursor)) {
-        return false;
-      }
-    }
-    return partition.queue.groups.values().stream().noneMatch(group -> needs(group, partition));
-  }
-
-  /**
-   * A backoff or a rate limit stays unless the queue is crowded, so that its group's status shows
-   * it.
-   */
-  private boolean needsSuspension(GroupCursor cursor) {
-    return cursor.suspension != null
-        && (!isDelayed(cursor)
-            || !(cursor.suspension.why() == GroupCursor.Suspension.Why.DELAY
-                || cursor.partition.queue.idle.isCrowded()));
-  }
-
-  /**
-   * Open messages without a lease need no memory until the next one falls due or expires. Those
-   * that have failed stay like a backoff. Once paged out, only the storage quota bounds their rows.
-   */
-  private boolean needsOpenMessages(MessageCursor cursor) {
-    var offloaded = cursor.offloaded();
-    return cursor.openCount() > 0
-        && (!offloaded.isAllInRows()
-            || cursor.deferredUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS
-            || !(offloaded.startsWithJob() || cursor.partition.queue.idle.isCrowded())
-            || (offloaded.deferredCount() < cursor.openCount()
-                && cursors.lacksStorageToDefer(cursor.partition.queue)));
-  }
-
-  private boolean isAboutToDefer(GroupCursor cursor) {
-    return cursor instanceof MessageCursor messages
-        && messages.awaitsLookAhead()
-        && !cursor.group.isBeingDeleted()
-        && new DueTimes(cursor.partition).isRunningAt(commit.nowMicros(), commit.timeline());
+    return !partition.needsMemory()
+        && partition.openCount() <= PartitionRead.DEFERRED_ROWS_MAX
+        && !partition.queue.idle.isHeld(partition)
+        && !hasDelayedSqsMessages(partition)
+        && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
+        && partition.queue.groups.values().stream().noneMatch(group -> group.needs(partition));
   }
 
   /** SQS counts its delayed messages in memory, also those that a native group has skipped. */
@@ -178,71 +110,5 @@ public record PageOut(
     return queue.isFifo()
         && partition.newestAtMicros + Visibility.delayMicros(queue.options) > commit.nowMicros()
         && !queue.idle.isCrowded();
-  }
-
-  /**
-   * A consumer that acknowledges only the last message of each batch leaves an ended lease on every
-   * partition, for minutes. An overfull queue drops those leases, or its replays would stall.
-   */
-  private boolean needsEndedLease(GroupCursor cursor) {
-    return ended.keepsAnyOf(cursor)
-        && (!cursor.partition.queue.idle.isOverfull() || ended.hasTransactions(cursor));
-  }
-
-  /** Whether a pop waits for a partition, or the group's backlog would bring it back at once. */
-  private boolean needs(Group group, Partition partition) {
-    if (group.consumers.awaits(partition.name)) {
-      return true;
-    }
-    if (partition.pendingFor(group) == 0) {
-      return false;
-    }
-    var cursor = partition.cursor(group);
-    if ((group.lastPagedIn != null && group.lastPagedIn.partition == partition)
-        || (cursor != null && cursor.equals(group.nextDue()))) {
-      return true;
-    }
-    if (group.seeding || group.isBeingDeleted() || (cursor != null && cursor.isWaiting())) {
-      return false;
-    }
-    if (cursor != null
-        && isDelayed(cursor)
-        && (cursor.openCount() == cursor.waitingCount()
-            || cursor.blockedUntilMicros() > commit.nowMicros())) {
-      return cursor.delayedUntilMicros() <= commit.nowMicros() + DelayWalks.DUE_LEAD_MICROS;
-    }
-    if (cursor != null && cursor.inReady && keepsPlace(cursor)) {
-      return true;
-    }
-    // A pop by namespace that waits for room is not among the group's consumers.
-    boolean awaitsCapacity = group.starvedCursors > 0 && hasPoppedLately(group);
-    return !(cursor == null ? group.lap.isOn() : group.lap.isWaiting(cursor))
-        && (group.consumers.awaitsAny()
-            || awaitsCapacity
-            || PagedQueue.of(group.queue).pagesInFor(group));
-  }
-
-  private boolean hasPoppedLately(Group group) {
-    return group.lastPopMicros > commit.nowMicros() - CONSUMING_MICROS;
-  }
-
-  /**
-   * Whether a ready cursor stays in memory, since its turn is near. The windows of groups without a
-   * recent pop share room for one window.
-   */
-  private boolean keepsPlace(GroupCursor cursor) {
-    var group = cursor.group;
-    var queue = group.queue;
-    return hasPoppedLately(group)
-        ? (cursor.inWindow ? group.lap.windowSize() : group.ready.size()) <= commit.sizes.ready()
-            && queue.idle.admitsPage()
-        : cursor.inWindow
-            && queue.groups.values().stream().mapToInt(one -> one.lap.windowSize()).sum()
-                <= Math.min(LapRefill.SIZE_MAX, commit.sizes.ready())
-            && !queue.charge.isMemoryShort();
-  }
-
-  private boolean isDelayed(GroupCursor cursor) {
-    return cursor.delayedUntilMicros() > commit.nowMicros();
   }
 }

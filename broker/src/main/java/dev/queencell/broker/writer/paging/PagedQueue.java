@@ -37,6 +37,8 @@ public final class PagedQueue implements PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
   public static final PagedQueue NONE = new PagedQueue(null, null);
 
+  private static final PagedGroup NO_BACKLOG = new PagedGroup();
+
   /** A rule of retention, with the order in which it reaches partitions. */
   enum Expiry {
     /** Also reaches the partitions that a purge has emptied. */
@@ -248,6 +250,11 @@ public final class PagedQueue implements PagedOut {
     return groups.computeIfAbsent(group, _ -> new PagedGroup());
   }
 
+  /** A group's state for reading only; it is not created. */
+  private PagedGroup peek(Group group) {
+    return groups.getOrDefault(group, NO_BACKLOG);
+  }
+
   boolean isCaughtUp(Group group) {
     return backlogAfter(group).isEnd();
   }
@@ -258,9 +265,8 @@ public final class PagedQueue implements PagedOut {
   }
 
   @Override
-  public Position replayAfter(Group group) {
-    var own = groups.get(group);
-    return own == null ? Position.END : own.ready.after();
+  public boolean hasReadyBacklog(Group group) {
+    return !peek(group).ready.after().isEnd();
   }
 
   @Override
@@ -467,7 +473,7 @@ public final class PagedQueue implements PagedOut {
     var own = of(cursor.group);
     boolean isReady = false;
     if (cursor.undelivered() > 0) {
-      isReady |= own.addBacklog(cursor.partition, cursor.delayedUntilMicros() > nowMicros());
+      isReady |= own.addBacklog(cursor.partition, cursor.isDelayed());
     }
     if (cursor.isDeferralRefused()) {
       undeferredAfter = undeferredAfter.rewoundTo(cursor.partition.lastDueMicros);
@@ -506,10 +512,9 @@ public final class PagedQueue implements PagedOut {
     commit.pagingDue.add(queue);
   }
 
-  /** Whether pages of a group's backlog are on their way. */
+  @Override
   public boolean pagesInFor(Group group) {
-    var own = groups.get(group);
-    return own != null && own.wantedSize > 0;
+    return peek(group).wantedSize > 0;
   }
 
   /** Whether a group has paged-out partitions whose next message was not due. */

@@ -150,7 +150,7 @@ public record Walks(
     pageIn.take(partition);
     var _ = cursors.need(partition, group.name);
     // A group that pops by name may have no cursor here.
-    group.lastPagedIn = cursors.view(group, partition);
+    group.pagedInForBacklog(cursors.view(group, partition));
     return true;
   }
 

@@ -340,7 +340,7 @@ public final class PopMatch {
         register(group, pop);
         group.popped();
         pop.asks(group);
-        fetching |= PagedQueue.of(group.queue).pagesInFor(group) || group.fetching > 0;
+        fetching |= queue.pagedOut.pagesInFor(group) || group.fetching > 0;
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
         if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);

@@ -12,6 +12,7 @@ import dev.queencell.broker.writer.paging.PagedQueue;
 import dev.queencell.broker.writer.pop.ParkedPops;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
 import dev.queencell.broker.writer.state.ColdReader;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
@@ -53,21 +54,17 @@ public record TenantUnloader(
 
   /** The same for the objects of some of its queues. */
   public boolean isAtWork(UUID tenant, List<Queue> queues) {
-    if (reader.isReadingFor(tenant)
+    return reader.isReadingFor(tenant)
         || isWaitedFor.test(tenant)
-        || queues.stream()
-            .anyMatch(queue -> PagedQueue.of(queue).isReading() || queue.idle.hasHolder())) {
+        || queues.stream().anyMatch(TenantUnloader::isAtWork);
+  }
 
-      return true;
-    }
-    return queues.stream()
-            .flatMap(queue -> queue.groups.values().stream())
-            .anyMatch(
-                group ->
-                    group.fetching > 0 || group.isBeingDeleted() || group.consumers.count() > 0)
-        || queues.stream()
-            .flatMap(queue -> queue.partitions.values().stream())
-            .anyMatch(partition -> partition.windowLoading || RetentionSchedule.isTaken(partition));
+  private static boolean isAtWork(Queue queue) {
+    return PagedQueue.of(queue).isReading()
+        || queue.idle.hasHolder()
+        || queue.groups.values().stream().anyMatch(Group::isInUse)
+        || queue.partitions.values().stream()
+            .anyMatch(one -> one.windowLoading || RetentionSchedule.isTaken(one));
   }
 
   /** Whether the tenant is at work, or has works in the inbox. Nothing that is stored counts. */

@@ -16,6 +16,9 @@ public final class Group {
   /** The {@link #mode} of a subscription to all stored messages. */
   public static final String MODE_ALL = "all";
 
+  /** A group counts as consuming for this long after a pop. */
+  private static final long CONSUMING_MICROS = 10_000_000;
+
   private static final int READY_SWEEP_PARTS = 16;
   private static final long ABANDONED_MICROS = 3_600_000_000L;
 
@@ -25,7 +28,7 @@ public final class Group {
 
   public final long createdAtMicros;
   public final Consumers consumers;
-  private final OpenCommit commit;
+  final OpenCommit commit;
 
   /** The group has a subscription: it reads new partitions from their beginning. */
   public boolean registered;
@@ -80,7 +83,7 @@ public final class Group {
    * The cursor that was last paged in for the group's backlog, or null. It stays in memory while it
    * lags, so that the lag has an age.
    */
-  public GroupCursor lastPagedIn;
+  private GroupCursor sample;
 
   /**
    * The cursor that was last paged in as the one whose deferred message falls due next, or null. It
@@ -285,13 +288,56 @@ public final class Group {
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
   }
 
-  /** Whether the group has a paged-out backlog of which no partition is in memory. */
+  /**
+   * Whether the group has a paged-out backlog, and no partition of it in memory to give the lag an
+   * age.
+   */
   public boolean lacksSample() {
-    return !queue.pagedOut.replayAfter(this).isEnd()
-        && (lastPagedIn == null
-            || lastPagedIn.gone
-            || lastPagedIn.partition.isPagedOut
-            || lastPagedIn.isWaiting());
+    return queue.pagedOut.hasReadyBacklog(this)
+        && (sample == null || sample.gone || sample.partition.isPagedOut || sample.isWaiting());
+  }
+
+  public void pagedInForBacklog(GroupCursor cursor) {
+    sample = cursor;
+  }
+
+  /** Whether a pop, the group's status or a near turn keeps a partition from being paged out. */
+  public boolean needs(Partition partition) {
+    if (consumers.awaits(partition.name)) {
+      return true;
+    }
+    if (partition.pendingFor(this) == 0) {
+      return false;
+    }
+    var cursor = partition.cursor(this);
+    if ((sample != null && sample.partition == partition)
+        || (cursor != null && cursor.equals(nextDue()))) {
+      return true;
+    }
+    if (seeding || isBeingDeleted() || (cursor != null && cursor.isWaiting())) {
+      return false;
+    }
+    long now = commit.nowMicros();
+    if (cursor != null
+        && cursor.isDelayed()
+        && (cursor.openCount() == cursor.waitingCount() || cursor.blockedUntilMicros() > now)) {
+      return cursor.delayedUntilMicros() <= now + GroupCursor.DUE_LEAD_MICROS;
+    }
+    return lap.isTurnNear(cursor);
+  }
+
+  /** Whether a pop waits for any partition, or one has come or ended lately. */
+  public boolean isConsuming() {
+    return consumers.awaitsAny() || hasPoppedLately();
+  }
+
+  boolean hasPoppedLately() {
+    return lastPopMicros > commit.nowMicros() - CONSUMING_MICROS;
+  }
+
+  /** Whether a read, a deletion or a parked pop keeps the group's tenant from being unloaded. */
+  public boolean isInUse() {
+    return fetching > 0 || isBeingDeleted() || consumers.count() > 0;
   }
 
   /** The cursor that stands for the waiting deferred messages of paged-out partitions, or null. */
@@ -345,10 +391,6 @@ public final class Group {
         .map(partition -> partition.cursor(this))
         .filter(Objects::nonNull)
         .toList();
-  }
-
-  void changed(GroupCursor cursor) {
-    commit.dirty(cursor);
   }
 
   /** Saves what the group's row lacks, see {@code SavedQueue}. */

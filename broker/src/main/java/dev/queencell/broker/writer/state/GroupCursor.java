@@ -19,6 +19,9 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * #markReady marks} the cursor, and the next match hands its messages out.
  */
 public abstract class GroupCursor {
+  /** A message that is due within this time is not deferred, and its partition is not paged out. */
+  public static final long DUE_LEAD_MICROS = 5_000_000;
+
   private static final List<Suspension.Why> REASONS = List.of(Suspension.Why.values());
 
   public final Group group;
@@ -135,7 +138,7 @@ public abstract class GroupCursor {
 
   /** Has the open commit write or log the cursor, as it stands when the commit closes. */
   public void markDirty() {
-    group.changed(this);
+    group.commit.dirty(this);
   }
 
   /** Has the cursor get a turn, if it has anything to deliver. */
@@ -162,6 +165,29 @@ public abstract class GroupCursor {
   /** The same for new messages. */
   public long delayedUntilMicros() {
     return blockedUntilMicros();
+  }
+
+  /** Whether the next new message is known not to be due yet. */
+  public boolean isDelayed() {
+    return delayedUntilMicros() > group.commit.nowMicros();
+  }
+
+  /** Whether some pending message is not known to be delayed. */
+  protected boolean hasDue() {
+    return !isDelayed() && !isWaiting();
+  }
+
+  /**
+   * Whether the cursor keeps its partition from being paged out. A backoff or a rate limit does so
+   * unless the queue is crowded, so that the group's status shows it.
+   */
+  protected boolean needsMemory() {
+    return dirty
+        || fetching
+        || !fetched.isEmpty()
+        || (suspension != null
+            && !(isDelayed()
+                && (suspension.why() == Suspension.Why.DELAY || group.queue.idle.isCrowded())));
   }
 
   /** When the next waiting message falls due; the largest number if none waits. */

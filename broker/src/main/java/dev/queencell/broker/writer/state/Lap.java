@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.state;
 
+import dev.queencell.broker.host.PagingSizes;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,6 +20,12 @@ import java.util.stream.Stream;
  * the lap on, and adds the paged-out partitions.
  */
 public final class Lap {
+  /** One pop reads the segments of at most this many partitions from PostgreSQL. */
+  public static final int PAGED_WIDTH_MAX = 512;
+
+  /** The largest window that is filled from pages. */
+  private static final int WINDOW_MAX = PAGED_WIDTH_MAX + PagingSizes.USUAL.windowStep();
+
   private static final long NOT_BEGUN = -1;
 
   /** A push earns an early turn while such turns are fewer than this part of a window's step. */
@@ -49,7 +56,7 @@ public final class Lap {
 
   /** Whether laps decide on the group's turns; otherwise its ready list alone does. */
   public boolean isOn() {
-    return hasBegun() || !waiting.isEmpty() || !group.queue.pagedOut.replayAfter(group).isEnd();
+    return hasBegun() || !waiting.isEmpty() || group.queue.pagedOut.hasReadyBacklog(group);
   }
 
   public boolean hasBegun() {
@@ -213,7 +220,40 @@ public final class Lap {
     }
   }
 
-  /** Returns to a cursor of the window that is paged out unserved, so that it keeps its place. */
+  /**
+   * Whether a due partition would be paged in again at once.
+   *
+   * @param cursor null for an unread partition
+   */
+  boolean isTurnNear(GroupCursor cursor) {
+    if (cursor != null && cursor.inReady && keepsPlace(cursor)) {
+      return true;
+    }
+    // A pop by namespace that waits for the limit of open messages is not among the group's
+    // consumers.
+    return !(cursor == null ? isOn() : isWaiting(cursor))
+        && (group.consumers.awaitsAny()
+            || (group.starvedCursors > 0 && group.hasPoppedLately())
+            || group.queue.pagedOut.pagesInFor(group));
+  }
+
+  /** The windows of all groups without a recent pop together keep at most one window in memory. */
+  private boolean keepsPlace(GroupCursor ready) {
+    var queue = group.queue;
+    int readyMax = group.commit.sizes.ready();
+    return group.hasPoppedLately()
+        ? (ready.inWindow ? windowSize() : group.ready.size()) <= readyMax
+            && queue.idle.admitsPage()
+        : ready.inWindow
+            && queue.groups.values().stream().mapToInt(one -> one.lap.windowSize()).sum()
+                <= Math.min(WINDOW_MAX, readyMax)
+            && !queue.charge.isMemoryShort();
+  }
+
+  /**
+   * Moves the lap back to a cursor of the window that is paged out unserved, so that it keeps its
+   * place.
+   */
   void returnTo(GroupCursor cursor) {
     var behind =
         window.stream()

@@ -39,8 +39,11 @@ public interface PagedOut {
   /** Up to here, by last writes, no partition has a backlog of a group, which may be null. */
   Position backlogAfter(Group group);
 
-  /** The same for a backlog that is not delayed. */
-  Position replayAfter(Group group);
+  /** Whether a group may have a due message in a paged-out partition. */
+  boolean hasReadyBacklog(Group group);
+
+  /** Whether pages have been requested for a group's lap. */
+  boolean pagesInFor(Group group);
 
   /** Whether only a lookup can tell if the queue has a partition. PostgreSQL stores no NUL. */
   boolean mayHold(String name);

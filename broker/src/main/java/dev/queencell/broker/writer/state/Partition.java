@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
@@ -68,7 +69,7 @@ public final class Partition {
   public boolean isPagedOut;
 
   /** The open commit will write the partition's row. */
-  public boolean contentsChanged;
+  boolean contentsChanged;
 
   /** Rows below {@link #firstOffset} may still be in the database. */
   public boolean sweepDue;
@@ -245,6 +246,12 @@ public final class Partition {
     return group.subscribes() || group.predates(this) ? nextOffset - firstOffset : 0;
   }
 
+  /** Whether a group has pending messages here that are not known to be delayed. */
+  public boolean hasDueFor(Group group) {
+    var cursor = cursor(group);
+    return cursor == null ? pendingFor(group) > 0 : cursor.hasDue();
+  }
+
   /** Whether the partition is empty, or has readers that have all completed all its messages. */
   public boolean isFinished() {
     for (var cursor : cursors) {
@@ -321,6 +328,18 @@ public final class Partition {
       }
     }
     return true;
+  }
+
+  /**
+   * Whether a commit, a sweep, deduplication or a cursor keeps the partition from being paged out.
+   */
+  public boolean needsMemory() {
+    return open != null
+        || contentsChanged
+        || sweepDue
+        || windowLoading
+        || windowPins > 0
+        || Stream.of(cursors).anyMatch(GroupCursor::needsMemory);
   }
 
   public UUID uuid() {
