@@ -56,14 +56,14 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     }
     paged.dueAfter = Objects.requireNonNullElse(page.next(), Position.END);
     if (paged.dueAfter.isEnd()) {
-      paged.groups.values().forEach(PagedGroup::clearDelayedBacklog);
+      paged.groups.values().forEach(own -> own.delayedAfter = Position.END);
     }
   }
 
   /** Pages in the next partitions in which a group may have got a delayed job back. */
   boolean pageInUndeferred(Queue queue) {
     var paged = PagedQueue.of(queue);
-    if (paged.groups.values().stream().allMatch(own -> own.backlogAfter().isEnd())) {
+    if (paged.laggingGroups().isEmpty()) {
       paged.undeferredAfter = Position.END;
     }
     // Each partition of a page costs a read, which every round of a pop's reads would queue behind.

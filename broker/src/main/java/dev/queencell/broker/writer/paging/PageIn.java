@@ -13,7 +13,6 @@ import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -65,17 +64,10 @@ public record PageIn(
         },
         _ -> {
           if (end(read)) {
-            var partitions =
-                read.rows.stream()
-                    .map(
-                        row ->
-                            row.epoch() == 0
-                                ? queue.partitionsById.get(row.identity().id())
-                                : read.build(row, cursors))
-                    .filter(Objects::nonNull);
+
             boolean isLast = read.rows.size() < rowsMax && read.leftOut.isEmpty();
             var next = isLast ? null : read.rows.getLast().positionIn(order);
-            then.accept(read, new PagedReads.Page(partitions.toList(), next));
+            then.accept(read, new PagedReads.Page(read.partitions(cursors), next));
           }
         });
   }
@@ -107,7 +99,7 @@ public record PageIn(
         segments -> segments.values().stream().mapToLong(Segment::bytesOf).sum(),
         segments -> {
           if (end(read)) {
-            var page = read.rows.stream().map(row -> read.build(row, cursors)).toList();
+            var page = read.partitions(cursors);
             then.accept(page);
             for (var partition : page) {
               if (!partition.isPagedOut) {
@@ -137,7 +129,7 @@ public record PageIn(
         sum -> {
           reads.scanRows = sum.scanned() * (2 * sum.otherIds().size() <= pageSize ? 2 : 1);
           if (end(read)) {
-            then.accept(sum, read.rows.stream().map(row -> read.build(row, cursors)).toList());
+            then.accept(sum, read.partitions(cursors));
           }
         });
   }

@@ -138,7 +138,7 @@ public record PagedChanges(PagedQueue paged) {
     paged.sums.stored = stored.withBytes(Math.max(0, stored.bytes() + addedBytes));
     if (!isExact
         || paged.isCounting()
-        || !paged.groups.keySet().stream().allMatch(paged::isCaughtUp)
+        || !paged.laggingGroups().isEmpty()
         || !paged.sums.deriveBacklog()) {
       paged.beginRecount(true);
     }

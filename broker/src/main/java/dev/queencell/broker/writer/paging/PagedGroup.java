@@ -145,11 +145,6 @@ final class PagedGroup {
   /** Takes the delayed messages as due, after the queue's delay was shortened. */
   void forgetDueTimes() {
     addWrittenSince(delayedAfter.micros());
-    clearDelayedBacklog();
-  }
-
-  /** Notes that no paged-out partition has a delayed backlog. */
-  void clearDelayedBacklog() {
     delayedAfter = Position.END;
   }
 

@@ -163,7 +163,7 @@ public final class PagedQueue implements PagedOut {
 
   /** See {@link PagedGroup#hasConsumed}. */
   public boolean hasConsumed(Group group) {
-    return of(group).hasConsumed;
+    return peek(group).hasConsumed;
   }
 
   /** Whether a read is under way, or waits for its turn. */
@@ -172,23 +172,8 @@ public final class PagedQueue implements PagedOut {
   }
 
   @Override
-  public long count() {
-    return sums.stored.partitions();
-  }
-
-  @Override
   public int withWork() {
     return withWork;
-  }
-
-  @Override
-  public boolean hasDeferred() {
-    return sums.deferredBytes() > 0;
-  }
-
-  @Override
-  public boolean hasDeferred(Group group) {
-    return sums.backlogOf(group).open().messages() > 0;
   }
 
   /** See {@link #outdatedAfter}. */
@@ -259,9 +244,13 @@ public final class PagedQueue implements PagedOut {
     return backlogAfter(group).isEnd();
   }
 
+  List<Group> laggingGroups() {
+    return groups.keySet().stream().filter(group -> !isCaughtUp(group)).toList();
+  }
+
   @Override
   public Position backlogAfter(Group group) {
-    return groups.containsKey(group) ? of(group).backlogAfter() : Position.END;
+    return peek(group).backlogAfter();
   }
 
   @Override
@@ -271,14 +260,13 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public long lastPlacedEpoch(Group group) {
-    var own = groups.get(group);
-    return own == null || own.placements.isEmpty() ? 0 : own.placements.getLast().epoch();
+    var placements = peek(group).placements;
+    return placements.isEmpty() ? 0 : placements.getLast().epoch();
   }
 
   /** Whether a group may have passed a message that was written since a time. */
   public boolean mayHavePassed(Group group, long sinceMicros) {
-    return groups.containsKey(group)
-        && sinceMicros < Math.min(of(group).passedBeforeMicros, newestMicros + 1);
+    return sinceMicros < Math.min(peek(group).passedBeforeMicros, newestMicros + 1);
   }
 
   /** Selects the partitions where the group's last seek left every message since a time unread. */
@@ -328,7 +316,7 @@ public final class PagedQueue implements PagedOut {
    * seeks have ended are deleted.
    */
   public boolean awaitsCleanup(Group group) {
-    return hasOutdatedRows() && groups.containsKey(group) && of(group).isFull();
+    return hasOutdatedRows() && peek(group).isFull();
   }
 
   @Override
@@ -519,7 +507,7 @@ public final class PagedQueue implements PagedOut {
 
   /** Whether a group has paged-out partitions whose next message was not due. */
   public boolean hasDelayedBacklog(Group group) {
-    return groups.containsKey(group) && of(group).hasDelayedBacklog();
+    return peek(group).hasDelayedBacklog();
   }
 
   /** Whether a group has a delayed backlog of which some may have fallen due. */
@@ -552,11 +540,6 @@ public final class PagedQueue implements PagedOut {
 
   /** Marks the groups with a paged-out backlog for the next match. */
   void touchLaggingGroups() {
-    groups.forEach(
-        (group, paged) -> {
-          if (!paged.backlogAfter().isEnd()) {
-            group.consumers.touch(null);
-          }
-        });
+    laggingGroups().forEach(group -> group.consumers.touch(null));
   }
 }

@@ -108,7 +108,7 @@ public record Pager(
     List<Predicate<Queue>> kinds =
         List.of(
             walks::list,
-            one -> walks.replay(one, isLoaded),
+            one -> walks.laps(one, isLoaded),
             one -> isLoaded && delays.pageInNextDue(one),
             one -> isLoaded && delays.pageInOutdated(one),
             one -> isLoaded && delays.pageInUndeferred(one),

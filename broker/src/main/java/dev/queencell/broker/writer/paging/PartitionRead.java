@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -206,6 +207,20 @@ final class PartitionRead {
     return row.epoch() < paged.purgedEpoch
         && (row.contents().firstOffset() < row.contents().nextOffset()
             || row.deferred().rows() > 0);
+  }
+
+  /**
+   * The partitions of the {@link #rows}: the objects in memory, and copies of the paged-out ones.
+   */
+  List<Partition> partitions(Cursors cursors) {
+    return rows.stream()
+        .map(
+            row ->
+                row.epoch() == 0
+                    ? queue.partitionsById.get(row.identity().id())
+                    : build(row, cursors))
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   /**

@@ -29,14 +29,10 @@ final class Recount {
     after =
         countsBytes || !paged.sums.hasReaderOfAll()
             ? Position.START
-            : lagging().stream()
+            : paged.laggingGroups().stream()
                 .map(paged::backlogAfter)
                 .min(Comparator.naturalOrder())
                 .orElse(Position.END);
-  }
-
-  private List<Group> lagging() {
-    return paged.groups.keySet().stream().filter(group -> !paged.isCaughtUp(group)).toList();
   }
 
   /**
@@ -44,7 +40,7 @@ final class Recount {
    * group has rewound to their beginning.
    */
   void scan(PageIn pageIn) {
-    var lagging = lagging();
+    var lagging = paged.laggingGroups();
     boolean isRead = paged.sums.hasReaderOfAll();
     long beforeEpoch = isRead || paged.sums.isUnread() ? Long.MAX_VALUE : 0;
     long sinceMicros = 0;

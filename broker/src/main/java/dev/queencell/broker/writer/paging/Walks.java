@@ -45,7 +45,14 @@ public record Walks(
     }
     Consumer<PagedReads.Page> finish = page -> listings.remove().then().accept(page);
     switch (listings.element().request()) {
-      case PagedReads.Search search -> search(queue, search, finish);
+      case PagedReads.Search(var after, var skipped) ->
+          pageIn.scan(
+              queue,
+              after,
+              skipped,
+              (sum, others) ->
+                  finish.accept(
+                      new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next())));
       case PagedReads.Listing(var order, var after, int rowsMax, boolean withCursors) ->
           pageIn.read(
               PartitionRead.begin(queue, withCursors),
@@ -57,19 +64,10 @@ public record Walks(
     return true;
   }
 
-  private void search(Queue queue, PagedReads.Search search, Consumer<PagedReads.Page> then) {
-    pageIn.scan(
-        queue,
-        search.after(),
-        search.skipped(),
-        (sum, others) ->
-            then.accept(new PagedReads.Page(others, sum.next().isEnd() ? null : sum.next())));
-  }
-
   /**
    * Pages in the next partitions with a backlog of a group whose pop asks, or that lacks a sample.
    */
-  boolean replay(Queue queue, boolean withSamples) {
+  boolean laps(Queue queue, boolean withSamples) {
     var paged = PagedQueue.of(queue);
     for (var entry : paged.groups.entrySet()) {
       var group = entry.getKey();

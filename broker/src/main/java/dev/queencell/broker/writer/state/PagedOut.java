@@ -14,7 +14,9 @@ public interface PagedOut {
   /** Whether the queue has ever paged out a partition. */
   boolean hasBegun();
 
-  long count();
+  default long count() {
+    return totals().stored().partitions();
+  }
 
   /** See {@link IdlePartitions}. */
   int withWork();
@@ -28,10 +30,14 @@ public interface PagedOut {
   long backlogAtLeast();
 
   /** Whether some of the partitions have deferred messages, or may have. */
-  boolean hasDeferred();
+  default boolean hasDeferred() {
+    return totals().deferredBytes() > 0;
+  }
 
   /** Whether some of those messages belong to a group. */
-  boolean hasDeferred(Group group);
+  default boolean hasDeferred(Group group) {
+    return totals().backlogOf(group).open().messages() > 0;
+  }
 
   /** The time of the newest message that was ever paged out. */
   long newestMicros();
