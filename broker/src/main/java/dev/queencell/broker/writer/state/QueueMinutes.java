@@ -8,7 +8,6 @@ import dev.queencell.broker.engine.Metering.QueueMinute;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueCounts;
 import dev.queencell.broker.store.Rows.MinuteRow;
-import dev.queencell.broker.writer.state.TenantMeters.Count;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -68,37 +67,28 @@ public final class QueueMinutes {
   }
 
   public void pushed(Queue queue, int messages) {
-    var counts = counts(queue);
-    counts.add(QueueCount.PUSH_REQUESTS, 1);
-    counts.add(QueueCount.PUSH_MESSAGES, messages);
-    queue.meters.add(Count.PUSH_REQUESTS, 1);
-    queue.meters.add(Count.PUSH_MESSAGES, messages);
+    add(queue, QueueCount.PUSH_REQUESTS, 1);
+    add(queue, QueueCount.PUSH_MESSAGES, messages);
   }
 
   /** Counts a pop from one partition; the lag is the age of its oldest message. */
   public void popped(Queue queue, int messages, long lagMicros) {
-    var counts = counts(queue);
     long lagMillis = Math.max(0, lagMicros) / 1_000;
-    counts.add(QueueCount.POPS, 1);
-    counts.add(QueueCount.POP_MESSAGES, messages);
-    counts.add(QueueCount.LAG_MILLIS, lagMillis);
-    counts.raise(QueueCount.LAG_MILLIS_MAX, lagMillis);
-    queue.meters.add(Count.POP_MESSAGES, messages);
+    add(queue, QueueCount.POPS, 1);
+    add(queue, QueueCount.POP_MESSAGES, messages);
+    add(queue, QueueCount.LAG_MILLIS, lagMillis);
+    counts(queue).raise(QueueCount.LAG_MILLIS_MAX, lagMillis);
   }
 
   public void acked(Queue queue, int succeeded, int failed) {
-    var counts = counts(queue);
-    counts.add(QueueCount.ACK_REQUESTS, 1);
-    counts.add(QueueCount.ACK_SUCCESS, succeeded);
-    counts.add(QueueCount.ACK_FAILED, failed);
-    queue.meters.add(Count.ACKS_SUCCEEDED, succeeded);
-    queue.meters.add(Count.ACKS_FAILED, failed);
+    add(queue, QueueCount.ACK_REQUESTS, 1);
+    add(queue, QueueCount.ACK_SUCCESS, succeeded);
+    add(queue, QueueCount.ACK_FAILED, failed);
   }
 
   /** Counts messages that the acknowledgement of a later message has completed. */
   public void completedUnnamed(Queue queue, long messages) {
     add(queue, QueueCount.ACK_SUCCESS, messages);
-    queue.meters.add(Count.ACKS_SUCCEEDED, messages);
     counters.ackMessages.add(messages);
   }
 
@@ -115,11 +105,11 @@ public final class QueueMinutes {
 
   public void deadLettered(Queue queue) {
     add(queue, QueueCount.DEAD_LETTERS, 1);
-    queue.meters.add(Count.DEAD_LETTERS, 1);
   }
 
   public void add(Queue queue, QueueCount what, long number) {
     counts(queue).add(what, number);
+    queue.meters.add(what, number);
   }
 
   private QueueCounts counts(Queue queue) {
@@ -139,7 +129,12 @@ public final class QueueMinutes {
     unloadedQueues = reopensAfterFlush ? unloadedQueues : 0;
     parts = new LinkedHashMap<>(reopensAfterFlush ? last.queues() : Map.of());
     long leftMicros = MICROS_PER_MINUTE - commit.wallMicros() % MICROS_PER_MINUTE;
-    clock.at(clock.nanoTime() + leftMicros * 1_000, this::closeAndWriteSome);
+    clock.at(
+        clock.nanoTime() + leftMicros * 1_000,
+        () -> {
+          close();
+          writeSome();
+        });
   }
 
   /** Writes all counts with the open commit; returns the number of their queues. */
@@ -147,11 +142,6 @@ public final class QueueMinutes {
     int queues = close();
     write(closed.size());
     return queues;
-  }
-
-  private void closeAndWriteSome() {
-    close();
-    writeSome();
   }
 
   private void writeSome() {

@@ -1,7 +1,16 @@
 package dev.queencell.broker.writer.state;
 
+import static dev.queencell.broker.store.QueueCount.ACK_FAILED;
+import static dev.queencell.broker.store.QueueCount.ACK_SUCCESS;
+import static dev.queencell.broker.store.QueueCount.DEAD_LETTERS;
+import static dev.queencell.broker.store.QueueCount.POP_MESSAGES;
+import static dev.queencell.broker.store.QueueCount.PUSH_MESSAGES;
+import static dev.queencell.broker.store.QueueCount.PUSH_REQUESTS;
+
 import dev.queencell.broker.engine.Metering;
+import dev.queencell.broker.store.QueueCount;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,40 +28,28 @@ public final class TenantMeters {
   /** The label of the tenants that share one set of counters. */
   static final String OTHER = "other";
 
+  /** In the order of {@link Metering.TenantCounts}. */
+  private static final List<QueueCount> COUNTS =
+      List.of(PUSH_REQUESTS, PUSH_MESSAGES, POP_MESSAGES, ACK_SUCCESS, ACK_FAILED, DEAD_LETTERS);
+
   private final Map<UUID, Counters> own = new ConcurrentHashMap<>();
   private final Counters other = new Counters();
 
-  enum Count {
-    PUSH_REQUESTS,
-    PUSH_MESSAGES,
-    POP_MESSAGES,
-    ACKS_SUCCEEDED,
-    ACKS_FAILED,
-    DEAD_LETTERS
-  }
-
-  /** One tenant's counters. */
+  /** The counters of one tenant. */
   static final class Counters {
-    private final AtomicLongArray values = new AtomicLongArray(Count.values().length);
+    private final AtomicLongArray values = new AtomicLongArray(COUNTS.size());
 
-    @SuppressWarnings("EnumOrdinal") // The array is never stored.
-    void add(Count count, long more) {
-      values.addAndGet(count.ordinal(), more);
-    }
-
-    @SuppressWarnings("EnumOrdinal") // As above.
-    private long get(Count count) {
-      return values.get(count.ordinal());
+    /** Ignores the counts that are only kept by queue. */
+    void add(QueueCount count, long more) {
+      int at = COUNTS.indexOf(count);
+      if (at >= 0) {
+        values.addAndGet(at, more);
+      }
     }
 
     Metering.TenantCounts read() {
       return new Metering.TenantCounts(
-          get(Count.PUSH_REQUESTS),
-          get(Count.PUSH_MESSAGES),
-          get(Count.POP_MESSAGES),
-          get(Count.ACKS_SUCCEEDED),
-          get(Count.ACKS_FAILED),
-          get(Count.DEAD_LETTERS));
+          values.get(0), values.get(1), values.get(2), values.get(3), values.get(4), values.get(5));
     }
   }
 
