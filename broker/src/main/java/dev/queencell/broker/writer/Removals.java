@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.state.IdlePartitions;
 import dev.queencell.platform.sql.Statements;
 import java.sql.SQLException;
 import java.util.List;
@@ -68,7 +69,10 @@ public record Removals(WriterParts parts) {
 
   /** The same before a tenant's rows are deleted; cancels its backfills and requeues. */
   public boolean discard(UUID tenant) throws SQLException {
-    parts.directory.queuesOf(tenant).forEach(queue -> queue.idle.cancelHolders());
+    parts
+        .directory
+        .queuesOf(tenant)
+        .forEach(queue -> queue.idle.holders().forEach(IdlePartitions.Holder::cancel));
     parts.directory.groupsOf(tenant, null).forEach(group -> group.deletion = null);
     return unload(tenant);
   }

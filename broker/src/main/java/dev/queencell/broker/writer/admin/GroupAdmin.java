@@ -151,14 +151,14 @@ public record GroupAdmin(
     if (queue == null) {
       return true;
     }
-    growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), 0));
+    growth.accounting().require(key.tenant(), queue.charge.ofCursors(key.group(), 0));
     var group = directory.group(queue, key.group());
 
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
       return false;
     }
     PagedChanges.of(queue).seek(group, seek.sinceMicros(), neverSkips(seek, queue));
-    queue.idle.sought(group, null, seek);
+    queue.idle.holders().forEach(holder -> holder.sought(group, null, seek));
     errors.forgetPagedOut(group);
     queue.size.readersChanged();
     return true;
@@ -192,7 +192,7 @@ public record GroupAdmin(
               .map(start -> queue.partitionsById.get(start.getKey()))
               .filter(partition -> partition != null && partition.cursor(key.group()) == null)
               .count();
-      growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), missing));
+      growth.accounting().require(key.tenant(), queue.charge.ofCursors(key.group(), missing));
     }
     int moved = 0;
     int taken = 0;
@@ -205,7 +205,7 @@ public record GroupAdmin(
         var group = directory.group(queue, key.group());
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
-        queue.idle.sought(group, partition, seek);
+        queue.idle.holders().forEach(holder -> holder.sought(group, partition, seek));
         group.defersFromMicros = seek.back() ? group.defersFromMicros : 0;
         ended += cursor == null ? 0 : cursor.openCount();
         boolean staysAtBeginning =
@@ -251,7 +251,7 @@ public record GroupAdmin(
       directory.resubscribe(group);
     }
     if (group.queue.awaited && group.queue.groups.isEmpty()) {
-      directory.forget(group.queue);
+      directory.remove(group.queue);
     }
     return deleted;
   }

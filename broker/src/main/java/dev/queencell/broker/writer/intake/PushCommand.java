@@ -120,7 +120,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       return;
     }
     if (!checksEachItem) {
-      growth.requireCapacity(tenant, newBytes);
+      growth.accounting().require(tenant, newBytes);
     }
     originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {

@@ -85,7 +85,7 @@ public final class PopMatch {
       pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
       return;
     }
-    growth.requireCapacity(pop.tenant, bytesToSubscribe(request));
+    growth.accounting().require(pop.tenant, bytesToSubscribe(request));
     if (request.queue() == null) {
       parked.park(pop, null);
       return;
@@ -129,7 +129,7 @@ public final class PopMatch {
   /** The memory that a pop adds; for a discovery pop, the least on any of its queues. */
   private long bytesToSubscribe(PopRequest request) {
     if (request.queue() == null) {
-      return growth.isShortOfCapacity(request.tenant())
+      return growth.accounting().isShort(request.tenant())
           ? directory.queuesOf(request.tenant()).stream()
               .filter(queue -> queue.matches(request))
               .mapToLong(queue -> queue.charge.ofRegistering(request.group()))
@@ -321,7 +321,9 @@ public final class PopMatch {
     return queue.matches(request)
         && admitsLeases(queue, request)
         && growth.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax())
-        && growth.hasCapacity(request.tenant(), queue.charge.ofRegistering(request.group()));
+        && growth
+            .accounting()
+            .admits(request.tenant(), queue.charge.ofRegistering(request.group()));
   }
 
   private void serveDiscovery(PopCommand pop, long nanoTime) {

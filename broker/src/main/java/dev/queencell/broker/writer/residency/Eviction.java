@@ -130,7 +130,7 @@ public final class Eviction {
     if (now < reviewAtMicros && !isUrgent) {
       return false;
     }
-    var use = residency.admission().demand();
+    var use = residency.admission.demand();
     if (lacked) {
       use = new BudgetUse(use.used() + accounting.lackingPotentialBytes(), use.capacity());
     }
@@ -211,7 +211,7 @@ public final class Eviction {
   }
 
   private Tenant largestInTheWay(long now) {
-    long bytesMin = accounting.isExceeded() ? 0 : residency.admission().givesWayFromBytes();
+    long bytesMin = accounting.isExceeded() ? 0 : residency.admission.givesWayFromBytes();
     if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
       return null;
     }
@@ -237,7 +237,8 @@ public final class Eviction {
 
   /** Whether a silent tenant stays although memory is not short; notes until when. */
   private boolean stays(Tenant resident, long now) {
-    resident.staysUntilMicros = unloader.dormantMicros(resident.id);
+    // The metrics page needs the series of the tenant's groups until then.
+    resident.staysUntilMicros = unloader.backlogs().lag(resident.id).dormantAtMicros();
     if (now >= resident.staysUntilMicros && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
       resident.staysUntilMicros = now + SOON_MICROS;
     }

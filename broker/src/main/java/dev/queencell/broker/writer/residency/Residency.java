@@ -93,7 +93,7 @@ public final class Residency {
   private final OpenCommit commit;
   private final Inbox inbox;
   private final Tenants tenants;
-  private final LoadAdmission admission;
+  final LoadAdmission admission;
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
   private final BacklogSamples samples;
@@ -182,7 +182,7 @@ public final class Residency {
   /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
   public void leave(UUID tenant, TenantSummary summary) {
     if (summary == null) {
-      unloader.dropSeries(tenant);
+      unloader.backlogs().dropCopies(tenant);
     }
     forget(tenant);
     samples.unloading(tenant);
@@ -235,7 +235,7 @@ public final class Residency {
    * tenant is loaded or refused, or as soon as it is known not to be small or to wait for room.
    */
   public CompletableFuture<Void> loadIfQuick(UUID id) {
-    if (request(id) || isLarge(id) || !admission.isSmall(id)) {
+    if (request(id) || large.contains(id) || !admission.isSmall(id)) {
       return CompletableFuture.completedFuture(null);
     }
     var tenant = tenants.find(id);
@@ -308,10 +308,6 @@ public final class Residency {
 
   public boolean isAwaited(UUID tenant) {
     return wanted.contains(tenant) || tenants.state(tenant) == State.DRAINING;
-  }
-
-  LoadAdmission admission() {
-    return admission;
   }
 
   /** Whether {@link #build} or {@link #loadNext} has something to do now. */
@@ -414,7 +410,7 @@ public final class Residency {
   private List<UUID> batch(Collection<UUID> ids, int tenantsMax, BudgetUse use) {
     var batch = new ArrayList<UUID>();
     long bytes = 0;
-    var first = ids.stream().filter(tenant -> !isLarge(tenant)).limit(tenantsMax).toList();
+    var first = ids.stream().filter(tenant -> !large.contains(tenant)).limit(tenantsMax).toList();
     for (var tenant : first) {
       if (!checkCapacity(tenant, use)) {
         // Tenants behind the first ones may be next now.
@@ -430,10 +426,6 @@ public final class Residency {
       batch.add(tenant);
     }
     return batch;
-  }
-
-  private boolean isLarge(UUID tenant) {
-    return large.contains(tenant);
   }
 
   /** Adds a tenant to the wanted or the due ones; a large one waits for its own lane. */
@@ -529,7 +521,7 @@ public final class Residency {
     if (tenants.summary(tenant).isKnown()) {
       commit.rows().summariesGone.add(tenant);
     }
-    unloader.dropSeries(tenant);
+    unloader.backlogs().dropCopies(tenant);
     tenants.become(tenant, state, summary);
   }
 

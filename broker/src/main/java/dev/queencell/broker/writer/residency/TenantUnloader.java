@@ -112,11 +112,6 @@ public record TenantUnloader(
     return micros;
   }
 
-  /** From when the metrics page needs no series of the tenant's groups. */
-  long dormantMicros(UUID tenant) {
-    return backlogs.lag(tenant).dormantAtMicros();
-  }
-
   /** The next queues of a tenant to leave: up to the one that brings them to so many bytes. */
   List<Queue> nextQueues(UUID tenant, long bytesMax) {
     var queues = directory.poppedOf(tenant);
@@ -204,11 +199,6 @@ public record TenantUnloader(
       }
     }
     windows.remove(partition);
-  }
-
-  /** Drops what has stood in for a tenant's queues on the metrics page. */
-  void dropSeries(UUID tenant) {
-    backlogs.dropCopies(tenant);
   }
 
   /** Ends a tenant's long polls without messages. */

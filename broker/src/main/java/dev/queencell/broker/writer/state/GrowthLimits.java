@@ -53,23 +53,6 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
   }
 
-  /** Whether a tenant's memory may grow by some bytes. */
-  public boolean hasCapacity(UUID tenant, long bytes) {
-    return accounting.admits(tenant, bytes);
-  }
-
-  /**
-   * Throws unless a tenant's memory may grow by some bytes, see {@link MemoryAccounting#require}.
-   */
-  public void requireCapacity(UUID tenant, long bytes) {
-    accounting.require(tenant, bytes);
-  }
-
-  /** See {@link MemoryAccounting#isShort}. */
-  public boolean isShortOfCapacity(UUID tenant) {
-    return accounting.isShort(tenant);
-  }
-
   /** Whether a queue has a group of this name, or its tenant may have one more. */
   public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
     return name.equals(PopRequest.QUEUE_MODE)

@@ -205,6 +205,10 @@ public final class IdlePartitions {
     }
   }
 
+  public List<Holder> holders() {
+    return holders;
+  }
+
   public void addHolder(Holder holder) {
     holders = Stream.concat(holders.stream(), Stream.of(holder)).toList();
   }
@@ -213,16 +217,8 @@ public final class IdlePartitions {
     holders = holders.stream().filter(one -> !one.equals(holder)).toList();
   }
 
-  void beforePageIn(Partition partition) {
-    holders.forEach(holder -> holder.beforePageIn(partition));
-  }
-
   public boolean isHeld(Partition partition) {
     return hasHolder() && holders.stream().anyMatch(holder -> holder.holds(partition));
-  }
-
-  public void cancelHolders() {
-    holders.forEach(Holder::cancel);
   }
 
   public boolean hasHolder() {
@@ -232,11 +228,6 @@ public final class IdlePartitions {
   /** Whether partitions wait in memory for their turn with a holder. */
   public boolean hasHeldBacklog() {
     return holders.stream().anyMatch(Holder::hasBacklog);
-  }
-
-  /** See {@link Holder#sought}. */
-  public void sought(Group group, Partition partition, Seek seek) {
-    holders.forEach(holder -> holder.sought(group, partition, seek));
   }
 
   /** A standard queue of SQS has a few partitions, and chooses among them by their number. */

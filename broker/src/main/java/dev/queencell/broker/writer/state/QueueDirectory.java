@@ -236,14 +236,8 @@ public final class QueueDirectory {
       counted.stream()
           .filter(old -> old.parkedPops() == 0)
           .limit(Math.max(0, counted.size() + 1 - queuesMax))
-          .forEach(this::forget);
+          .forEach(this::remove);
     }
-  }
-
-  /** Deletes an awaited queue with its groups. */
-  public void forget(Queue queue) {
-    delete(queue);
-    awaited.remove(queue);
   }
 
   /** Creates a queue; an awaited queue of that name becomes it, and keeps its groups. */
@@ -320,24 +314,29 @@ public final class QueueDirectory {
     }
   }
 
-  /** Deletes a queue; retention sweeps its rows later. */
+  /** Deletes a queue, which may be awaited; retention sweeps its rows later. */
   public void remove(Queue queue) {
-    delete(queue);
-    queues.remove(queue);
-    partitionCount -= queue.partitions.size();
-    pagedOutCount -= queue.pagedOut.count();
-    all.remove(queue);
+    history.drop(queue);
+    release(queue);
+    queue.groups.values().forEach(group -> group.seeding = false);
+    commit.rows().deletedQueues.add(queue.id);
   }
 
   /** Takes a queue out of memory, and leaves its rows; the open commit writes its counts. */
   public void unload(Queue queue) {
     history.unload(queue);
-    uncount(queue);
+    release(queue);
+  }
+
+  private void release(Queue queue) {
+    tenants.addGroups(queue.key.tenant(), -queue.namedGroups());
+    addDeadLetterBytes(queue, -queue.deadLetterBytes);
     queue.charge.release();
-    awaited.remove(queue);
-    queues.remove(queue);
     partitionCount -= queue.partitions.size();
     pagedOutCount -= queue.pagedOut.count();
+    withPagedDeferred.remove(queue);
+    awaited.remove(queue);
+    queues.remove(queue);
     all.remove(queue);
   }
 
@@ -437,7 +436,7 @@ public final class QueueDirectory {
 
   /** Takes a partition into memory that was built from its paged-out rows. */
   public void pageIn(Partition partition) {
-    partition.queue.idle.beforePageIn(partition);
+    partition.queue.idle.holders().forEach(holder -> holder.beforePageIn(partition));
     partition.queue.pagedOut.remove(partition);
     partition.pagedRow = null;
     commit.rows().paging.pagedIn.add(partition.id);
@@ -551,20 +550,6 @@ public final class QueueDirectory {
   public void addDeadLetterBytes(Queue queue, long more) {
     queue.deadLetterBytes += more;
     tenants.addDeadLetterBytes(queue.key.tenant(), more);
-  }
-
-  private void uncount(Queue queue) {
-    withPagedDeferred.remove(queue);
-    tenants.addGroups(queue.key.tenant(), -queue.namedGroups());
-    addDeadLetterBytes(queue, -queue.deadLetterBytes);
-  }
-
-  private void delete(Queue queue) {
-    uncount(queue);
-    history.drop(queue);
-    queue.charge.release();
-    queue.groups.values().forEach(group -> group.seeding = false);
-    commit.rows().deletedQueues.add(queue.id);
   }
 
   /** Gives the subscription of a group that is gone to a new group, which has no cursors yet. */
