@@ -15,13 +15,17 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The {@link Walks} through the paged-out partitions that hold delayed messages. */
+/**
+ * The {@link Walks} over paged-out partitions with delayed messages. They page a partition in when
+ * its message falls due, when a delayed job has to be deferred, or when a seek or purge has
+ * outdated its rows.
+ */
 record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn pageIn) {
 
   private static final long READER_CHECK_MICROS = 100_000;
   private static final long CAPACITY_CHECK_MICROS = 1_000_000;
 
-  /** When one of these walks is next due; the largest number for never. */
+  /** When one of these walks is next due; {@code Long.MAX_VALUE} for never. */
   long dueMicros(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (paged.undeferredAfter.isEnd() && !paged.hasOutdatedRows()) {
@@ -60,7 +64,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
     }
   }
 
-  /** Pages in the next partitions in which a group may have got a delayed job back. */
+  /** Pages in the next partitions in which a group's next message may be a job to defer. */
   boolean pageInUndeferred(Queue queue) {
     var paged = PagedQueue.of(queue);
     if (paged.laggingGroups().isEmpty()) {

@@ -11,15 +11,16 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Refills the window of a group's {@link Lap} as pops empty it. The partitions in memory and those
- * of a page are admitted in one order, so whose turn it is does not depend on which are paged out.
+ * Refills the window of a consumer group's {@link Lap}, the partitions next in its round robin, as
+ * pops empty it. Partitions in memory and paged-out ones are admitted in one order, by id, so
+ * paging does not change whose turn it is.
  */
 public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
 
-  /** All pops wait so long for the pages of a refill, which keeps the order of delivery. */
+  /** All pops wait this long for the pages of a refill, which keeps the order of delivery. */
   private static final long REFILL_WAIT_MICROS = 1_000_000;
 
-  /** Refills a window that runs low, before a pop takes up to so many partitions. */
+  /** Refills a window that runs low, before a pop takes up to {@code width} partitions. */
   public void refillFor(int width) {
     var lap = group.lap;
     if (!lap.isOn() || !delivers()) {
@@ -41,7 +42,7 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
       }
     }
     if (group.starvedCursors > 0 && group.readyCount() == 0) {
-      // The window waits for the limit of open messages, and only completions may make room.
+      // The window waits for the limit of open messages, and only completions free capacity.
       lap.lineUpEarly(GroupCursor::hasRedelivery);
     }
   }
@@ -97,12 +98,11 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
     }
   }
 
-  /** Until when all pops wait for the pages that are on their way. */
   public long refillWaitEndMicros() {
     return PagedQueue.of(group.queue).groups.get(group).askedMicros + REFILL_WAIT_MICROS;
   }
 
-  /** Whether a pop for so many partitions is to take nothing before the next page has come. */
+  /** Whether a pop for {@code width} partitions must wait for the next page. */
   public boolean holdsPop(int width) {
     var paged = PagedQueue.of(group.queue);
     return paged.pagesInFor(group)

@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Looks up the partitions that works name. The waiting works of a queue share a read, and so do the
- * queues with few names; a queue with many, or with deferred messages, gets reads of its own, in
- * its tenant's turn.
+ * Pages in the partitions that commands name, before those commands run. The waiting commands of a
+ * queue share one database read, and so do all queues with few names. A queue with many names, or
+ * with deferred messages, gets reads of its own, which are scheduled as its tenant's.
  */
 public final class Lookups {
   // The bounds of a shared read, in partitions, their cursors and their searches by time.
@@ -39,10 +39,10 @@ public final class Lookups {
   private final List<Asked> shared = new ArrayList<>();
   private int sharedRows;
 
-  /** Stands for this term in a work that may outlive it, and keeps none of the term's memory. */
+  /** Identifies this term in a command that may outlive it, without retaining the term's memory. */
   private final Object term = new Object();
 
-  /** Partitions of one queue. */
+  /** The names and ids of some partitions of one queue. */
   record Named(Set<String> names, Set<Long> ids) {
     Named() {
       this(new LinkedHashSet<>(), new LinkedHashSet<>());
@@ -66,7 +66,7 @@ public final class Lookups {
   }
 
   /**
-   * Whether a work has to wait for a lookup; it is then resumed with all its partitions in memory.
+   * Whether a command must wait for a lookup; it resumes with its partitions in memory.
    */
   public boolean holds(Command command, Consumer<Command> resume) {
     if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn)) {
@@ -86,14 +86,14 @@ public final class Lookups {
     return !unknown.byQueue.isEmpty();
   }
 
-  /** The partitions of a queue that some works of its tenant name. */
+  /** The partitions of a queue that some commands of its tenant name. */
   Named namedBy(Stream<Command> commands, Queue queue) {
     var all = new Collector(directory, queue.key.tenant(), false);
     commands.forEach(command -> command.namePartitions(all));
     return all.of(queue);
   }
 
-  /** Sorts a tenant's partitions by queue. */
+  /** Collects the partitions that a tenant's commands name, grouped by queue. */
   private static final class Collector implements PartitionNames {
     final Map<Queue, Named> byQueue = new LinkedHashMap<>(0);
     private final QueueDirectory directory;
@@ -163,7 +163,7 @@ public final class Lookups {
     return true;
   }
 
-  /** Asks for the read that the queues of this pass share. */
+  /** Starts the read that the queues of this pass share. */
   void askShared() {
     if (!shared.isEmpty()) {
       ask(Payer.HOUSE, List.copyOf(shared));
@@ -206,7 +206,7 @@ public final class Lookups {
       asked.named.ids.remove(row.identity().id());
     }
     var lookups = PagedQueue.of(asked.read.queue).reads.lookups;
-    // A resumed work may add a lookup, which this read does not serve.
+    // A resumed command may add a lookup, which this read does not serve.
     for (int left = lookups.size(); left > 0; left--) {
       var first = lookups.element();
       while (asked.named.names.contains(first.names().peek())) {

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** Reads pages of paged-out partitions, and takes partitions into memory again. */
+/**
+ * Reads paged-out partitions from PostgreSQL, a page at a time, and puts chosen ones back into
+ * their queue in memory.
+ */
 public record PageIn(
     OpenCommit commit,
     QueueDirectory directory,
@@ -26,7 +29,7 @@ public record PageIn(
 
   private static final int PAGE_CURSORS_MAX = 2_048;
 
-  /** A scan that only adds up rows covers up to so many pages. */
+  /** A scan that only adds up rows covers up to this many pages. */
   private static final int SCAN_PAGES_MAX = 32;
 
   /** How many partitions one read brings with their cursors. */
@@ -42,7 +45,7 @@ public record PageIn(
   }
 
   /**
-   * Reads a page with cursors. An outdated page is dropped, and the pager looks at the queue again.
+   * Reads a page with cursors. An outdated page is dropped, and the pager tries again.
    */
   void read(
       Queue queue, Order order, Position after, BiConsumer<PartitionRead, PagedReads.Page> then) {

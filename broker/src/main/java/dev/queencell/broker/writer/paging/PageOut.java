@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Takes partitions out of memory. A partition stays while memory knows anything of it that its rows
- * can't hold.
+ * Evicts idle partitions of a queue from memory, so that they remain only as database rows. A
+ * partition stays while it is in use, has state that its rows can't hold, or would be paged in
+ * again at once.
  */
 public record PageOut(
     OpenCommit commit,
@@ -29,8 +30,8 @@ public record PageOut(
   /**
    * Pages out some partitions of a queue that has no read under way.
    *
-   * @param isNamed tells the partitions that waiting works use
-   * @return how many partitions and cursors have left
+   * @param isNamed selects the partitions that waiting commands use
+   * @return the number of evicted partitions and cursors
    */
   int step(Queue queue, Predicate<Partition> isNamed, int rowsMax) {
     var idle = queue.idle;
@@ -73,7 +74,7 @@ public record PageOut(
     var wanted = byDemand.get(true);
     int kept =
         Math.max(queue.idle.sizes().fresh(), wanted.size() / (queue.charge.admitsReplay() ? 1 : 2));
-    // Sorting 100,000 partitions would hold the writer up, and mostly all wanted ones stay.
+    // Sorting 100,000 partitions would stall the writer, and usually all wanted ones stay.
     var fresh =
         Stream.concat(
             kept < wanted.size() ? wanted.stream().sorted(BY_ID) : wanted.stream(),

@@ -12,8 +12,9 @@ import dev.queencell.broker.writer.state.PagedTotals;
 import dev.queencell.broker.writer.state.Queue;
 
 /**
- * Applies a change of a whole queue to its {@link PagedQueue} partitions, without writing their
- * rows. If arithmetic can't tell the new sums, a {@link Recount} follows.
+ * Applies a change of a whole queue (a subscription, seek, purge, group deletion or new options) to
+ * its paged-out partitions. It updates only the {@link PagedQueue}, and writes no partition's row.
+ * If the new totals can't be computed from the old ones, a {@link Recount} follows.
  */
 public record PagedChanges(PagedQueue paged) {
   public static PagedChanges of(Queue queue) {
@@ -78,7 +79,9 @@ public record PagedChanges(PagedQueue paged) {
     own.add(placement, paged.hasOutdatedRows());
   }
 
-  /** Whether a placement skips all deferred messages, or has all read again from segments. */
+  /**
+   * Whether a placement skips all deferred messages, or redelivers all from their segments.
+   */
   private boolean endsAllDeferred(Placement placement) {
     return placement.sinceMicros() == Long.MAX_VALUE
         ? placement.kind() == Kind.SEEK
@@ -124,7 +127,7 @@ public record PagedChanges(PagedQueue paged) {
     }
   }
 
-  /** Follows another estimate of the stored bytes. */
+  /** Adjusts the sums to another estimate of the stored bytes. */
   private void resize(StoredSize before, StoredSize size) {
     var stored = paged.sums.stored;
     long span = paged.spanMicrosMax;
@@ -158,7 +161,7 @@ public record PagedChanges(PagedQueue paged) {
     return messages;
   }
 
-  /** Follows the queue's new options, by which messages may be due or expire sooner. */
+  /** Applies the queue's new options, by which messages may be due or expire sooner. */
   public void optionsChanged(QueueOptions before) {
     if (paged.count() > 0) {
       resize(RetentionPolicy.of(before).storedSize(before), paged.queue.storedSize());

@@ -5,20 +5,25 @@ import dev.queencell.broker.writer.state.Partition;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where a consumer group stands in the {@link PagedQueue} partitions of its queue. */
+/**
+ * One consumer group's state in the paged-out partitions of a queue: its seeks and subscriptions
+ * that their rows don't reflect yet, bounds on where it has a backlog, and the pages that its pops
+ * have requested.
+ */
 final class PagedGroup {
-  /** Beyond so many, seeks back are merged, which may repeat messages and loses none. */
+  /** Beyond this many, seeks back are merged, which may repeat messages and loses none. */
   private static final int PLACEMENTS_MAX = 16;
 
   /**
-   * A subscription or seek that the partitions of earlier epochs have yet to see.
+   * A subscription or seek that is applied lazily: it moves the group's cursor in a partition when
+   * that partition is read, if it was paged out before this epoch.
    *
-   * @param sinceMicros the first message written since then is the next one
+   * @param sinceMicros the cursor moves to the first message written at or after this time
    */
   record Placement(Kind kind, long epoch, long sinceMicros) {
-    /** Which cursors are placed. The constants are stored by name. */
+    /** How a placement moves the group's cursors. The constants are stored by name. */
     enum Kind {
-      /** Only the missing cursors. */
+      /** Only creates the missing cursors. */
       SUBSCRIPTION,
       SEEK,
       /** Moves no cursor forward. */
@@ -34,11 +39,12 @@ final class PagedGroup {
   final List<Placement> placements = new ArrayList<>(0);
 
   /**
-   * Bounds on the partitions in which the group may have a due message.
+   * Lower bounds on the paged-out partitions in which the group may have a due message, so that a
+   * search can skip the others.
    *
-   * @param after they come after this position, in the order of last writes
-   * @param afterId they have higher ids
-   * @param includesUnready a change of the whole queue has added some whose rows don't say so
+   * @param after the bound in the order of last writes
+   * @param afterId the bound in the order of ids
+   * @param includesUnready the search must also read the rows that are not marked as ready
    */
   record Bounds(Position after, long afterId, boolean includesUnready) {
     static final Bounds NONE = new Bounds(Position.END, Long.MAX_VALUE, false);
@@ -60,15 +66,16 @@ final class PagedGroup {
 
   Bounds ready = Bounds.NONE;
 
-  /** What has been added to {@link #ready} since the lap began. The lap pages in all the rest. */
+  /**
+   * The bounds of what was paged out during this lap. The lap pages in all the rest.
+   */
   private Bounds readySinceLap = Bounds.NONE;
 
   /** Up to here, by last writes, no partition was paged out whose next message was not due. */
   Position delayedAfter = Position.END;
 
   /**
-   * Up to here, in the order of due times, no partition has a waiting deferred message of the
-   * group.
+   * Up to here, by due times, no partition has a waiting deferred message of the group.
    */
   Position waitingAfter = Position.START;
 
@@ -81,10 +88,10 @@ final class PagedGroup {
   /** The group has completed a message that was delivered from one of the partitions. */
   boolean hasConsumed;
 
-  /** Pages are read until the lap's window has this size; 0 while no pop has asked. */
+  /** Pages are read until the lap's window has this size; 0 while no pop has requested any. */
   int wantedSize;
 
-  /** When a pop asked for those pages. */
+  /** When a pop requested those pages. */
   long askedMicros;
 
   /** The last page had no backlog, so the search may take long, and pops take what is ready. */
@@ -95,7 +102,6 @@ final class PagedGroup {
     return ready.after.compareTo(delayedAfter) <= 0 ? ready.after : delayedAfter;
   }
 
-  /** Notes that no paged-out partition has a backlog. */
   void clearBacklog() {
     ready = Bounds.NONE;
     readySinceLap = Bounds.NONE;
@@ -126,7 +132,7 @@ final class PagedGroup {
     readySinceLap = Bounds.NONE;
   }
 
-  /** Follows a lap that has passed every id. */
+  /** Narrows the bounds after a lap that has passed every id. */
   void endLap() {
     ready = ready.after.isEnd() ? ready : readySinceLap;
   }

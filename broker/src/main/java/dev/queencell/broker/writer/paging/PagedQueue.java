@@ -26,12 +26,13 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * All that memory knows of a queue's paged-out partitions. Its size does not depend on their
- * number, and the commit that changes it stores it.
+ * The in-memory summary of a queue's paged-out partitions: their totals, and the positions from
+ * which delivery and retention search them. Its size does not depend on their number, and the
+ * commit that changes it stores it.
  *
  * <p>A subscription, a seek or a purge of the whole queue changes no row of a paged-out partition.
- * It begins a new <em>epoch</em> and is recorded here; a partition of an earlier epoch gets the
- * change when it is read. See {@link PagedChanges}.
+ * It is recorded here under a new <em>epoch</em> number, and is applied to a partition of an
+ * earlier epoch when that partition is read. See {@link PagedChanges}.
  */
 public final class PagedQueue implements PagedOut {
   /** Shared by the queues that have never paged out a partition, and never changed. */
@@ -39,7 +40,7 @@ public final class PagedQueue implements PagedOut {
 
   private static final PagedGroup NO_BACKLOG = new PagedGroup();
 
-  /** A rule of retention, with the order in which it reaches partitions. */
+  /** A retention rule, with the index order in which paged-out partitions are scanned for it. */
   enum Expiry {
     /** Also reaches the partitions that a purge has emptied. */
     AGE(Order.OLDEST_MESSAGE),
@@ -104,15 +105,17 @@ public final class PagedQueue implements PagedOut {
   /** The partitions that have left since the last {@link PagedRows#countLoaded}. */
   int unscanned;
 
-  /** No name is longer, or as long and greater. So ascending ids as names need no lookup. */
+  /**
+   * The greatest name, by length and then by text. So ascending ids as names need no lookup.
+   */
   String lastName = "";
 
   /** The longest {@link Partition#spanMicros} that was ever paged out. */
   long spanMicrosMax;
 
   /**
-   * How many of the partitions left with work. Which ones is not stored: the first that return with
-   * a backlog get it.
+   * How many of the partitions had work when they were paged out. Only the number is stored, so the
+   * first ones that are paged in with a backlog count as those.
    */
   int withWork;
 
@@ -161,7 +164,6 @@ public final class PagedQueue implements PagedOut {
     return newestMicros;
   }
 
-  /** See {@link PagedGroup#hasConsumed}. */
   public boolean hasConsumed(Group group) {
     return peek(group).hasConsumed;
   }
@@ -176,7 +178,6 @@ public final class PagedQueue implements PagedOut {
     return withWork;
   }
 
-  /** See {@link #outdatedAfter}. */
   public boolean hasOutdatedRows() {
     return !outdatedAfter.isEnd();
   }
@@ -210,7 +211,7 @@ public final class PagedQueue implements PagedOut {
     }
   }
 
-  /** Has the open commit store this state, and the pager review the queue. */
+  /** Marks this state for the open commit, and the queue for the pager. */
   void changed() {
     withWork = (int) Math.min(withWork, sums.backlog().partitions());
     if (!queue.charge.isReleased()) {
@@ -224,7 +225,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   /**
-   * The position, by last due times, in front of all partitions with a delay that runs at a time.
+   * The position, by last due times, before all partitions whose delay runs at a time.
    */
   private Position beforeDelaysRunningAt(long micros) {
     // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
@@ -312,8 +313,8 @@ public final class PagedQueue implements PagedOut {
   }
 
   /**
-   * Whether a group has no room for a seek by time, until the rows of the jobs that its earlier
-   * seeks have ended are deleted.
+   * Whether a group's next seek by time must wait until the rows of the jobs that its earlier seeks
+   * have ended are deleted.
    */
   public boolean awaitsCleanup(Group group) {
     return hasOutdatedRows() && peek(group).isFull();
@@ -373,9 +374,7 @@ public final class PagedQueue implements PagedOut {
     return micros;
   }
 
-  /**
-   * When a rule reaches a position among the paged-out partitions; the largest number for never.
-   */
+  /** When a rule reaches a position; {@code Long.MAX_VALUE} for never. */
   long reachesMicros(RetentionSchedule retention, Expiry rule, Position position) {
     if (position.isEnd()) {
       return Long.MAX_VALUE;
@@ -520,17 +519,14 @@ public final class PagedQueue implements PagedOut {
     commit.pagingDue.add(queue);
   }
 
-  /** When the next delayed backlog falls due; the largest number for never. */
+  /** When the next delayed backlog falls due; {@code Long.MAX_VALUE} for never. */
   long dueMicros() {
     return hasDeferred() || groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
         ? dueAfter.micros()
         : Long.MAX_VALUE;
   }
 
-  /**
-   * When the partitions next need their tenant in memory, retention aside; the largest number for
-   * never.
-   */
+  /** When the tenant must next be loaded, retention aside; {@code Long.MAX_VALUE} for never. */
   public long wakeMicros() {
     if (isCounting() || hasOutdatedRows()) {
       return 0;

@@ -11,33 +11,39 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The requests that wait for a read of a queue's paged-out partitions; the {@code Pager} serves
- * them.
+ * The pending requests to read a queue's paged-out partitions, and the state of the one read that
+ * may be under way. The {@code Pager} serves the requests.
  */
 public final class PagedReads {
-  /** Has partitions paged in, as far as they exist. The pager takes the names and numbers out. */
+  /**
+   * A request to page in partitions by name or id, as far as they exist, and then to run a
+   * callback. The pager removes each name and id that it has looked up.
+   */
   record Lookup(ArrayDeque<String> names, ArrayDeque<Long> ids, Runnable then) {}
 
-  /** Asks for a page of partitions that are only looked at. */
+  /** A request for one page of partitions as read-only copies; nothing is paged in. */
   public sealed interface Request {}
 
   record Waiting(Request request, Consumer<Page> then) {}
 
   /**
-   * A page of all partitions.
+   * A request for the next partitions of a queue in some order.
    *
    * @param withCursors also reads cursors and dead letters, which may shorten the page
    */
   public record Listing(Order order, Position after, int rowsMax, boolean withCursors)
       implements Request {}
 
-  /** A page by last write, with cursors, that leaves out empty and {@code skipped} partitions. */
+  /**
+   * A request for the next paged-out partitions by last write, with their cursors. It leaves out
+   * empty partitions, and those that {@code skipped} selects.
+   */
   public record Search(Position after, PagedRows.Summable skipped) implements Request {}
 
   /**
-   * The result of a {@link Request}, true during the call that gets it.
+   * The partitions that a {@link Request} has found, valid only during the callback.
    *
-   * @param next after which the next page begins; null at the end
+   * @param next the position after which the next page begins; null at the end
    */
   public record Page(List<Partition> partitions, Position next) {
     public static final Page EMPTY = new Page(List.of(), null);
@@ -82,7 +88,7 @@ public final class PagedReads {
   }
 
   /**
-   * Ends the read; false when the queue has changed meanwhile, so that the read must be repeated.
+   * Ends the read; false if the queue has changed meanwhile, and the read must be repeated.
    */
   boolean end(List<PagedRows.Row> rows) {
     boolean isCurrent =

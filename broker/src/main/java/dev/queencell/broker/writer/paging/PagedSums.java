@@ -11,13 +11,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Adds up some paged-out partitions. */
+/**
+ * Running totals of a queue's paged-out partitions: stored messages and bytes, and the backlog of
+ * the queue and of each consumer group. They change as partitions are paged out and in.
+ */
 final class PagedSums implements PagedTotals {
 
   /**
-   * Deferred messages whose segments are gone, so that only their copies are stored.
+   * A count of the deferred messages whose segments retention has deleted, so that they are stored
+   * only as copies in their own rows.
    *
-   * @param emptyPartitions those of their partitions that have no segment at all
+   * @param emptyPartitions how many of their partitions have no segment at all
    */
   record Outliving(long messages, long emptyPartitions) {
     static final Outliving NONE = new Outliving(0, 0);
@@ -177,8 +181,7 @@ final class PagedSums implements PagedTotals {
   }
 
   /**
-   * Adds partitions to the stored totals, perhaps to the queue's backlog, and to that of some
-   * groups.
+   * Adds a sum to the stored totals, to some groups' backlogs, and perhaps to the queue's.
    */
   void addSummed(PagedRows.Sum sum, boolean isBacklog, List<Group> groups) {
     var partitions = new Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
@@ -202,7 +205,9 @@ final class PagedSums implements PagedTotals {
     return false;
   }
 
-  /** Follows the end of one group's deferred messages; false if others may hold the same ones. */
+  /**
+   * Applies the end of a group's deferred messages; false if other groups may hold them too.
+   */
   boolean deriveOutliving() {
     if (backlogByGroup.values().stream().allMatch(tally -> tally.open().messages() == 0)) {
       outliving = Outliving.NONE;

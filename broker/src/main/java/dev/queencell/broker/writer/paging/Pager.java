@@ -15,15 +15,16 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Keeps the heap of a queue independent of how many partitions it has. At the end of a pass it
- * looks at the queues that have asked: it pages idle partitions out, and starts the queue's next
- * read beside the writer.
+ * Moves partitions between memory and PostgreSQL, so that a queue's heap does not depend on its
+ * number of partitions. At the end of each pass of the writer's loop, it visits the queues that are
+ * marked for it: it pages idle partitions out, and starts the queue's next read on the reader
+ * thread.
  *
  * <p>A queue has one such read at a time, and pages nothing out meanwhile. A read begins when all
- * earlier decisions are durable. So the rows that it brings are exactly the partitions that are
+ * earlier commits are durable. So the rows that it returns are exactly the partitions that are
  * paged out when it ends, and a name that it does not find is new.
  *
- * @param waitingCommands gives a tenant's works that wait for any read
+ * @param waitingCommands returns a tenant's commands that wait for any read
  */
 public record Pager(
     WriterClock clock,
@@ -44,7 +45,6 @@ public record Pager(
   /** The wait for retention or consumers to catch up, or for a tenant to be served again. */
   private static final long RETRY_MICROS = 100_000;
 
-  /** Whether the next pass has something to do here. */
   public boolean isDue() {
     return !commit.pagingDue.isEmpty();
   }
@@ -128,7 +128,7 @@ public record Pager(
     return lookups.start(queue);
   }
 
-  /** Lets the requests of a deleted queue go on; they find no partition. */
+  /** Resumes the requests that wait for a deleted queue; they find no partition. */
   private void endWaits(Queue queue) {
     var reads = PagedQueue.of(queue).reads;
     if (queue.pagedOut.hasBegun()) {

@@ -14,9 +14,10 @@ import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 /**
- * The stored form of {@link PagedQueue}. It names groups by name and keeps times apart, so it stays
- * true when a move changes numbers and times. Nothing can rebuild it, so every released format must
- * stay readable.
+ * Serializes a {@link PagedQueue} to its database row, and restores it. Groups are stored by name,
+ * and times in an array of their own, so the row stays valid when a tenant's move to another cell
+ * changes ids and shifts times. The state can't be rebuilt, so every released format must stay
+ * readable.
  */
 final class PagingState {
   private static final int FORMAT = 6;

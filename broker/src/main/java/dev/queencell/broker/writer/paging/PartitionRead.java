@@ -33,11 +33,12 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * One read of some partitions of a queue. The writer notes what it will need, the reader adds the
- * rows, and the writer then builds partitions from them.
+ * One database read of some paged-out partitions of a queue. The writer thread creates it with the
+ * parameters, the reader thread fills in the rows of partitions and cursors, and the writer thread
+ * then builds {@link Partition} objects from them.
  */
 final class PartitionRead {
-  /** The deferred messages that one read brings, and so the most that a paged-out partition has. */
+  /** The most deferred messages of one read, and therefore of a paged-out partition. */
   static final int DEFERRED_ROWS_MAX = MessageTimeouts.COMMIT_MESSAGES_MAX;
 
   final Queue queue;
@@ -110,7 +111,7 @@ final class PartitionRead {
   }
 
   /**
-   * How many of the first {@link #rows} have few enough deferred messages together; at least one.
+   * How many of the first {@link #rows} fit {@link #DEFERRED_ROWS_MAX}; at least one.
    */
   private int fittingRows() {
     int messages = 0;
@@ -123,7 +124,7 @@ final class PartitionRead {
     return rows.size();
   }
 
-  /** Reads what belongs to the {@link #rows}, on the reader's thread. */
+  /** Reads the cursors and dead-letter counts of the {@link #rows}, on the reader's thread. */
   PartitionRead complete(Storage.Reader stored) throws SQLException {
     var excess = rows.subList(fittingRows(), rows.size());
     leftOut.addAll(excess);
@@ -210,7 +211,7 @@ final class PartitionRead {
   }
 
   /**
-   * The partitions of the {@link #rows}: the objects in memory, and copies of the paged-out ones.
+   * The partitions of the {@link #rows}: those in memory, and copies of the paged-out ones.
    */
   List<Partition> partitions(Cursors cursors) {
     return rows.stream()
@@ -294,7 +295,7 @@ final class PartitionRead {
     }
     if (cursor instanceof MessageCursor messages && deferred.containsKey(id)) {
       var byEnd = deferred.get(id).stream().collect(Collectors.partitioningBy(isEnded));
-      // The queue's sums count as waiting what waited at the page-out.
+      // The queue's sums count a message as waiting if it was not due at the page-out.
       messages.load(
           new DeferredMessages.PagedOutRows(byEnd.get(false), byEnd.get(true)),
           partition.pagedRow.wakeMicros());

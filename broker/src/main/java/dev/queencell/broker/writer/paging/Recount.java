@@ -8,9 +8,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Counts the {@link PagedSums} again, after a change whose effect arithmetic can't tell. Until then
- * their backlogs are upper bounds. It scans in the order of last writes: PostgreSQL adds up the
- * partitions whose backlog follows from their own row, and the others are read with their cursors.
+ * Recomputes the totals of a queue's paged-out partitions ({@link PagedSums}) after a change, such
+ * as a seek to a time, whose effect on them can't be calculated. Until it ends, the backlogs are
+ * upper bounds. It scans in the order of last writes: PostgreSQL adds up the partitions whose
+ * backlog follows from their own row, and the others are read with their cursors.
  */
 final class Recount {
   /** The stored bytes are counted too, so the scan covers the finished partitions. */
@@ -69,7 +70,7 @@ final class Recount {
     }
   }
 
-  /** Follows a partition that is paged out (1) or in (-1). */
+  /** Accounts for a partition that is paged out (1) or in (-1) during the recount. */
   void follow(Partition partition, int sign) {
     if (!partition.isAfter(after)) {
       counted.count(partition, sign);

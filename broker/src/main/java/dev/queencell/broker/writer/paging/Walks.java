@@ -19,8 +19,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * Goes through a queue's paged-out partitions, a page at a time. Each method starts one read if
- * that is due, and returns whether it did.
+ * The scans over a queue's paged-out partitions: for listings, for delivery, for recounts and for
+ * retention. Each method starts the read of one page if its scan is due, and returns whether it
+ * did.
  */
 public record Walks(
     OpenCommit commit,
@@ -29,13 +30,13 @@ public record Walks(
     Cursors cursors,
     RetentionSchedule retention,
     PageIn pageIn) {
-  /** Retention's partitions are paged in so much ahead, so that they share reads and commits. */
+  /** Partitions are paged in this long before they expire, so that they share reads and commits. */
   static final long EXPIRY_LEAD_MICROS = 10_000_000;
 
-  /** No further page is read for retention while so many partitions wait for it. */
+  /** No further page is read for retention while this many partitions wait for it. */
   private static final int EXPIRING_MAX = 512;
 
-  /** The index of loaded partitions is scanned after so many have left it. */
+  /** The index of loaded partitions is scanned after this many page-outs. */
   private static final int UNSCANNED_MAX = 5_000;
 
   boolean list(Queue queue) {
@@ -64,9 +65,7 @@ public record Walks(
     return true;
   }
 
-  /**
-   * Pages in the next partitions with a backlog of a group whose pop asks, or that lacks a sample.
-   */
+  /** Pages in the next partitions of a group's backlog, for its lap or as a sample of its lag. */
   boolean laps(Queue queue, boolean withSamples) {
     var paged = PagedQueue.of(queue);
     for (var entry : paged.groups.entrySet()) {
@@ -165,7 +164,7 @@ public record Walks(
   }
 
   /**
-   * Pages in the next partitions that are due for retention, which then treats them like any other.
+   * Pages in the next partitions that are due for retention, which expires them as usual.
    */
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);
@@ -219,7 +218,9 @@ public record Walks(
     paged.changed();
   }
 
-  /** Keeps loads quick, see {@link PagedRows#countLoaded}. This read excludes no other. */
+  /**
+   * Keeps loads quick, see {@link PagedRows#countLoaded}. May run beside the queue's read.
+   */
   void scanLoaded(Queue queue) {
     if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
       PagedQueue.of(queue).unscanned = 0;

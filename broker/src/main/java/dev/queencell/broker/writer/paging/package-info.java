@@ -1,6 +1,7 @@
 /**
- * Pages idle partitions out of memory, and in again for the requests, replays and retention that
- * need them; begin with {@link dev.queencell.broker.writer.paging.Pager}. It never decides on a
- * message: all other rooms see only partitions in memory.
+ * Evicts idle partitions from memory, and reads them back from PostgreSQL when a request, a
+ * consumer's backlog or retention needs them; begin with {@link
+ * dev.queencell.broker.writer.paging.Pager}. It makes no decision about a message: the writer's
+ * other packages work only on partitions in memory.
  */
 package dev.queencell.broker.writer.paging;

@@ -21,21 +21,24 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the tenants that leave memory, the one that has been silent longest first. The fuller the
- * ledger, the shorter a silence is enough. While the ledger is nearly empty, every tenant stays.
+ * Chooses the tenants to unload from memory, least recently used first. The fuller the memory for
+ * tenants, the shorter the idle time after which a tenant is unloaded. While that memory is nearly
+ * empty, every tenant stays.
  *
- * <p>Unless memory is short, a silent tenant also stays while it has something due soon, or a
+ * <p>Unless memory is short, an idle tenant also stays while it has something due soon, or a
  * backlog that the metrics page shows. When memory is short, it stays only for what is due within
- * seconds, and not in the way of a request.
+ * seconds, and only if no request needs its memory.
  *
- * <p>If no silent tenant is left and a load still lacks room, or the ledger is exceeded, the
+ * <p>If no idle tenant is left and a load still does not fit, or the memory is overdrawn, the
  * largest tenant is drained and unloaded although it is busy.
  *
- * <p>A large tenant leaves some queues at a time, and the writer serves the others in between. The
- * tenant is absent from the first step on, and its summary grows with each.
+ * <p>A large tenant is unloaded some queues at a time, and the writer serves other tenants in
+ * between. It counts as unloaded from the first step on, and its summary grows with each.
  */
 public final class Eviction {
-  /** The parts of the ledger from which silence counts, memory is short, and it is nearly full. */
+  /**
+   * The use of memory from which idle tenants leave, memory is short, and it is nearly full.
+   */
   private static final double KEPT = 1 / 16.0;
 
   private static final double SHORT = 0.5;
@@ -48,21 +51,21 @@ public final class Eviction {
 
   private static final long FULL_SILENCE_MICROS = TimeUnit.SECONDS.toMicros(1);
 
-  /** A load takes longer with the tenant's size, and so must the silence: 35 minutes for a GiB. */
+  /** A larger tenant loads more slowly, so it must be idle for longer: 35 minutes for a GiB. */
   private static final int SILENCE_MICROS_PER_BYTE = 2;
 
-  /** A silent tenant stays for what is due within this time, unless memory is short. */
+  /** An idle tenant stays for what is due within this time, unless memory is short. */
   private static final long SOON_MICROS = TimeUnit.MINUTES.toMicros(5);
 
-  /** A stop saves the queues of the most recently used tenants, up to so much of their heap. */
+  /** A stop saves the queues of the most recently used tenants, up to this much of their heap. */
   private static final long SAVED_AT_STOP_BYTES_MAX = 32L << 20;
 
   private static final long REVIEW_MICROS = TimeUnit.SECONDS.toMicros(1);
 
-  /** A review ends with the queue that brings it to so many bytes, and the next follows soon. */
+  /** A review ends with the queue that brings it to this many bytes, and the next follows soon. */
   private static final long STEP_BYTES = 8L << 20;
 
-  /** A busy tenant stays so long after its load, and is drained for at most so long. */
+  /** A busy tenant stays this long after its load, and is drained for at most as long. */
   private static final long TURN_MICROS = TimeUnit.SECONDS.toMicros(1);
 
   private static final int STEP_TENANTS_MAX = 100;
@@ -118,7 +121,7 @@ public final class Eviction {
   /**
    * Unloads some tenants, if it is time; true when the open commit has their rows to write.
    *
-   * @param lacked some growth has found no room in the ledger
+   * @param lacked some tenant was refused memory in this pass
    */
   public boolean review(boolean lacked) {
     long now = commit.nowMicros();
@@ -149,7 +152,7 @@ public final class Eviction {
     return unloads;
   }
 
-  /** Adds to the tenants that leave; true when the step has ended before the choice. */
+  /** Chooses tenants to unload; true if the step's bounds have cut the choice short. */
   private boolean choose(BudgetUse before, long now, boolean lacked) {
     var busy = new ArrayList<UUID>();
     var use = before;
@@ -187,7 +190,7 @@ public final class Eviction {
     return seenBytes >= STEP_BYTES || seen == STEP_TENANTS_MAX;
   }
 
-  /** Drains the largest tenant if it has to make room, and then lets it leave; false for none. */
+  /** Drains the largest tenant if its memory is needed, and then unloads it; false for none. */
   private boolean drainLargest(long now) {
     if (draining == null) {
       draining = largestInTheWay(now);
@@ -224,7 +227,7 @@ public final class Eviction {
         .orElse(null);
   }
 
-  /** How long a tenant must have been silent to leave a ledger that is so full. */
+  /** How long a tenant must have been idle to be unloaded, at some use of memory. */
   private static long silenceMicros(BudgetUse use) {
     if (use.used() > NEARLY_FULL * use.capacity()) {
       return FULL_SILENCE_MICROS;
@@ -235,7 +238,7 @@ public final class Eviction {
     return isShort(use) ? SHORT_SILENCE_MICROS : SILENCE_MICROS;
   }
 
-  /** Whether a silent tenant stays although memory is not short; notes until when. */
+  /** Whether an idle tenant stays while memory is not short; records until when. */
   private boolean stays(Tenant resident, long now) {
     // The metrics page needs the series of the tenant's groups until then.
     resident.staysUntilMicros = unloader.backlogs().lag(resident.id).dormantAtMicros();
@@ -246,7 +249,7 @@ public final class Eviction {
   }
 
   /**
-   * Has the term's last commit save the queues of loaded tenants, as many as a quick stop allows.
+   * Saves the queues of as many loaded tenants as a quick stop allows, in the last commit.
    */
   public void saveForStop() {
     long bytesLeft = SAVED_AT_STOP_BYTES_MAX;
@@ -285,7 +288,7 @@ public final class Eviction {
         (tenant, sizes) -> {
           var next = unloader.nextQueues(tenant, STEP_BYTES);
           var before = tenants.summary(tenant);
-          // Since the last step, retention or an alarm may have begun some work.
+          // Since the last step, retention or an alarm may have started a task.
           if (before == null || !unloader.isAtWork(tenant, next)) {
             var summary = unloader.summarize(tenant, next, wakeAtMicrosMin);
             summaries.put(

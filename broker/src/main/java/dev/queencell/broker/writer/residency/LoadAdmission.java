@@ -6,23 +6,23 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Decides whether the load of a tenant fits in memory. It remembers the tenants that did not fit in
- * the last round of loads, so that {@link Eviction} frees memory for them.
+ * Decides whether a tenant that is to be loaded fits in memory. It records how much memory the
+ * tenants lacked that did not fit in the last round of loads, so that {@link Eviction} frees it.
  */
 final class LoadAdmission {
-  /** A tenant of up to so much heap is <em>small</em>, and so is one without a summary. */
+  /** A tenant of up to this much heap is <em>small</em>, and so is one without a summary. */
   static final long SMALL_BYTES_MAX = 256L << 10;
 
   /**
-   * A load may overdraw the ledger by so much of it, so that a tenant that once fitted can be
-   * loaded again. The second half is reserved for the requests of small tenants.
+   * A load may overdraw the memory for tenants by this fraction, so that a tenant that once fitted
+   * can be loaded again. The second half is reserved for the requests of small tenants.
    */
   private static final double OVERDRAFT = 0.1;
 
   private final Tenants tenants;
   private final Supplier<BudgetUse> accounting;
 
-  /** The heap of the largest tenant that waits for room in the ledger; else 0. */
+  /** The heap of the largest tenant that waits for memory; else 0. */
   private long lackingBytes;
 
   private long givesWayFromBytes = Long.MAX_VALUE;
@@ -36,7 +36,7 @@ final class LoadAdmission {
     return accounting.get();
   }
 
-  /** Forgets the tenants that did not fit; those that still wait ask again. */
+  /** Forgets the tenants that did not fit; those that still wait are checked again. */
   void beginRound() {
     lackingBytes = 0;
     givesWayFromBytes = Long.MAX_VALUE;
@@ -74,7 +74,7 @@ final class LoadAdmission {
     return triedBytes < mostBytes && heapBytes(tenant) < mostBytes;
   }
 
-  /** Has a tenant's next load wait for twice the memory that was too little. */
+  /** Makes a tenant's next load wait for twice the memory that was too little. */
   void raiseEstimate(UUID tenant, long triedBytes) {
     tenants.find(tenant).neededBytes = Math.min(neededBytesMax(), 2 * triedBytes + 1);
   }
@@ -91,15 +91,15 @@ final class LoadAdmission {
     return Math.max(tenants.summary(tenant).heapBytes(), tenants.find(tenant).neededBytes);
   }
 
-  /** The ledger's use, as if the largest tenant that waits for room were in memory. */
+  /** The use of memory, as if the largest tenant that waits for it were loaded. */
   BudgetUse demand() {
     var use = use();
     return new BudgetUse(use.used() + lackingBytes, use.capacity());
   }
 
   /**
-   * From which size a busy tenant has to make room for a load that requests wait for. Any tenant
-   * does so for a small one; else only one of twice the size, so that two don't keep displacing
+   * The size from which a busy tenant is unloaded for a load that requests wait for. Any tenant
+   * gives way to a small one; else only one of twice the size, so that two don't keep displacing
    * each other.
    */
   long givesWayFromBytes() {

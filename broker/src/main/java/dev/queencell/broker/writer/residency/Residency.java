@@ -33,17 +33,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads absent tenants: those whose works wait in the inbox, and in the background those that have
- * something due or no summary. {@link LoadAdmission} decides whether they fit in memory, and {@link
- * Eviction} unloads them.
+ * Loads the queues of unloaded tenants into memory: on demand when their commands wait in the
+ * inbox, and in the background when they have something due or no stored summary. {@link
+ * LoadAdmission} decides whether they fit, and {@link Eviction} unloads them.
  *
- * <p>A load reads on a thread and a session of its own, and then builds in steps of the writer. The
- * tenants that come meanwhile share the next load, which takes the same few statements for any
- * number of them. Large tenants are loaded one by one in a second lane, so that nobody else waits
- * for them. The shared lane rests after a tenant that is not small, and meanwhile loads only small
- * ones: so tenants that keep displacing each other take a bounded part of the CPU. If a load of
- * several tenants fails, each is tried alone. The works of a tenant that fails alone are refused
- * until its next try.
+ * <p>A load reads the rows on a thread and a database session of its own, and the writer then
+ * builds the objects in steps. Tenants that arrive meanwhile share the next load, which takes the
+ * same few statements for any number of them. Large tenants are loaded one by one in a second lane,
+ * so that no other tenant waits for them. After a tenant that is not small, the shared lane loads
+ * only small ones for a while, so tenants that keep displacing each other take a bounded part of
+ * the CPU. If a load of several tenants fails, each is tried alone. The commands of a tenant that
+ * fails alone are refused until its next try.
  */
 public final class Residency {
   private static final Logger LOG = LoggerFactory.getLogger(Residency.class);
@@ -62,12 +62,12 @@ public final class Residency {
   private static final int SHARED_OPEN_ROWS_MAX = 5_000;
 
   /**
-   * The tenants of a load in the background: a request may wait for that load, and a tenant without
-   * a summary may be of any size. While memory is short, there are two such loads in a second.
+   * The most tenants of a background load: a request may wait for that load, and a tenant without a
+   * summary may be of any size. While memory is short, there are two such loads in a second.
    */
   private static final int BACKGROUND_TENANTS_MAX = 4;
 
-  /** The rest after a load, in multiples of the load's duration. */
+  /** The pause after a load, in multiples of the load's duration. */
   private static final int REST_FACTOR = 2;
 
   /** The same after a failed load, with its least length. */
@@ -86,7 +86,7 @@ public final class Residency {
   /** A failed tenant that sends nothing is tried again after this. */
   private static final long FAILURE_WAKE_MICROS = 600 * SECOND_MICROS;
 
-  /** Works that wait for room in a full ledger are refused after this. */
+  /** Commands that wait for memory to load their tenant are refused after this time. */
   private static final long CAPACITY_WAIT_MICROS_MAX = 5 * SECOND_MICROS;
 
   private final WriterClock clock;
@@ -100,10 +100,10 @@ public final class Residency {
   private final Lane sharedLane;
   private final Lane largeLane;
 
-  /** The unloaded tenants whose works wait; oldest first. */
+  /** The unloaded tenants whose commands wait; oldest first. */
   private final Set<UUID> wanted = new LinkedHashSet<>();
 
-  /** The absent tenants that the background is to load. */
+  /** The unloaded tenants that are due for a background load. */
   private final Set<UUID> due = new LinkedHashSet<>();
 
   /** The large tenants that are wanted or due; oldest first. */
@@ -111,7 +111,9 @@ public final class Residency {
 
   private boolean news;
 
-  /** Loads that follow each other. */
+  /**
+   * Runs tenant loads one after another on its own reader, and holds the current one's state.
+   */
   private static final class Lane {
     final ColdReader reader;
 
@@ -133,7 +135,7 @@ public final class Residency {
     }
   }
 
-  /** The rows of a load, or else why it has failed. */
+  /** The result of a load's database read: the rows, or else the exception. */
   private record Read(TenantRows rows, Exception failure) {}
 
   public Residency(
@@ -159,8 +161,8 @@ public final class Residency {
   }
 
   /**
-   * Takes all stored tenants as absent, before the writer starts. The background loads those with a
-   * group that an alert may be about, since a summary has no series of groups.
+   * Marks all stored tenants as unloaded, before the writer starts. Those with a group that an
+   * alert may be about are loaded in the background, since a summary has no series of groups.
    */
   public void begin(Snapshot snapshot) throws SQLException {
     long now = clock.now();
@@ -173,7 +175,7 @@ public final class Residency {
         });
   }
 
-  /** Takes a tenant as absent while its queues leave; the summary is of those that have left. */
+  /** Marks a tenant as partly unloaded; the summary covers the queues that have left memory. */
   void leaveInPart(UUID tenant, TenantSummary summary) {
     samples.unloading(tenant);
     tenants.become(tenant, State.UNLOADING, summary);
@@ -192,7 +194,7 @@ public final class Residency {
     }
   }
 
-  /** Has the background load a tenant at some time, if it is absent. */
+  /** Schedules a background load of a tenant, if it is unloaded. */
   public void wakeAt(UUID id, long micros) {
     if (tenants.isUnloaded(id)) {
       var tenant = tenants.find(id);
@@ -211,7 +213,7 @@ public final class Residency {
     }
   }
 
-  /** Ends all that is noted about a tenant's next load, and gives its works their turn. */
+  /** Clears the state of a tenant's next load, and resumes its commands. */
   private void forget(UUID id) {
     var tenant = tenants.find(id);
     if (tenant != null) {
@@ -231,8 +233,8 @@ public final class Residency {
   }
 
   /**
-   * Has a tenant loaded, for a caller that serves other tenants too. The result comes once the
-   * tenant is loaded or refused, or as soon as it is known not to be small or to wait for room.
+   * Requests a tenant's load, for a caller that serves other tenants too. The result completes once
+   * the tenant is loaded or refused, or as soon as it turns out not to be small or to lack memory.
    */
   public CompletableFuture<Void> loadIfQuick(UUID id) {
     if (request(id) || large.contains(id) || !admission.isSmall(id)) {
@@ -255,9 +257,9 @@ public final class Residency {
   }
 
   /**
-   * Notes a request of a tenant, and has the tenant loaded if necessary.
+   * Records a request of a tenant, and starts its load if necessary.
    *
-   * @return whether its works can be decided or refused now
+   * @return whether its commands can be processed or refused now
    */
   public boolean request(UUID tenant) {
     long now = clock.now();
@@ -275,22 +277,20 @@ public final class Residency {
     return false;
   }
 
-  /** The refusal of an admitted work; null unless its tenant is absent. */
+  /** The refusal of an admitted command; null unless its tenant is unloaded. */
   public EngineUnavailableException refusal(UUID tenant) {
     if (!tenants.isUnloaded(tenant)) {
       return null;
     }
     var refusal = tenants.find(tenant).refusal;
-    // Without a refusal, the work was admitted because of a move that has ended since.
+    // Without a refusal, the command was admitted because of a move that has ended since.
     return refusal == null ? EngineUnavailableException.moving(false) : refusal.why();
   }
 
-  /** Whether the last load of a tenant has failed. */
   public boolean hasFailed(UUID tenant) {
     return tenants.isUnloaded(tenant) && tenants.find(tenant).hasFailedToLoad();
   }
 
-  /** Whether a tenant is being loaded or unloaded. */
   public boolean isInTransit(UUID tenant) {
     var state = tenants.state(tenant);
     return state == State.LOADING || state == State.DRAINING || state == State.UNLOADING;
@@ -301,7 +301,7 @@ public final class Residency {
     return sharedLane.loader != null || largeLane.loader != null;
   }
 
-  /** Whether works wait for their tenant to be loaded. */
+  /** Whether commands wait for their tenant to be loaded. */
   public boolean isAwaited() {
     return !wanted.isEmpty();
   }
@@ -318,7 +318,7 @@ public final class Residency {
   /**
    * Starts the next loads, if some are due; between two commits.
    *
-   * @param whenDurable runs a task once all that was decided so far is durable
+   * @param whenDurable runs a task once all earlier commits are durable
    */
   public void loadNext(Executor whenDurable) {
     askNext();
@@ -365,10 +365,7 @@ public final class Residency {
     }
   }
 
-  /**
-   * Returns whether a tenant is to be read now. One that moves is not loaded. One that fits only
-   * when others have left waits for that.
-   */
+  /** Whether to read a tenant now: not while it moves, or fits only after others are unloaded. */
   private boolean checkCapacity(UUID tenant, BudgetUse use) {
     if (isInTransit(tenant)) {
       return false;
@@ -552,7 +549,7 @@ public final class Residency {
     end(lane);
   }
 
-  /** Frees a lane and begins its rests; the pass that ends a rest starts the next load. */
+  /** Frees a lane and begins its pauses; the pass that ends a pause starts the next load. */
   private void end(Lane lane) {
     long tookMicros = clock.now() - lane.beginMicros;
     if (lane.batch.values().stream()

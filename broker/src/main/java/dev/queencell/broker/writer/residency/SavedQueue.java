@@ -16,22 +16,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The state of a queue that is too busy to be written with each commit, and that clients could
- * still notice: the order in which partitions take turns, the times of last use, the holders of
- * leases. It is saved when the queue is unloaded or the broker stops. Only a crash loses it, so no
- * delivery guarantee may depend on it.
+ * Serializes and restores the state of a queue that changes too often to be written with each
+ * commit, but whose loss clients could notice: the order in which partitions are served, the times
+ * of last use, and the holders of leases. It is saved when the queue is unloaded or the broker
+ * stops. A crash loses it, so no delivery guarantee may depend on it.
  *
- * <p>It also repeats what memory knew of the open messages, so that a load reads none of their
- * rows. An object reads one saved state, in the order of the methods here.
+ * <p>It also includes the in-memory state of the open messages, so that a load reads none of their
+ * rows. An instance reads one saved state, in the order of its methods.
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
   private static final int FORMAT = 8;
 
-  /** Is read too, so that an upgrade keeps lease holders. It lacks only the groups' laps. */
+  /**
+   * The format of 0.6, which lacks only laps. It is read so that lease holders are kept.
+   */
   private static final int FORMAT_WITHOUT_LAPS = 7;
 
-  /** The entries that set no alarm, so that a load may restore them in steps. */
+  /**
+   * The record types of a saved state. None sets an alarm, so a load restores them in steps.
+   */
   private enum Entry {
     PARTITION,
     GROUP,

@@ -21,11 +21,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Builds the memory of some tenants from their rows, in steps between which the writer serves the
- * other tenants. Nothing may act on a part of a tenant. So the objects come first, without any
- * alarm; one step then restores all leases and open messages, with their deadlines; and only then
- * do the other partitions become ready, and all are scheduled for retention. Leases that are still
- * alive stay with their holders, for what is left of them. A lease that has ended meanwhile expires
+ * Builds the in-memory queues of some tenants from their database rows, in steps between which the
+ * writer serves other tenants. Nothing may act on a half-built tenant. So the objects are created
+ * first, without any alarm. One step then restores all leases and open messages with their
+ * deadlines. Only then do the other partitions become ready, and all are scheduled for retention. A
+ * live lease stays with its holder for its remaining time, and one that has ended meanwhile expires
  * now.
  */
 public final class TenantLoader {
@@ -61,7 +61,7 @@ public final class TenantLoader {
     saved = new ArrayDeque<>(rows.saved.values());
   }
 
-  /** Builds about so many rows; true once the tenants are whole. */
+  /** Builds about {@code rowsMax} rows; true once the tenants are complete. */
   boolean step(int rowsMax) {
     stepRowsLeft = rowsMax;
     boolean isBuilt =
@@ -203,7 +203,7 @@ public final class TenantLoader {
   }
 
   private void watch(Partition partition) {
-    // The first partition of a crowded queue has had retention look at the empty ones.
+    // In a crowded queue, watching the first partition lets retention delete the empty ones.
     if (directory.isThere(partition)) {
       retention.watchLoaded(partition);
       partition.queue.idle.follow(partition);

@@ -36,11 +36,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The stored rows of some tenants, read beside the writer. The read ends as soon as the tenants
- * would take more heap than they may, so no stored state can exhaust it.
+ * The database rows that a load needs for some tenants, read off the writer's thread. The read is
+ * aborted as soon as the tenants would take more heap than allowed, so no stored state can exhaust
+ * the heap.
  */
 public final class TenantRows {
-  /** Most open messages without a lease are shelved, so only their rows take heap, for a while. */
+  /**
+   * Most unleased open messages are offloaded, so only their rows take heap, for a while.
+   */
   private static final int OPEN_ROW_BYTES = 160;
 
   // These may be millions, so the loader takes each row out as it makes the object.
@@ -72,7 +75,7 @@ public final class TenantRows {
 
   record CursorId(long partitionId, long groupId) {}
 
-  /** The tenants would take more heap than they may. */
+  /** Aborts the read of tenants whose queues would take more heap than the load allows. */
   static final class TooLargeException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -84,8 +87,8 @@ public final class TenantRows {
   /**
    * Reads the rows.
    *
-   * @throws TooLargeException when the tenants would take more than so many bytes of heap, or more
-   *     rows of open messages have to be read
+   * @throws TooLargeException when the tenants would take more than {@code bytesMax} of heap, or
+   *     have more than {@code openRowsMax} rows of open messages to read
    */
   TenantRows(StoredQueues stored, List<UUID> tenants, long bytesMax, long openRowsMax)
       throws SQLException {
@@ -186,7 +189,7 @@ public final class TenantRows {
     }
   }
 
-  /** Messages that a FIFO group has deleted stay in its partition, and must not give its rank. */
+  /** Deleted messages stay in a FIFO partition, and must not decide its place in the ready list. */
   private void readNextTimes(StoredQueues stored) throws SQLException {
     var fifo =
         queues.stream()

@@ -28,11 +28,11 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Takes tenants out of memory, between two commits. Their rows and a {@link SavedQueue} for each
- * queue keep all that a client could notice.
+ * Removes the queues of tenants from memory, between two commits. Their database rows, and a {@link
+ * SavedQueue} for each queue, keep all state that a client could notice.
  *
- * @param isWaitedFor whether a tenant has discovery pops, or works that wait for a read or for
- *     their repetition
+ * @param isWaitedFor whether a tenant has discovery pops, or commands that wait for a read or a
+ *     retry
  */
 public record TenantUnloader(
     Inbox inbox,
@@ -47,7 +47,7 @@ public record TenantUnloader(
     BacklogRanking backlogs,
     Predicate<UUID> isWaitedFor) {
 
-  /** Whether something is under way that will come back to the tenant's objects. */
+  /** Whether a read, task or request is under way that will use the tenant's objects again. */
   public boolean isAtWork(UUID tenant) {
     return isAtWork(tenant, directory.poppedOf(tenant));
   }
@@ -67,12 +67,12 @@ public record TenantUnloader(
             .anyMatch(one -> one.windowLoading || RetentionSchedule.isTaken(one));
   }
 
-  /** Whether the tenant is at work, or has works in the inbox. Nothing that is stored counts. */
+  /** Whether {@link #isAtWork}, or the tenant has commands in the inbox. */
   public boolean isInUse(UUID tenant) {
     return inbox.hasTurn(tenant) || isAtWork(tenant);
   }
 
-  /** Has the open commit save what the rows of some queues lack, with their relaxed leases. */
+  /** Adds each queue's {@link SavedQueue} and unwritten leases to the open commit. */
   void save(Collection<Queue> queues) {
     for (var queue : queues) {
       for (var partition : queue.partitions.values()) {
@@ -86,10 +86,7 @@ public record TenantUnloader(
     }
   }
 
-  /**
-   * When retention, a cursor, the pager or a move task next needs the tenant; the largest number
-   * for never.
-   */
+  /** When retention, a cursor, the pager or a move task next needs the tenant loaded. */
   long wakeMicros(UUID tenant) {
     return wakeMicros(directory.queuesOf(tenant));
   }
@@ -112,7 +109,7 @@ public record TenantUnloader(
     return micros;
   }
 
-  /** The next queues of a tenant to leave: up to the one that brings them to so many bytes. */
+  /** The next queues of a tenant to unload: up to the one that brings them to {@code bytesMax}. */
   List<Queue> nextQueues(UUID tenant, long bytesMax) {
     var queues = directory.poppedOf(tenant);
     int count = 0;
@@ -177,7 +174,6 @@ public record TenantUnloader(
     tenants.forEach(directory.formerIds::unload);
   }
 
-  /** Whether some queue of a tenant is in memory. */
   public boolean hasQueues(UUID tenant) {
     return !directory.poppedOf(tenant).isEmpty();
   }

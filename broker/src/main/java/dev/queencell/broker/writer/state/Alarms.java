@@ -4,8 +4,8 @@ import java.util.PriorityQueue;
 import java.util.function.Predicate;
 
 /**
- * Subjects that become due at an instant, earliest first. All instants are of one clock, which may
- * wrap around.
+ * A timer queue: holds objects with a deadline, and returns them earliest first once they are due.
+ * All deadlines are of one clock, which may wrap around.
  */
 public final class Alarms<T> {
   /** A smaller heap is not worth a sweep for cancelled alarms. */
@@ -16,7 +16,10 @@ public final class Alarms<T> {
           (a, b) -> a.at == b.at ? Integer.compare(a.rank, b.rank) : Long.compare(a.at - b.at, 0));
   private int sweepSize = SWEEP_MIN;
 
-  /** A cancelled alarm drops its subject at once, and leaves the heap later. */
+  /**
+   * One scheduled object with its deadline. Cancelling releases the object at once; the entry
+   * leaves the queue later.
+   */
   public static final class Alarm<T> {
     public final long at;
     private T subject;

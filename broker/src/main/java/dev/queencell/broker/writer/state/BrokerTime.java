@@ -10,11 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Broker time during one term; {@link Timeline} defines it. It advances with the monotonic clock,
- * so a step of the wall clock changes only the timeline.
+ * The broker's clock for timestamps and deadlines. It advances with the monotonic clock, so it
+ * never jumps; a step of the wall clock changes only the {@link Timeline}, which maps broker time
+ * to wall time.
  *
- * <p>Within one boot of a machine, a term continues the last term's monotonic clock. Otherwise it
- * estimates the outage by the wall clocks of broker and database. Thread-safe.
+ * <p>After a restart within one boot of the machine, it continues by the same monotonic clock.
+ * Otherwise it estimates the length of the outage from the wall clocks of broker and database.
+ * Thread-safe.
  */
 public final class BrokerTime {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerTime.class);
@@ -29,16 +31,16 @@ public final class BrokerTime {
   private volatile ClockRow row;
 
   /**
-   * Releases without a timeline continued the stored date under a clock that had lost its date. The
-   * first term on their data does so too, until the clock is set, so that an upgrade does not move
-   * schedules by years.
+   * Under a wall clock that had lost its date, releases without a timeline continued from the
+   * stored date. The first term on their data does so too, until the clock is set, so that an
+   * upgrade does not move schedules by years.
    */
   private volatile boolean ignoresWallClock;
 
   /** The last timestamp; guarded by this. */
   private long last;
 
-  /** A commit's timestamp, with the clock's row as of that moment. */
+  /** A commit's timestamp, with the state of the clock that is to be stored with it. */
   record Stamp(long micros, ClockRow clock) {}
 
   /** Starts after the newest stored time. */

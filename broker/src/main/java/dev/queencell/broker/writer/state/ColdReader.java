@@ -34,16 +34,16 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Reads what is not in the writer's memory, on a thread of its own; the result comes back as a
- * work. A read begins only after the commit that was open when it was asked for, so that it sees
- * everything the writer's memory knew then: what is not found is truly gone.
+ * Runs the writer's database reads on a separate thread, and passes each result back to the
+ * writer's thread. A read begins only after the commit that was open when it was requested, so it
+ * sees everything that the writer had in memory then: a row that is not found really is gone.
  *
- * <p>Tenants take turns, and a read is short: longer work asks again. What is read for a pop counts
- * in its tenant's share of the answers until the pop has taken it, and without room nothing is
- * read. What is read for a commit, such as dead letters, comes in steps: after {@link
- * OpenCommit#COPIED_BYTES_MAX} of it, the reader waits for that commit.
+ * <p>Tenants take turns, and each read is short; a longer task requests several. Segments that are
+ * read for a pop count against the tenant's memory for responses until the pop has taken them, and
+ * nothing is read while that is used up. Data that is read for a commit, such as dead letters, is
+ * throttled: after {@link OpenCommit#COPIED_BYTES_MAX}, the reader waits for that commit.
  *
- * <p>Asked by the writer's thread; one session and one thread, one read at a time.
+ * <p>Called by the writer's thread; one database session and one thread, one read at a time.
  */
 public final class ColdReader {
   private static final int FETCH_SEGMENTS_MAX = 256;
@@ -77,7 +77,7 @@ public final class ColdReader {
 
   private volatile Storage.Reader session;
 
-  /** Read for the writer since the reader last waited for a commit; of the reader's thread. */
+  /** The bytes read since the reader last waited for a commit; for the reader's thread. */
   private long stepBytes;
 
   /**
@@ -108,7 +108,7 @@ public final class ColdReader {
 
   private record WantedId(long offset, Consumer<UUID> then) {}
 
-  /** Makes a batch whose reads this reader starts; {@code bytesOf} tells the heap of a result. */
+  /** Makes a batch whose reads this reader starts; {@code bytesOf} returns the heap of a result. */
   public <K, V> ReadBatch<K, V> newBatch(ReadBatch.Query<K, V> query, ToLongFunction<V> bytesOf) {
     var batch = new ReadBatch<>(query, bytesOf);
     batches.add(batch);
@@ -121,14 +121,12 @@ public final class ColdReader {
         stored.segments(), reads, Math.min(BATCH_BYTES_MAX, shares.responses.allowance(tenant)));
   }
 
-  /**
-   * Whether so many messages are probably small enough to be read with those of other partitions.
-   */
+  /** Whether some messages are probably small enough to be read with those of other partitions. */
   public static boolean isShort(Partition partition, long messages) {
     return isShort(partition.retainedBytes, partition.segmentCount, messages);
   }
 
-  /** The same for a partition with so many stored bytes and segments. */
+  /** The same by a partition's stored bytes and segments. */
   public static boolean isShort(long bytes, int segments, long messages) {
     return messages <= SHORT_MESSAGES_MAX
         && bytes <= segments * BATCH_BYTES_MAX / ReadBatch.READS_MAX;
@@ -213,10 +211,10 @@ public final class ColdReader {
   }
 
   /**
-   * Adds segments to those of a cursor, if its tenant has room when its turn comes.
+   * Adds segments to those of a cursor, if its tenant has memory for responses when the read runs.
    *
    * @param shortRead is tried before {@code reading}; or null
-   * @param found sees the segments; not called when nothing was read
+   * @param found gets the segments; not called when nothing was read
    */
   private void readFor(
       BooleanSupplier popIsOver,
@@ -315,7 +313,7 @@ public final class ColdReader {
             byOffset.remove(alone.base()).forEach(each -> respond(each, id));
           }
           if (found.getLast().count() == 0) {
-            // Retention has been here, so the other expired messages are not worth a search.
+            // Retention has deleted this one, so the other expired messages are not worth a search.
             var expired = byOffset.headMap(partition.firstOffset);
             expired
                 .values()
@@ -348,7 +346,9 @@ public final class ColdReader {
                 then));
   }
 
-  /** Reads segments that no share counts, so the reader must not run ahead of the writer. */
+  /**
+   * Reads segments that no budget counts, so the reader must not run ahead of the writer.
+   */
   public void readInSteps(
       UUID tenant,
       SqlFunction<StoredSegments, List<Segment>> reading,
@@ -356,7 +356,7 @@ public final class ColdReader {
     askInSteps(tenant, stored -> reading.apply(stored.segments()), Segment::bytesOf, then);
   }
 
-  /** The same for any result, whose heap {@code bytesOf} tells. */
+  /** The same for any result, whose heap {@code bytesOf} returns. */
   public <T> void askInSteps(
       UUID tenant,
       SqlFunction<Storage.Reader, T> question,
@@ -375,7 +375,7 @@ public final class ColdReader {
   /**
    * The same as {@link #fetch} for open messages, which may lie anywhere.
    *
-   * @param gone is told the offset of each message that is stored no more
+   * @param gone gets the offset of each message that is no longer stored
    */
   public void fetchAt(
       BooleanSupplier popIsOver,
@@ -418,9 +418,9 @@ public final class ColdReader {
   }
 
   /**
-   * Starts the reads that were asked for since the last call.
+   * Starts the reads that were requested since the last call.
    *
-   * @param whenDurable runs a task once all that was decided so far is durable
+   * @param whenDurable runs a task once all earlier commits are durable
    */
   public void start(Executor whenDurable) {
     if (!wantedIds.isEmpty()) {
@@ -447,14 +447,14 @@ public final class ColdReader {
       if (stepBytes < OpenCommit.COPIED_BYTES_MAX) {
         turn.end();
       } else {
-        // The turn lasts until the commit, whose time so counts in the tenant's pace.
+        // The turn lasts until the commit, so the commit's time counts towards the tenant's pace.
         stepBytes = 0;
         later.execute(() -> afterCommit.add(turn::end));
       }
     }
   }
 
-  /** Reads that wait for their turn; asked from anywhere. */
+  /** The number of reads that wait for their turn; for any thread. */
   public int waiting() {
     return turns.waiting();
   }

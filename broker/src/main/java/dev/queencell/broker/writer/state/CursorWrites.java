@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Makes the changes of cursors durable. A commit that changes few cursors updates their rows. One
- * that changes many appends them to the cursor log, in one row, and their own rows lag until the
- * next checkpoint. A busy cursor then costs PostgreSQL one update in some seconds, not one a
- * commit.
+ * Persists the changes of consumer cursors. A commit that changes few cursors updates their rows. A
+ * commit that changes many appends them all to the cursor log as one row, and their own rows lag
+ * until the next checkpoint. A busy cursor then costs PostgreSQL one update every few seconds, not
+ * one per commit.
  *
- * <p>Only a new term reads the log. Loads and moves read the cursors' rows, so a tenant's rows
- * catch up before it leaves memory or is shut. Alarms still change a shut tenant's cursors, and
- * those changes are never logged.
+ * <p>The log is read only when a broker starts or takes over. Tenant loads and moves read the
+ * cursors' rows, so a tenant's rows are brought up to date before it is unloaded or moved. Alarms
+ * still change the cursors of a moving tenant, and those changes are never logged.
  */
 public final class CursorWrites {
   /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
@@ -50,7 +50,7 @@ public final class CursorWrites {
   private record Key(long partitionId, long groupId) {}
 
   /**
-   * @param loggedMin a commit with so many changed cursors logs them
+   * @param loggedMin a commit with at least this many changed cursors logs them
    */
   public CursorWrites(Tenants tenants, int loggedMin) {
 
@@ -168,7 +168,7 @@ public final class CursorWrites {
     }
   }
 
-  /** Writes the row of an unchanged cursor that lags, or that says more than its absence would. */
+  /** Writes the row of an unchanged cursor if it lags, or is missing and not implied. */
   void writeNow(Commit rows, GroupCursor cursor) {
     boolean isImplied =
         cursor.group.subscribes() && cursor.committed == cursor.partition.firstOffset - 1;

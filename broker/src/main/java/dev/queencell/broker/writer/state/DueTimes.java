@@ -3,8 +3,9 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.store.Timeline;
 
 /**
- * Tracks when a partition's last delayed message falls due, over crashes and moves. The row has
- * that time rounded up to a minute, so a stream of equal delays writes it once a minute.
+ * Maintains the time at which a partition's last delayed message falls due, so that it survives
+ * crashes and moves. The partition's row stores that time rounded up to a minute, so a stream of
+ * messages with equal delays updates the row once a minute.
  */
 public record DueTimes(Partition partition) {
   private static final long SECOND_MICROS = 1_000_000;

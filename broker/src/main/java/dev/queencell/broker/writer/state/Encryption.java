@@ -7,10 +7,10 @@ import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.Slice;
 
 /**
- * Encryption at rest as a queue asks for it. A queue that asks for it while no key is loaded takes
- * nothing: a payload that was to be sealed is never stored in plain text.
+ * Encrypts and decrypts the payloads of queues with {@code encryptionEnabled}. While the broker has
+ * no key, such a queue refuses all messages, so that none is ever stored in plain text.
  *
- * <p>Whoever appends on the writer asks {@link #refusal} first; {@code Appends} encrypts.
+ * <p>Code that appends a message checks {@link #refusal} first; {@code Appends} encrypts.
  */
 public record Encryption(PayloadCipher cipher) {
   private static final String NO_KEY =
@@ -22,9 +22,9 @@ public record Encryption(PayloadCipher cipher) {
   }
 
   /**
-   * Checks options that somebody wants to set.
+   * Checks new options of a queue.
    *
-   * @throws OptionRefusedException when they ask for encryption without a key
+   * @throws OptionRefusedException when they enable encryption without a key
    */
   public void check(QueueOptions options) {
     if (refusal(options) != null) {
@@ -54,7 +54,7 @@ public record Encryption(PayloadCipher cipher) {
         null);
   }
 
-  /** Encrypts a stored payload that moves, if its queue now asks for that and a key is loaded. */
+  /** Encrypts a stored payload that moves, if its queue now requires that and a key is loaded. */
   public Slice moved(Slice payload, QueueOptions options) {
     boolean wanted = options.encryptionEnabled() && cipher.loaded();
     return wanted && !cipher.opens(payload) ? sealed(payload) : payload;

@@ -5,7 +5,10 @@ import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.writer.inbox.CommandMeters;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The engine's counters since the process started, over all terms. Thread-safe. */
+/**
+ * The queue engine's metrics counters since the process started, such as pushes, pops and commits.
+ * They outlive a change of database ownership. Thread-safe.
+ */
 public final class EngineCounters {
   public final LongAdder pushRequests = new LongAdder();
   public final LongAdder pushMessages = new LongAdder();
@@ -21,7 +24,7 @@ public final class EngineCounters {
 
   public final LongAdder memoryRefusals = new LongAdder();
 
-  /** Works that were refused because their tenant found no room to be loaded. */
+  /** Commands that were refused because there was no memory to load their tenant. */
   public final LongAdder loadRefusals = new LongAdder();
 
   public final LongAdder takeovers = new LongAdder();
@@ -34,7 +37,9 @@ public final class EngineCounters {
   private final LongAdder commitMessages = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
 
-  /** What autopilot chose. */
+  /**
+   * Counts the pops whose width in partitions the broker chose, and sums those widths.
+   */
   public static final class Widths {
     private final LongAdder pops = new LongAdder();
     private final LongAdder partitions = new LongAdder();

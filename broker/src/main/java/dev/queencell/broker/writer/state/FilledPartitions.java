@@ -5,20 +5,22 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The partitions of a queue that hold sealed messages, in the order in which they got their first.
- * The list lets a group find its messages without a cursor on each partition.
+ * A linked list of a queue's non-empty partitions in memory, in the order in which they got their
+ * first message. It lets a consumer group find messages without a cursor on each partition.
  *
- * <p>A group that {@linkplain Group#subscribes subscribes} and has no cursor on a partition stands
- * at the partition's beginning, in memory as in the rows. A listed partition is then
- * <em>unread</em> by the group. Each group keeps only the number of its unread partitions, and the
- * first of them, which moves forward.
+ * <p>A group that {@linkplain Group#subscribes subscribes} and has no cursor on a partition is at
+ * that partition's beginning, in memory as in the database. A listed partition is then
+ * <em>unread</em> by the group. Each group keeps only the number of its unread partitions, and a
+ * pointer to the first, which moves forward.
  */
 public final class FilledPartitions {
   private final Queue queue;
   private Partition first;
   private Partition last;
 
-  /** How many partitions have joined the list; the clock by which ready partitions take turns. */
+  /**
+   * How many partitions have ever joined; orders unread partitions among ready cursors.
+   */
   long fills;
 
   /** The groups of the queue that subscribe. */

@@ -9,8 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The ids that the partitions of tenants had in their former cells. The ids are loaded, charged and
- * unloaded with their tenant. For the writer's thread; {@link #of} for any thread.
+ * Maps the partition ids that a tenant had in a former cell to its present ones, so that clients
+ * can still use the old ids after a move. The map is loaded, charged and unloaded with its tenant.
+ * For the writer's thread; {@link #of} for any thread.
  */
 public final class FormerIds {
   /** No row of former ids lasts longer. */
@@ -21,11 +22,16 @@ public final class FormerIds {
   private final Map<UUID, Kept> byTenant = new ConcurrentHashMap<>();
 
   /**
+   * A tenant's id map, with the alarm that ends it.
+   *
    * @param table null while the tenant is unloaded
    */
   private record Kept(Table table, Alarms.Alarm<Runnable> expiry) {}
 
-  /** The former ids of one tenant. It does not change once the writer has it. */
+  /**
+   * One tenant's map from former to present partition ids, as a sorted array. It is immutable once
+   * it is passed to the writer.
+   */
   public static final class Table {
     /** The numbers of an id: former queue and partition, present queue and partition. */
     private static final int NUMBERS = 4;
@@ -96,8 +102,7 @@ public final class FormerIds {
   }
 
   /**
-   * Frees a tenant's ids. A marker stays, so that other threads do not take it for a tenant without
-   * any.
+   * Frees a tenant's ids. A marker stays, which tells other threads that it has some.
    */
   public void unload(UUID tenant) {
     var kept = byTenant.get(tenant);

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** A consumer group on a queue: which partitions are ready for it, and who waits. */
+/**
+ * A consumer group of one queue, in memory: its subscription, the list of partitions that have
+ * messages for it, and its waiting pops.
+ */
 public final class Group {
   /** The {@link #mode} of a subscription to all stored messages. */
   public static final String MODE_ALL = "all";
@@ -98,15 +101,15 @@ public final class Group {
   /** Cursors whose next segments are being read. */
   public int fetching;
 
-  /** Open messages in memory and shelved ones, in all partitions; see {@code OpenBudget}. */
+  /** Open messages in memory and offloaded ones, in all partitions; see {@code OpenBudget}. */
   public int openMessages;
 
   public int leasedMessages;
 
-  /** Cursors that wait for room in the {@code OpenBudget}. */
+  /** Cursors that wait for capacity in the {@code OpenBudget}. */
   public int starvedCursors;
 
-  /** What the group's last pop has asked for; null for unknown. */
+  /** The limits of the group's last pop; null for unknown. */
   public MessageLimits terms;
 
   /** The group defers no message before this time, since a seek is under way. */
@@ -115,7 +118,10 @@ public final class Group {
   /** Null unless a deletion has had to requeue messages first. */
   public Deletion deletion;
 
-  /** The progress of a {@code Requeue}. It expires, in case no deletion follows. */
+  /**
+   * The progress of a group's deletion that first has to append its waiting jobs to the queue again
+   * ({@code Requeue}). It expires, in case the deletion is never finished.
+   */
   public static final class Deletion {
     public long startedAtMicros;
     public long expiresAtMicros;
@@ -125,7 +131,10 @@ public final class Group {
     public final List<Runnable> waiting = new ArrayList<>(1);
   }
 
-  /** The pops that are parked in a group. */
+  /**
+   * A consumer group's parked pops, which wait for messages. Marking the group makes the writer's
+   * next pass match them with its ready partitions.
+   */
   public interface Consumers {
     int count();
 
@@ -237,7 +246,6 @@ public final class Group {
     return ready.size() + (offersUnread() ? unread : 0);
   }
 
-  /** Takes the first cursor out of the ready list. */
   public GroupCursor takeReady() {
     var cursor = ready.remove();
     cursor.leaveReady();
@@ -246,7 +254,7 @@ public final class Group {
   }
 
   /**
-   * Takes the cursors of paged-out partitions out of the ready list, once they are worth a sweep.
+   * Removes paged-out cursors from the ready list, once they are worth a sweep.
    */
   public void dropPagedOut() {
     if (pagedOutInReady > ready.size() / READY_SWEEP_PARTS) {
@@ -289,8 +297,7 @@ public final class Group {
   }
 
   /**
-   * Whether the group has a paged-out backlog, and no partition of it in memory to give the lag an
-   * age.
+   * Whether a paged-out backlog has no partition in memory that gives its lag an age.
    */
   public boolean lacksSample() {
     return queue.pagedOut.hasReadyBacklog(this)
@@ -340,7 +347,7 @@ public final class Group {
     return fetching > 0 || isBeingDeleted() || consumers.count() > 0;
   }
 
-  /** The cursor that stands for the waiting deferred messages of paged-out partitions, or null. */
+  /** The cursor in memory that represents the next due deferred message of the group, or null. */
   public GroupCursor nextDue() {
     return nextDue == null || nextDue.gone || nextDue.nextDeferredMicros() != nextDueMicros
         ? null
@@ -374,18 +381,17 @@ public final class Group {
     commit.later(() -> consumers.touch(null));
   }
 
-  /** Notes that a pop has come or ended. */
   public void popped() {
     lastPopMicros = commit.nowMicros();
   }
 
-  /** Notes that the open commit answers an acknowledgement. */
+  /** Records an acknowledgement that the open commit responds to. */
   public void acknowledged() {
     lastAckMicros = commit.nowMicros();
     commit.serves(this);
   }
 
-  /** The cursors that the group has; {@code Cursors.views} adds those that it has yet to need. */
+  /** The group's existing cursors; {@code Cursors.views} adds those that are only implied. */
   public List<GroupCursor> cursors() {
     return queue.partitions.values().stream()
         .map(partition -> partition.cursor(this))
@@ -404,8 +410,7 @@ public final class Group {
   }
 
   /**
-   * Notes an unfinished seeding. Its backfill needs the storage quota, which otherwise comes with a
-   * pop.
+   * Restores an unfinished seeding, with the storage quota that its backfill needs.
    */
   public void restoreSeeding(StateInput in) {
     wasSeeding = true;

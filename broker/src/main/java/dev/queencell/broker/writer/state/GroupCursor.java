@@ -12,11 +12,12 @@ import java.util.UUID;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * How far a group has come in a partition, and who holds which messages. One subclass leases spans,
- * the other single messages; each has its own offers and acknowledgements.
+ * A consumer group's position in one partition, with the leases that its consumers hold there. One
+ * subclass leases spans of consecutive messages, the other single messages; each has its own rules
+ * for pops and acknowledgements.
  *
- * <p>Nothing polls: a push, an acknowledgement, an expired lease or a finished read {@linkplain
- * #markReady marks} the cursor, and the next match hands its messages out.
+ * <p>Nothing polls a cursor. A push, an acknowledgement, an expired lease or a finished read
+ * {@linkplain #markReady marks it as ready}, and the writer then matches it with the waiting pops.
  */
 public abstract class GroupCursor {
   /** A message that is due within this time is not deferred, and its partition is not paged out. */
@@ -57,7 +58,7 @@ public abstract class GroupCursor {
   /** The suspension of the partition's delivery; null for none. */
   public Suspension suspension;
 
-  /** Segments that a read brought for the next delivery, whatever the cache has room for. */
+  /** Segments that were read for the next delivery; kept here even if the cache evicts them. */
   public List<Segment> fetched = List.of();
 
   /** The open commit will write or log the cursor. */
@@ -70,13 +71,14 @@ public abstract class GroupCursor {
   public long skipTo;
 
   /**
-   * The message by which the group's lag is judged, and its delivery.
+   * A snapshot of the group's oldest uncompleted message in the partition, and of its delivery,
+   * from which lag and status are reported.
    *
    * @param offset the partition's end without such a message
-   * @param dueMicros when the message is due; 0 when only its segment knows
-   * @param sinceMicros when an open message was written or is due; 0 when only its segment knows
+   * @param dueMicros when the message is due; 0 if that needs a read of its segment
+   * @param sinceMicros when an open message was written or is due; 0 if that needs such a read
    * @param leaseId null without a lease
-   * @param holder who popped; null without a lease, and after a crash
+   * @param holder the consumer; null without a lease, and after a crash
    * @param leasedAtMicros 0 without a lease, and for a span
    * @param retryInNanos 0 outside of a {@code retryDelay}
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
@@ -95,14 +97,13 @@ public abstract class GroupCursor {
       boolean limited) {}
 
   /**
-   * The suspension of a partition's delivery to a group until a deadline. After a crash the
-   * partition is tried at once, unless it awaits a retry, and is suspended again if the reason
-   * still holds.
+   * A pause in a partition's delivery to a group, until a deadline. After a crash the partition is
+   * tried at once, unless it awaits a retry, and is suspended again if the reason still holds.
    *
-   * @param alarm ends it
+   * @param alarm ends the pause
    */
   public record Suspension(Why why, Alarms.Alarm<Runnable> alarm) {
-    /** The reason of the suspension. */
+    /** Why the delivery of a partition is paused. */
     public enum Why {
       /** The partition's next message is not due yet. */
       DELAY,
@@ -115,10 +116,15 @@ public abstract class GroupCursor {
     }
   }
 
-  /** The deliveries of a single message so far; {@code leaseId} is null without a lease. */
+  /**
+   * How often a message was delivered, and when first; {@code leaseId} is null if unleased.
+   */
   public record Deliveries(int count, long firstMicros, UUID leaseId, long createdAtMicros) {}
 
-  /** How many spans or messages a renewal has found alive, and the time left to the first. */
+  /**
+   * The result of a lease renewal: how many spans or messages were still leased, and the time until
+   * the first of them expires.
+   */
   public record Renewal(int count, long earliestNanos) {}
 
   public GroupCursor(Group group, Partition partition, long committed) {
@@ -136,12 +142,12 @@ public abstract class GroupCursor {
     return partition.queue.key.tenant();
   }
 
-  /** Has the open commit write or log the cursor, as it stands when the commit closes. */
+  /** Marks the cursor for the open commit, which writes or logs its state when it closes. */
   public void markDirty() {
     group.commit.dirty(this);
   }
 
-  /** Has the cursor get a turn, if it has anything to deliver. */
+  /** Queues the cursor for a turn, if it has anything to deliver. */
   public void markReady() {
     if (needsTurn()) {
       group.lap.offer(this);
@@ -190,14 +196,12 @@ public abstract class GroupCursor {
                 && (suspension.why() == Suspension.Why.DELAY || group.queue.idle.isCrowded())));
   }
 
-  /** When the next waiting message falls due; the largest number if none waits. */
+  /** When the next waiting message falls due; {@code Long.MAX_VALUE} if none waits. */
   public long nextDeferredMicros() {
     return Long.MAX_VALUE;
   }
 
-  /**
-   * When an open message without a lease next falls due or expires; the largest number for never.
-   */
+  /** When an open message without a lease next falls due or expires, or {@code Long.MAX_VALUE}. */
   public long deferredUntilMicros() {
     return Long.MAX_VALUE;
   }
@@ -207,7 +211,9 @@ public abstract class GroupCursor {
     return 0;
   }
 
-  /** Whether the next new message is a delayed job for whose deferral there was no room. */
+  /**
+   * Whether the next new message is a job that could not be deferred for lack of storage.
+   */
   public boolean isDeferralRefused() {
     return false;
   }
@@ -274,7 +280,7 @@ public abstract class GroupCursor {
     }
   }
 
-  /** Adds a loaded cursor to the ready list, behind so many of the {@link FilledPartitions}. */
+  /** Adds a loaded cursor to the ready list, behind some of the {@link FilledPartitions}. */
   public void lineUpBehind(long filledPartitions, boolean isInWindow) {
     lineUp(false);
     if (isInWindow) {
@@ -396,7 +402,7 @@ public abstract class GroupCursor {
     return deliverable();
   }
 
-  /** Open messages, which only a lease for each message has. */
+  /** The number of open messages; always 0 for a cursor that leases spans. */
   public int openCount() {
     return 0;
   }
@@ -424,14 +430,13 @@ public abstract class GroupCursor {
   /** Whether nothing would be lost with the cursor of an empty partition. */
   public abstract boolean isIdle(long nowMicros);
 
-  /** When the cursor next changes by itself; the largest number for never. */
+  /** When the cursor next changes by itself; {@code Long.MAX_VALUE} for never. */
   public long wakeMicros() {
     return Long.MAX_VALUE;
   }
 
   /**
-   * The heap of the cursor's span lease, open messages and rate log, for the {@link
-   * MemoryAccounting}.
+   * The heap of the cursor's span lease, open messages and rate log.
    */
   public abstract long heldBytes();
 
@@ -446,18 +451,18 @@ public abstract class GroupCursor {
   public abstract Renewal renew(UUID leaseId, int seconds);
 
   /**
-   * Ends a lease whose answer never reached its consumer, so that no attempt is counted.
+   * Ends a lease whose response never reached its consumer, so that no attempt is counted.
    *
    * @param popNumber the number of the pop, since pops may share a lease id; 0 for any pop
    */
   public abstract void giveBack(UUID leaseId, long popNumber);
 
-  // People and retention.
+  // Interventions and retention.
 
   /** Ends a lease, or any for null, without counting a failure; false when there is none. */
   public abstract boolean endLease(UUID leaseId);
 
-  /** Whether a person may make a message a dead letter. */
+  /** Whether a user may dead-letter a message by hand. */
   public abstract boolean mayGiveUp(long offset);
 
   /** The deliveries of a message in a segment. Only an open message has had any. */

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Tells whether a tenant's memory and plan allow a new queue, partition or group. Commands ask here
- * before the {@link QueueDirectory} creates one. The caps that come with a request are checked by
- * {@code CapCheck}.
+ * Checks whether a tenant's memory and plan allow a new queue, partition or group. Commands call
+ * this before the {@link QueueDirectory} creates one. {@code CapCheck} checks the caps that come
+ * with a request.
  */
 public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAccounting accounting) {
   /** The heap that a new queue takes; 0 if the queue exists or is awaited. */
@@ -80,7 +80,7 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
    */
   public boolean admitsCopy(Queue queue, String partition) {
     var plan = tenants.limits(queue.key.tenant());
-    // A tenant at its limit still has room for each message group in a dead-letter queue.
+    // A tenant at its limit may still have each message group in a dead-letter queue too.
     return queue.isFifo()
         ? admitsMessageGroup(queue, partition, 2L * plan.count(PlanLimit.MAX_MESSAGE_GROUPS))
         : queue.partitions.containsKey(partition)

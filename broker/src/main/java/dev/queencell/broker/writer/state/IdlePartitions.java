@@ -8,13 +8,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Lists the partitions of a queue that may be paged out, and counts the others.
+ * Tracks which of a queue's partitions in memory may be paged out, and offers them for eviction,
+ * longest idle first.
  *
  * <p>A partition <em>has work</em>, and counts against a plan's cap, from a new message until every
  * group that reads it has completed all its messages. A later seek or subscription does not change
- * that. The message also makes it <em>fresh</em>: it stays in memory, and pops find it at once.
- * That ends with its work, or when its queue has too many fresh partitions. Every other partition
- * is <em>idle</em>, and may be paged out.
+ * that. A new message also makes it <em>fresh</em>: it stays in memory, and pops find it at once.
+ * It stops being fresh when its work ends, or when its queue has too many fresh partitions. Every
+ * other partition is <em>idle</em>, and may be paged out.
  */
 public final class IdlePartitions {
 
@@ -24,20 +25,22 @@ public final class IdlePartitions {
   private static final int IDLE_REVIEWS = 3;
   private static final int IDLE_REVIEWS_IF_RECURRING = 12;
 
-  /** So many partitions leave beyond the excess, so that few commits have to page out. */
+  /** This many partitions leave beyond the excess, so that few commits have to page out. */
   private static final int EXCESS_MARGIN = 128;
 
   private static final int STEP_VISITS_MAX = 2_000;
   private static final long BACKOFF_MICROS = 200_000;
 
-  /** A replay may keep so many times as many partitions in memory, whatever its tenant holds. */
+  /** A lap may keep this multiple of the slack in memory, whatever its tenant holds. */
   private static final int OVERFLOW_FACTOR = 8;
 
   private static final int STORED_PER_COMMIT = 1_000;
 
-  /** A task in several steps that keeps partitions in memory until it has handled them. */
+  /**
+   * A task of several commits that pins partitions in memory until it has processed them.
+   */
   public interface Holder {
-    /** Sees each partition that is about to be paged in, and may begin to hold it. */
+    /** Called for each partition that is about to be paged in; the task may begin to hold it. */
     void beforePageIn(Partition partition);
 
     boolean holds(Partition partition);
@@ -48,7 +51,7 @@ public final class IdlePartitions {
     /** Skips the partitions whose turn has not begun. */
     void cancel();
 
-    /** Sees a seek in one partition, or for null in all paged-out ones. */
+    /** Called for a seek in one partition, or with null for one in all paged-out partitions. */
     void sought(Group group, Partition partition, Seek seek);
   }
 
@@ -62,13 +65,13 @@ public final class IdlePartitions {
   private int recentToReview;
   private int recurringToReview;
 
-  /** When the next review begins; the largest number while none is planned. */
+  /** When the next review begins; {@code Long.MAX_VALUE} while none is planned. */
   private long reviewAtMicros = Long.MAX_VALUE;
 
   /** Hardly any partition could leave at the last try, so none is tried before this time. */
   private long backoffUntilMicros;
 
-  /** Has the pager look at the queue at {@link #alarmMicros}; null for none. */
+  /** Marks the queue for the pager at {@link #alarmMicros}; null for none. */
   private Alarms.Alarm<Runnable> alarm;
 
   private long alarmMicros;
@@ -110,16 +113,13 @@ public final class IdlePartitions {
     }
   }
 
-  /**
-   * Follows the append of a message that was stored before, which leaves an idle partition idle.
-   */
+  /** Records the append of a requeued message, which leaves an idle partition idle. */
   public void requeued(Partition partition) {
     partition.isStoredIdle = false;
   }
 
   /**
-   * Counts a loaded partition. Unless its row says idle, it has work until {@link #follow} finds it
-   * finished.
+   * Counts a loaded partition. Unless stored as idle, it has work until it is found finished.
    */
   public void load(Partition partition, long idleOffset) {
     partition.isStoredIdle = idleOffset == partition.nextOffset;
@@ -134,7 +134,7 @@ public final class IdlePartitions {
     setFresh(partition, true);
   }
 
-  /** Follows a change of a partition's cursors or messages. */
+  /** Reclassifies a partition after a change of its cursors or messages. */
   public void follow(Partition partition) {
     storeIfReplayed(partition);
     recheck(partition);
@@ -150,15 +150,12 @@ public final class IdlePartitions {
     }
   }
 
-  /** Follows the deletion of a group. */
   public void groupRemoved() {
     queue.partitions.values().forEach(this::recheck);
     storeReplayed();
   }
 
-  /**
-   * Has the open commit store that a partition with a backlog is idle, which a load could not tell.
-   */
+  /** Stores that a partition with a backlog is idle, which a load could not derive. */
   public void storeIfReplayed(Partition partition) {
     if (isUnstoredReplay(partition)) {
       partition.isStoredIdle = true;
@@ -191,7 +188,7 @@ public final class IdlePartitions {
     }
   }
 
-  /** Takes a partition as idle, whatever its backlog. */
+  /** Marks a partition as idle, whatever its backlog. */
   void add(Partition partition) {
     setFresh(partition, false);
     if (!partition.isListedIdle && isPageable()) {
@@ -355,7 +352,7 @@ public final class IdlePartitions {
         || queue.charge.admitsReplay();
   }
 
-  /** When partitions may next leave; the largest number for never. */
+  /** When partitions may next be paged out; {@code Long.MAX_VALUE} for never. */
   public long dueMicros() {
     if (!isWorthReview()) {
       reviewAtMicros = Long.MAX_VALUE;
@@ -442,7 +439,7 @@ public final class IdlePartitions {
     }
   }
 
-  /** Has the pager look at the queue at a time, or earlier. */
+  /** Schedules a visit of the pager at a time, or earlier. */
   public void wakeAt(WriterClock clock, long micros) {
     if (micros != Long.MAX_VALUE && (alarm == null || micros < alarmMicros)) {
       cancelAlarm();

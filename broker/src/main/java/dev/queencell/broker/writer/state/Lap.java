@@ -11,13 +11,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The round robin of a group whose backlog is partly paged out, so that its ready list can't hold
- * every partition's place in line. A lap goes through the partitions by id, which neither a push
- * nor paging changes, and gives each ready one a turn. The next lap starts again at the lowest id.
+ * The round robin over partitions for a consumer group whose backlog is partly paged out, so that
+ * its ready list can't hold every partition. A <em>lap</em> goes through the partitions by id,
+ * which neither a push nor paging changes, and serves each ready one once. The next lap starts
+ * again at the lowest id.
  *
- * <p>During a lap, a cursor that becomes ready <em>waits</em> until the lap reaches it. It is then
- * in the <em>window</em>, and in the ready list, until a pop has served it. {@code LapRefill} moves
- * the lap on, and adds the paged-out partitions.
+ * <p>A cursor that becomes ready during a lap <em>waits</em> until the lap reaches it. It is then
+ * in the <em>window</em>, and in the ready list, until a pop has served it. {@code LapRefill}
+ * advances the lap, and adds the paged-out partitions.
  */
 public final class Lap {
   /** One pop reads the segments of at most this many partitions from PostgreSQL. */
@@ -114,7 +115,7 @@ public final class Lap {
     lineUpEarly(_ -> true);
   }
 
-  /** Has the next lap start at once, with all idle partitions waiting for it. */
+  /** Ends the lap, and makes all idle partitions wait for the next one, which starts at once. */
   public void restart() {
     atId = NOT_BEGUN;
     List.copyOf(window).forEach(this::endTurn);
@@ -251,8 +252,7 @@ public final class Lap {
   }
 
   /**
-   * Moves the lap back to a cursor of the window that is paged out unserved, so that it keeps its
-   * place.
+   * Moves the lap back to a cursor that is paged out unserved, so that it keeps its turn.
    */
   void returnTo(GroupCursor cursor) {
     var behind =

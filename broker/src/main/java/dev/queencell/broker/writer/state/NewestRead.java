@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The read for a conflating pop, which wants the newest due message from {@code head} to {@code
- * before}.
+ * The database read for a conflating pop, which delivers only a partition's newest due message. It
+ * searches the segments backwards, from the offset {@code before} down to {@code head}.
  *
  * @param skipsMax how many segments the read may pass whose messages all have delays of their own
  * @param withHead the pop needs the segment of {@code head} too

@@ -20,11 +20,11 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 
 /**
- * The commit that is being filled: its rows, its time, the changed cursors and partitions, and the
- * works that it answers.
+ * The database commit that the writer is currently filling: its rows, its timestamp, the changed
+ * cursors and partitions, and the commands that get their response once it is durable.
  */
 public final class OpenCommit {
-  /** A commit that has copied so many bytes of stored messages takes no more from the cache. */
+  /** A commit that has copied this many bytes of stored messages takes no more from the cache. */
   public static final long COPIED_BYTES_MAX = 1024 * 1024;
 
   /** About what a row takes beside its values, with its index. */
@@ -36,7 +36,7 @@ public final class OpenCommit {
   /** The number of messages that the commit appends. */
   public int messagesAppended;
 
-  /** Tenants for which the commit answers a lagging consumer. */
+  /** Tenants for which the commit responds to a lagging consumer. */
   public final Set<UUID> behind = new HashSet<>();
 
   public final List<Command> responses = new ArrayList<>();
@@ -47,7 +47,7 @@ public final class OpenCommit {
   /** The partitions that were created since segments were last sealed. */
   public final List<Partition> created = new ArrayList<>();
 
-  /** The queues that the pager has to look at. */
+  /** The queues that the pager has to visit. */
   public final SequencedSet<Queue> pagingDue = new LinkedHashSet<>();
 
   /** The queues whose {@link PagedOut} the commit stores. */
@@ -81,7 +81,7 @@ public final class OpenCommit {
     return rows;
   }
 
-  /** Counts a row with so many bytes of values towards its tenant's use of the disk. */
+  /** Counts a row with some bytes of values towards its tenant's use of the disk. */
   public void countRow(UUID tenant, long bytes) {
     disk.wrote(tenant, ROW_BYTES + bytes);
   }
@@ -126,12 +126,12 @@ public final class OpenCommit {
     return mint.next(nowMicros);
   }
 
-  /** Answers a work once the commit is durable. */
+  /** Sends a command's response once the commit is durable. */
   public void respond(Command command) {
     responses.add(command);
   }
 
-  /** Notes that the commit answers a consumer of the group, who may be falling behind. */
+  /** Records that the commit responds to a consumer of the group, which may be falling behind. */
   public void serves(Group group) {
     if (group.behind) {
       behind.add(group.queue.key.tenant());
@@ -174,9 +174,9 @@ public final class OpenCommit {
   }
 
   /**
-   * Adds so many partitions and so many cursors to the checkpoint; true when none is left. For each
-   * segment of the commit two more partitions are added, so that the checkpoint outpaces the
-   * appends.
+   * Adds up to {@code rowsOfEach} partitions and as many cursors to the checkpoint; true when none
+   * is left. For each segment of the commit two more partitions are added, so that the checkpoint
+   * outpaces the appends.
    */
   public boolean checkpoint(int rowsOfEach) {
     int rowsMax = rowsOfEach + 2 * rows.segmentCount();
@@ -208,7 +208,7 @@ public final class OpenCommit {
     checkpointDue.removeIf(partition -> leaving.contains(partition.queue));
   }
 
-  /** Adds all that the rows of a partition lack that leaves memory. */
+  /** Adds the up-to-date rows of a partition that is paged out, and of its cursors. */
   void pageOut(Partition partition, boolean isReady) {
     for (var cursor : partition.cursors()) {
       cursors.writeNow(rows, cursor);
@@ -244,7 +244,6 @@ public final class OpenCommit {
     checkpointDue.removeIf(partition -> partition.queue == queue);
   }
 
-  /** Begins the next commit. */
   public void begin() {
     rows = new Commit();
     messagesAppended = 0;

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The messages that one partition gets in the commit being filled; consecutive pushes become one
- * segment.
+ * Buffers the messages that one partition receives during the current commit. When the commit
+ * closes, they are sealed into one segment, the unit in which messages are stored.
  */
 public final class OpenSegment {
   final long base;
@@ -49,7 +49,6 @@ public final class OpenSegment {
     keyed = key == null ? keyed : messages.size();
   }
 
-  /** The id of the message at an offset of this segment. */
   UUID idAt(long offset) {
     return messages.get((int) (offset - base)).id();
   }

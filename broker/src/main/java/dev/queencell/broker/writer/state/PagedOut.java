@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * What a queue and its cursors ask and tell the package {@code paging} about the queue's paged-out
- * partitions.
+ * A queue's view of its paged-out partitions, which exist only as database rows: their totals,
+ * lookups by name, and notifications of changes. The package {@code paging} implements it; the
+ * interface keeps the packages free of a cycle.
  */
 public interface PagedOut {
   /** Whether the queue has ever paged out a partition. */
@@ -51,11 +52,11 @@ public interface PagedOut {
   /** Whether pages have been requested for a group's lap. */
   boolean pagesInFor(Group group);
 
-  /** Whether only a lookup can tell if the queue has a partition. PostgreSQL stores no NUL. */
+  /** Whether a partition may be paged out, so that it needs a lookup. PostgreSQL stores no NUL. */
   boolean mayHold(String name);
 
   /**
-   * Pages in those of some partitions that exist, and then runs a task while they are in memory.
+   * Pages in some partitions, as far as they exist, and runs a task while they are in memory.
    */
   void lookUp(Collection<String> names, Collection<Long> ids, Runnable then);
 
@@ -82,10 +83,10 @@ public interface PagedOut {
 
   void forget(Group group);
 
-  /** Has retention look again for completed messages, and discards a read that is under way. */
+  /** Restarts retention's search for completed messages, and discards a read that is under way. */
   void readersChanged();
 
-  /** Has the pager look for delayed jobs that a group has got back. */
+  /** Starts the pager's search for delayed jobs that are pending again for some group. */
   void searchJobsToDefer();
 
   PagingRow toRow();

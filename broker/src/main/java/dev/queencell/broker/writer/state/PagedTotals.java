@@ -1,13 +1,18 @@
 package dev.queencell.broker.writer.state;
 
-/** What a queue's paged-out partitions store, and what is still to be completed in them. */
+/**
+ * Read-only totals of a queue's paged-out partitions: the stored messages and bytes, and the
+ * backlog of the queue and of each consumer group.
+ */
 public interface PagedTotals {
   /**
-   * The open messages of a backlog, none of which is leased.
+   * Counts the open messages in a paged-out backlog: those that are tracked one by one, such as
+   * delayed jobs and retries. None of them is leased.
    *
-   * @param waiting those that were not due when their partition was paged out
+   * @param waiting the messages that were not due when their partition was paged out
    * @param waitingPartitions the partitions whose whole backlog waits
-   * @param bytes of a group's rows; like {@code messages}, not kept for the backlog of a queue
+   * @param bytes the size of a group's rows; like {@code messages}, not kept for the backlog of a
+   *     queue
    */
   record Open(long messages, long waiting, long waitingPartitions, long bytes) {
     public static final Open NONE = new Open(0, 0, 0, 0);
@@ -35,7 +40,7 @@ public interface PagedTotals {
   }
 
   /**
-   * Partitions with their messages.
+   * A count of some partitions, and of their messages, segments and bytes.
    *
    * @param filled the partitions that have some of those messages
    * @param bytes as they count towards the storage quota

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A partition in memory: its watermarks, the segments of it that are cached, and the cursors of the
- * groups that read it.
+ * A partition in memory: its first and next offsets, its cached segments, and the cursors of the
+ * consumer groups that read it.
  */
 public final class Partition {
   private static final GroupCursor[] NO_CURSORS = {};
@@ -46,7 +46,7 @@ public final class Partition {
   /** The deduplication window has been read in this term. */
   public boolean windowRead;
 
-  /** The number of works that keep the deduplication window in memory. */
+  /** The number of commands that keep the deduplication window in memory. */
   public int windowPins;
 
   /** Rows of {@code dead_letters} that came from here; see {@link #addDeadLetters}. */
@@ -161,7 +161,7 @@ public final class Partition {
     return first == Long.MAX_VALUE ? 0 : first;
   }
 
-  /** Gives up the messages below an offset. */
+  /** Drops the messages below an offset. */
   public void startAt(long offset) {
     firstOffset = offset;
     if (offset == nextOffset) {
@@ -297,7 +297,7 @@ public final class Partition {
     return completedBytes(storedBytes(), nextOffset - firstOffset, pending());
   }
 
-  /** The completed part of the bytes of some stored messages, of which so many are pending. */
+  /** The completed part of the bytes of some stored messages, of which some are pending. */
   public static long completedBytes(long bytes, long stored, long pending) {
     return pending >= stored ? 0 : Math.round(bytes * (1 - (double) pending / stored));
   }
@@ -331,7 +331,7 @@ public final class Partition {
   }
 
   /**
-   * Whether a commit, a sweep, deduplication or a cursor keeps the partition from being paged out.
+   * Whether a commit, a sweep, deduplication or a cursor prevents a page-out.
    */
   public boolean needsMemory() {
     return open != null
@@ -352,7 +352,6 @@ public final class Partition {
     return at < cursors.length && cursors[at].group == group ? cursors[at] : null;
   }
 
-  /** The cursor of the group with this name, or null. */
   public GroupCursor cursor(String groupName) {
     var group = queue.groups.get(groupName);
     return group == null ? null : cursor(group);

@@ -6,8 +6,8 @@ import dev.queencell.broker.store.Rows.CellMinuteRow;
 import java.util.function.IntSupplier;
 
 /**
- * Samples the process's CPU, memory and sessions, once in each minute in which the writer stores
- * counts. So an idle cell writes nothing.
+ * Samples the process's CPU time, memory and database sessions for the stored history. It does so
+ * only in minutes for which the writer stores queue statistics, so an idle cell writes nothing.
  */
 public final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;

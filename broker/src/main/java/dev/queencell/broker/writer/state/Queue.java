@@ -26,7 +26,7 @@ public final class Queue {
 
   private static final int CURSOR_ROW_BYTES = 192;
 
-  /** The rows of so many message groups of an SQS FIFO queue count towards no quota. */
+  /** The rows of this many message groups of an SQS FIFO queue count towards no quota. */
   private static final int FIFO_PARTITIONS_FREE = 10_000;
 
   /** A queue's identity: its name is unique only within its tenant. */
@@ -55,17 +55,16 @@ public final class Queue {
   public final IdlePartitions idle;
   public PagedOut pagedOut;
 
-  /** What {@link #isCrowded} answered when retention last scheduled the partitions. */
+  /** The value of {@link #isCrowded} when retention last scheduled the partitions. */
   public boolean wasCrowded;
 
   /** The serial number of the last discovery pop that the queue served. */
   public long served;
 
-  /** What the options say about how long messages stay. */
   public RetentionPolicy retention;
 
   /**
-   * The rings of table slots for new segments and keys; null for the slot that is never truncated.
+   * The rings of table slots for new segments and keys; null for the never truncated slot.
    */
   public Ring segmentRing;
 
@@ -200,8 +199,7 @@ public final class Queue {
   }
 
   /**
-   * The rows of the partitions beyond those that the plan includes, which only the storage quota
-   * bounds.
+   * The rows of partitions beyond those that the plan includes; only the quota bounds them.
    */
   public long partitionRowBytes() {
     int free = isFifo() ? FIFO_PARTITIONS_FREE : options.partitionsMax();
@@ -221,7 +219,6 @@ public final class Queue {
     return (int) Math.min(Integer.MAX_VALUE, partitions.size() + pagedOut.count());
   }
 
-  /** Whether this is a FIFO queue of SQS. */
   public boolean isFifo() {
     return options.sqs() != null && SqsCommands.isFifo(key.name());
   }

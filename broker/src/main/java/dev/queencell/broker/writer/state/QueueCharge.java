@@ -6,13 +6,13 @@ import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Map;
 
 /**
- * What a queue costs its tenant in the {@link MemoryAccounting}, with its partitions, groups,
- * cursors and what the cursors <em>hold</em>: span leases, open messages and rate logs. The
- * constants are estimates.
+ * Estimates the heap of one queue, and charges it to its tenant in the {@link MemoryAccounting}.
+ * That covers its partitions, groups and cursors, and what the cursors <em>hold</em>: span leases,
+ * open messages and rate logs.
  *
- * <p>A partition pays for its first cursor beforehand, and a queue for its first group. Further
- * cursors are charged when they are created, and are the tenant's potential heap until then. No
- * cursor is ever refused, so stored messages can always be consumed.
+ * <p>A partition is charged for its first cursor in advance, and a queue for its first group.
+ * Further cursors are charged when they are created, and count as the tenant's potential heap until
+ * then. No cursor is ever refused, so stored messages can always be consumed.
  */
 public final class QueueCharge {
   public static final int QUEUE_BYTES = 1_000;
@@ -29,7 +29,7 @@ public final class QueueCharge {
   private static final int MESSAGE_CURSOR_BYTES = 300;
   private static final int SQS_BYTES = 300;
 
-  /** A queue's span leases may take so much however full the ledger is. */
+  /** A queue's span leases may take this much, however full the memory is. */
   private static final int SPAN_LEASES_BYTES_MIN = 64 * 1024;
 
   /** An attribute or a tag, without its texts. */
@@ -64,7 +64,7 @@ public final class QueueCharge {
     return QUEUE_BYTES + GROUP_BYTES + bytesOf(name);
   }
 
-  /** What it adds that a queue, which may be awaited or null, is made or changed like this. */
+  /** The added bytes if a queue, which may be awaited or null, is created or changed like this. */
   public static long ofConfiguring(
       Queue queue, String name, String namespace, String task, QueueOptions options) {
     long described = describedBytes(name, namespace, task, options);
@@ -101,14 +101,14 @@ public final class QueueCharge {
     return PARTITION_BYTES + bytesOf(name) + cursorsBytes;
   }
 
-  /** What it adds that a group, which may be new, reads all partitions. */
+  /** The added bytes if a group, which may be new, subscribes to all partitions. */
   public long ofRegistering(String groupName) {
     var group = queue.groups.get(groupName);
     boolean isPaid = (group != null && group.registered) || registeredGroups == 0;
     return ofGroup(groupName) + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
   }
 
-  /** What it adds that a group, which may be new, gets some cursors. */
+  /** The added bytes if a group, which may be new, gets some cursors. */
   public long ofCursors(String groupName, long more) {
     var group = queue.groups.get(groupName);
     if (group != null && group.registered) {
@@ -122,7 +122,7 @@ public final class QueueCharge {
     return isPaid ? 0 : GROUP_BYTES + bytesOf(name);
   }
 
-  /** Follows the queue's options, namespace and task. */
+  /** Updates the charge for the queue's options, namespace and task. */
   void described() {
     describedBytes = describedBytes(queue.key.name(), queue.namespace, queue.task, queue.options);
     cursorBytes = cursorBytes(queue.options);
@@ -167,8 +167,8 @@ public final class QueueCharge {
   }
 
   /**
-   * Whether a pop may lease more of the queue's messages. Span leases may use up the ledger's
-   * overdraft; {@code OpenBudget} bounds the other leases.
+   * Whether a pop may lease more of the queue's messages. Span leases may use up the overdraft;
+   * {@code OpenBudget} bounds the other leases.
    */
   public boolean admitsLeases(String group) {
     return heldBytes <= SPAN_LEASES_BYTES_MIN
@@ -202,12 +202,10 @@ public final class QueueCharge {
     update();
   }
 
-  /** Whether the queue has left memory. */
   public boolean isReleased() {
     return released;
   }
 
-  /** What the ledger holds for the queue. */
   public long bytes() {
     return chargedBytes;
   }
@@ -226,7 +224,7 @@ public final class QueueCharge {
     return fresh.chargedBytes;
   }
 
-  /** Brings the ledger up to date with the queue. */
+  /** Brings the {@link MemoryAccounting} up to date with the queue. */
   public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
     long spareCursors = Math.max(0, possibleCursors(0) - chargedCursors);

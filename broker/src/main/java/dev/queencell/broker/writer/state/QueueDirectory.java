@@ -27,9 +27,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The queues, with their partitions and groups, by name and number. What does not exist is created
- * here, in memory and in the open commit at once, and charged to the {@link MemoryAccounting}; the
- * caller has checked the {@link GrowthLimits}.
+ * The registry of all queues in memory, with their partitions and consumer groups, by name and id.
+ * It also creates and deletes them: in memory and in the open commit at once, with the charge to
+ * the {@link MemoryAccounting}. The caller checks the {@link GrowthLimits} first.
  */
 public final class QueueDirectory {
   private static final QueueOptions IMPLICIT =
@@ -53,8 +53,7 @@ public final class QueueDirectory {
 
   /**
    * Queues that are only popped from: nothing was pushed to them or configured yet. They hold the
-   * groups of consumers that have come first, so that these miss nothing; for everybody else there
-   * is no such queue.
+   * groups of consumers that came first, so that these miss nothing. Other requests don't see them.
    */
   private final TenantQueues awaited = new TenantQueues();
 
@@ -193,7 +192,7 @@ public final class QueueDirectory {
   }
 
   /**
-   * The options with which a tenant's new queue starts: these, and its plan's default retention.
+   * The options of a tenant's new queue: these, with its plan's default retention.
    */
   public QueueOptions underPlan(UUID tenant, QueueOptions options) {
     return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
@@ -229,7 +228,9 @@ public final class QueueDirectory {
     return queue;
   }
 
-  /** Makes room for one more of the awaited queues that count; those with a parked pop stay. */
+  /**
+   * Deletes the oldest counted awaited queues without a parked pop, until one more fits.
+   */
   private void forgetOldest(UUID tenant, int queuesMax, Predicate<Queue> counts) {
     if (awaited.of(tenant).size() >= queuesMax) {
       var counted = awaited.of(tenant).stream().filter(counts).toList();
@@ -374,8 +375,7 @@ public final class QueueDirectory {
   }
 
   /**
-   * Records the plan's included partitions in a queue that outgrows them, and follows later
-   * changes.
+   * Records the plan's included partitions in a queue that outgrows them, and keeps it current.
    */
   private void noteCap(Queue queue) {
     int cap = tenants.limits(queue.key.tenant()).includedPartitions();
@@ -480,7 +480,7 @@ public final class QueueDirectory {
     commit.pagingChanged.clear();
   }
 
-  /** Has the pager look at a queue that has been loaded. */
+  /** Marks a loaded queue for the pager, if it may have anything to page. */
   public void loaded(Queue queue) {
     if (queue.pagedOut.hasBegun() || queue.idle.isWorthReview() || queue.idle.hasSurplus()) {
       commit.pagingDue.add(queue);
@@ -575,7 +575,6 @@ public final class QueueDirectory {
     return parts.length == 1 ? "" : parts[index];
   }
 
-  /** How the times of queues and partitions relate to the wall clock. */
   public Timeline timeline() {
     return commit.timeline();
   }

@@ -8,8 +8,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The queues in memory as other threads see them. Every thread may find a queue, and read what is
- * fixed or atomic in it; the writer's thread alone changes anything.
+ * A concurrent index of the queues in memory, for threads other than the writer's. Any thread may
+ * find a queue, and read its final and atomic fields; only the writer's thread changes anything.
  */
 public final class QueueIndex {
   /** A queue, a group or a partition is gone, and its rows are left. */
@@ -54,7 +54,7 @@ public final class QueueIndex {
     return sqsWithRunningMove.values();
   }
 
-  /** Shows other threads the options of an SQS queue, which every send and receive needs first. */
+  /** Publishes the options of an SQS queue, which every send and receive needs first. */
   void publish(Queue queue) {
     if (queue.options.sqs() != null) {
       var key = queue.key;

@@ -17,10 +17,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Counts each queue's events by minute, in an array and without a lock. The first event of a minute
- * sets an alarm; when the minute is over, the counts of all queues that had any are written, 500
- * with a commit. So an idle writer writes nothing, and the minute of thousands of queues holds up
- * no request for long.
+ * Collects each queue's statistics (pushes, pops, acknowledgements) by minute, and stores them. The
+ * first event of a minute sets an alarm; when the minute is over, the counts of all queues that had
+ * events are written, 500 per commit. So an idle writer writes nothing, and thousands of queues
+ * delay no request for long.
  *
  * <p>A queue's minute with nothing but empty pops is shown in the metrics and never stored, so a
  * consumer that only waits takes no disk.
@@ -28,14 +28,14 @@ import java.util.function.Predicate;
  * <p>A flush, or the unloading of a queue, writes a part of a minute early. The metrics show the
  * sum of all parts.
  *
- * <p>Used by the writer's thread; {@link #lastMinute()} is for everybody.
+ * <p>Used by the writer's thread, without a lock; {@link #lastMinute()} is for any thread.
  */
 public final class QueueMinutes {
   private static final long MICROS_PER_MINUTE = 60_000_000;
   private static final int STEP_ROWS = 500;
   private static final long STEP_PAUSE_NANOS = 50_000_000;
 
-  /** The metrics of a minute include at most so many queues that were unloaded during it. */
+  /** The metrics of a minute include at most this many queues that were unloaded during it. */
   private static final int UNLOADED_QUEUES_MAX = 5_000;
 
   private final WriterClock clock;
@@ -55,7 +55,10 @@ public final class QueueMinutes {
   private long flushes;
   private volatile Minute last = new Minute(0, Map.of());
 
-  /** The counts of a closed minute since the epoch; by key, so that no deleted queue stays. */
+  /**
+   * The counts of all queues for one finished minute, numbered since the epoch. The map has keys
+   * instead of queues, so that it retains no deleted queue.
+   */
   private record Minute(int minute, Map<Queue.Key, QueueCounts> queues) {}
 
   public QueueMinutes(
@@ -244,8 +247,7 @@ public final class QueueMinutes {
   }
 
   /**
-   * Restores the empty pops that a queue had in this minute before it was unloaded; empty pops
-   * alone are never stored.
+   * Restores a queue's empty pops of this minute from before its unloading; no row has them.
    */
   void load(Queue queue) {
     var earlier = parts == null ? null : parts.get(queue.key);

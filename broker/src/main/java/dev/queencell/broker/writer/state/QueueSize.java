@@ -3,10 +3,11 @@ package dev.queencell.broker.writer.state;
 import java.util.function.LongSupplier;
 
 /**
- * Enforces {@code maxSize}: counts the messages behind each partition's slowest cursor, or all
- * stored ones where no group reads. Pushes raise the count, and nothing lowers it. At the limit,
- * and after a group has been placed or deleted, the writer recounts, in a small part of its time.
- * So the count is wrong only briefly.
+ * Enforces a queue's {@code maxSize} with an upper bound of its backlog: the messages behind each
+ * partition's slowest cursor, or all stored ones where no group reads. Pushes raise the bound, and
+ * acknowledgements don't lower it. At the limit, and after a group has subscribed, moved or been
+ * deleted, the writer recounts, throttled to a small part of its time. So the bound is wrong only
+ * briefly.
  */
 public final class QueueSize {
   /** The pause between two recounts, in multiples of the last one's duration. */
@@ -44,7 +45,6 @@ public final class QueueSize {
     isOutdated = true;
   }
 
-  /** Counts an appended message. */
   public void grew() {
     if (atMost != Long.MAX_VALUE) {
       atMost++;

@@ -12,14 +12,14 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Gathers a tenant's small reads of one kind during a pass, so that a page of partitions shares one
- * turn of the {@link ColdReader} and one statement. A read that has no company, or that the shared
- * statement can't serve, runs by itself. Used by the writer's thread.
+ * Combines a tenant's small database reads of one kind, requested during one pass of the writer,
+ * into one statement and one turn of the {@link ColdReader}. A read that is the only one, or that
+ * the combined statement can't serve, runs by itself. Used by the writer's thread.
  */
 public final class ReadBatch<K, V> {
   public static final int READS_MAX = 256;
 
-  /** Runs on the reader's thread. */
+  /** The combined database query for a batch of keys. It runs on the reader's thread. */
   public interface Query<K, V> {
     /** One result for each key; empty for a key that needs a read of its own. */
     List<Optional<V>> read(Storage.Reader stored, UUID tenant, List<K> keys) throws SQLException;
@@ -37,7 +37,7 @@ public final class ReadBatch<K, V> {
   }
 
   /**
-   * Later runs either {@code then} with the result, or {@code alone}, which starts a single read.
+   * Later runs {@code then} with the result, or {@code alone}, which starts a single read.
    */
   public void add(UUID tenant, K key, Consumer<V> then, Runnable alone) {
     byTenant.computeIfAbsent(tenant, _ -> new ArrayList<>()).add(new Read<>(key, then, alone));

@@ -3,11 +3,13 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.store.Rows.OpenRow;
 
 /**
- * What a seek or a purge does to the open messages of a {@code MessageCursor}. Those behind the new
- * place are read from their segments again. Those in front of it are completed, unless the seek
- * goes back: that repeats work, and must drop none.
+ * A seek or purge, with the rules for the open (delivered or deferred, but uncompleted) messages of
+ * a {@code MessageCursor}. Open messages after the new position are read from their segments again.
+ * Those before it are completed, unless the seek goes back: such a seek repeats work, and must drop
+ * none.
  *
- * @param sinceMicros stragglers written since then come again, also when their segments are gone
+ * @param sinceMicros stragglers written since then are redelivered, also when their segments are
+ *     gone
  * @param back the seek moves a cursor of the group back, so it moves none forward
  */
 public record Seek(long sinceMicros, boolean back) {
@@ -18,9 +20,9 @@ public record Seek(long sinceMicros, boolean back) {
   }
 
   /**
-   * Whether an open message in front of the new place stays as it is.
+   * Whether an open message before the new position stays as it is.
    *
-   * @param skips the seek passes messages that were never handed out
+   * @param skips the seek passes messages that were never delivered
    */
   public boolean keeps(boolean scheduled, boolean skips) {
     return back || (scheduled && !skips);

@@ -9,7 +9,10 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Supplier;
 
-/** Reads what a {@link StateOutput} has written. Damaged bytes cause a runtime exception. */
+/**
+ * Decodes the binary state of a queue that a {@link StateOutput} has written, value by value.
+ * Damaged bytes cause a runtime exception.
+ */
 public final class StateInput {
   private final ByteBuffer in;
 

@@ -9,8 +9,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Writes a queue's saved state, with zigzag varints; {@link StateInput} reads the values in the
- * same order. The first requests after a start wait for these bytes, so no reflection maps them.
+ * Encodes a queue's saved state as bytes, with zigzag varints; {@link StateInput} reads the values
+ * in the same order. It uses no reflection, since the first requests after a start wait for the
+ * decoding.
  */
 public final class StateOutput {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();

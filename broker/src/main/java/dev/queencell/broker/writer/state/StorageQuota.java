@@ -14,12 +14,13 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * Decides whether a tenant's storage quota refuses a request, a schedule's run, or a copy that the
- * broker itself makes of a stored message. It measures the tenant at most once a second.
+ * Enforces a tenant's storage quota on requests, on the runs of schedules, and on the copies that
+ * the broker itself makes of stored messages. It measures a tenant's stored bytes at most once a
+ * second.
  *
- * <p>A tenant is <em>full</em> from its quota on, until it is down to nine tenths of it, so that
- * refusals don't flap. Consuming goes on meanwhile, so messages may still become dead letters until
- * the tenant is over its quota by a margin: the quota once more, within bounds.
+ * <p>A tenant is <em>full</em> once it reaches its quota, until it is down to nine tenths of it, so
+ * that refusals don't flap. Consuming goes on meanwhile, so messages may still become dead letters
+ * until the tenant exceeds its quota by a margin: the quota once more, within bounds.
  */
 public final class StorageQuota {
   private static final long MARGIN_BYTES_MIN = 8L << 20;
@@ -111,7 +112,7 @@ public final class StorageQuota {
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax;
   }
 
-  /** Whether a tenant stores so much that no more of its messages may be given up. */
+  /** Whether a tenant stores so much that no more of its messages may become dead letters. */
   public boolean isFarOver(UUID tenant) {
     long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
     return bytesMax != TenantLimits.UNLIMITED

@@ -11,19 +11,20 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Keeps recent segments unpacked under one byte budget, so that a pop of recent messages needs no
- * SQL. First in, first out: what was written or read longest ago leaves first.
+ * Caches recent segments, unpacked, under one byte budget, so that a pop of recent messages needs
+ * no SQL. Eviction is first in, first out.
  *
- * <p>A segment that all groups complete soon leaves early. It would otherwise grow old in the heap,
- * where only a long collection frees it. So does a large segment of a queue without a group: each
- * collection would copy it while all tenants wait, and a read of it costs little beyond its bytes.
+ * <p>A segment that all groups complete quickly is evicted early. It would otherwise be promoted to
+ * the old generation, where only a long garbage collection frees it. So is a large segment of a
+ * queue without a group: each collection would copy it while all tenants wait, and reading it again
+ * is cheap.
  *
- * <p>A tenant that holds more than half of a full cache displaces only its own segments. That is no
- * {@code Budget}: a tenant that is alone may fill the cache, since segments can be taken from it at
+ * <p>A tenant that holds more than half of a full cache displaces only its own segments. Unlike in
+ * a {@code Budget}, a tenant that is alone may fill the cache, since its segments can be evicted at
  * any time.
  *
- * <p>The cache's part of the heap shrinks as the ledger grows, and pushes that wait unread take
- * their heap from it. An eighth of the whole budget stays.
+ * <p>The cache shrinks as the tenants' queues take more heap, and as pushes wait with unread
+ * bodies, down to an eighth of its budget.
  */
 public final class TailCache {
   /** Heap of a segment beside its frames, with the list that a partition needs for its first. */
@@ -78,8 +79,8 @@ public final class TailCache {
   private int pagedOut;
 
   /**
-   * @param plannedBytes tells how much of the budget the heap's plan grants now
-   * @param unreadPushes tells how many pushes wait unread
+   * @param plannedBytes how much of the budget the heap's plan grants now
+   * @param unreadPushes how many pushes wait with an unread body
    */
   public TailCache(long budgetBytes, LongSupplier plannedBytes, IntSupplier unreadPushes) {
     this.unreadPushes = unreadPushes;

@@ -17,9 +17,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counters per tenant since the process started, over all terms, for the metrics pages. The first
- * {@link #TENANTS_MAX} tenants have counters of their own, all others share one set: so their
- * memory is bounded, and no counter ever goes back. Thread-safe.
+ * Message counters per tenant since the process started, for the metrics pages. The first {@link
+ * #TENANTS_MAX} tenants have counters of their own, and all others share one set, so memory is
+ * bounded and no counter ever decreases. Thread-safe.
  */
 public final class TenantMeters {
   /** Tenants with counters of their own, at about 150 bytes each. */
@@ -35,7 +35,7 @@ public final class TenantMeters {
   private final Map<UUID, Counters> own = new ConcurrentHashMap<>();
   private final Counters other = new Counters();
 
-  /** The counters of one tenant. */
+  /** The counters of one tenant: pushes, popped messages, acknowledgements and dead letters. */
   static final class Counters {
     private final AtomicLongArray values = new AtomicLongArray(COUNTS.size());
 
@@ -53,7 +53,7 @@ public final class TenantMeters {
     }
   }
 
-  /** The counters of a tenant; asked once per queue, then kept with it. */
+  /** The counters of a tenant; each queue keeps the result. */
   synchronized Counters of(UUID tenant) {
     return own.size() < TENANTS_MAX
         ? own.computeIfAbsent(tenant, key -> new Counters())

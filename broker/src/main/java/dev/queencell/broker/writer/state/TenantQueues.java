@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** Queues by tenant and name, each tenant's oldest first. */
+/** A map of queues by tenant and name, which keeps each tenant's queues in insertion order. */
 final class TenantQueues {
   private final Map<UUID, Map<String, Queue>> byTenant = new HashMap<>();
 

@@ -6,7 +6,10 @@ import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.store.Rows.ClockRow;
 import java.time.Instant;
 
-/** The writer's time and its alarms. Used by the writer's thread; any thread may read the time. */
+/**
+ * The writer's clock and timers: gives the current time, and runs scheduled tasks (alarms) on the
+ * writer's thread. Any thread may read the time.
+ */
 public final class WriterClock {
   public final BrokerTime time;
   private final Alarms<Runnable> alarms = new Alarms<>();

@@ -1,6 +1,6 @@
 /**
- * What the other rooms decide on: queues, partitions, groups and cursors, the open commit, the
- * clock, the reads of what is not in memory, and the counters. Knows no mode of delivery, and no
- * kind of request.
+ * The in-memory state that the writer's other packages work on: queues, partitions, consumer groups
+ * and cursors, the open commit, the clock, database reads and counters. It depends on no delivery
+ * mode and no kind of request.
  */
 package dev.queencell.broker.writer.state;

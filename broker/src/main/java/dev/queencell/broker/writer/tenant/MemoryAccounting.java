@@ -10,18 +10,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
 /**
- * The heap that the writer keeps for each tenant: its queues' {@code QueueCharge}s, the ids of its
- * leases, and its {@code FormerIds}. Whoever would make a queue, a group or a partition asks first.
- * What exists is charged whatever the room, so it always loads and goes on.
+ * Tracks and limits the heap that each tenant's state takes in the writer: its queues ({@code
+ * QueueCharge}), the ids of its leases, and its {@code FormerIds}. Code checks here before it
+ * creates a queue, a group or a partition. Existing state is charged even beyond the capacity, so
+ * it can always be loaded and used.
  *
- * <p>The largest holders are refused first. A tenant whose plan caps its partitions may hold as
- * much as stays free, as in any {@link Budget}. A tenant without a cap leaves a thirty-second of
- * the ledger at most, so that it can have a cell to itself. Another thirty-second is kept for the
- * open messages of what exists.
+ * <p>The largest tenants are refused first. A tenant whose plan caps its partitions may hold as
+ * much as stays free, as in any {@link Budget}. A tenant without a cap has to leave at most a
+ * thirty-second of the capacity free, so that it can have a cell to itself. Another thirty-second
+ * is reserved for open messages.
  *
- * <p>The cursors that a tenant's groups may yet need are its <em>potential</em> heap. It counts
- * against that tenant's own growth only. So each tenant always fits by itself, and when several
- * grow into an overdraft, the largest are unloaded.
+ * <p>The cursors that a tenant's groups may still need are its <em>potential</em> heap. It counts
+ * only against that tenant's own growth. So each tenant always fits by itself, and when several
+ * together overdraw the capacity, the largest are unloaded.
  *
  * <p>For the writer's thread; {@link #use} and {@link #openMessageBytes} for any thread.
  */
@@ -42,14 +43,14 @@ public final class MemoryAccounting {
   private final Map<UUID, Long> potential = new HashMap<>();
 
   /**
-   * What all tenants' potential heap has grown by in this pass, whose end may create the cursors.
+   * The growth of all tenants' potential heap in this pass, whose end may create the cursors.
    */
   private long newPotentialBytes;
 
   private long lackingPotentialBytes;
 
   /**
-   * @param isCapped tells whether a tenant's plan caps its partitions
+   * @param isCapped whether a tenant's plan caps its partitions
    */
   public MemoryAccounting(long capacityBytes, Predicate<UUID> isCapped) {
     this.reserveBytes = capacityBytes / RESERVE_PARTS;
@@ -76,7 +77,7 @@ public final class MemoryAccounting {
     return potential.getOrDefault(tenant, 0L);
   }
 
-  /** The potential heap of the tenant that last lacked room. */
+  /** The potential heap of the tenant that was last refused. */
   public long lackingPotentialBytes() {
     return lackingPotentialBytes;
   }
@@ -87,12 +88,14 @@ public final class MemoryAccounting {
     newPotentialBytes += Math.max(0, moreBytes);
   }
 
-  /** Whether new cursors have taken the ledger clearly beyond its overdraft. */
+  /** Whether new cursors have taken the use clearly beyond the overdraft. */
   public boolean isExceeded() {
     return budget.free() < -budget.capacity() / OVERDRAFT_PARTS - reserveBytes;
   }
 
-  /** Whether some bytes fit the overdraft, a tenth of the ledger, for spooled pushes and leases. */
+  /**
+   * Whether some bytes fit the overdraft for spooled pushes and leases, a tenth of the whole.
+   */
   public boolean admitsOverdraft(long bytes) {
     return noted(bytes <= 0 || bytes <= budget.free() + budget.capacity() / OVERDRAFT_PARTS);
   }
@@ -111,7 +114,7 @@ public final class MemoryAccounting {
     return admitted;
   }
 
-  /** Ends a pass; returns whether some growth has lacked room in it. */
+  /** Ends a pass; returns whether some growth was refused in it. */
   public boolean takeLack() {
     boolean before = lacked;
     lacked = false;
@@ -120,8 +123,8 @@ public final class MemoryAccounting {
   }
 
   /**
-   * Throws unless a tenant may grow by some bytes. Call this before a work changes anything: the
-   * writer unloads silent tenants and processes the work again, or refuses it.
+   * Throws unless a tenant may grow by some bytes. Call this before a command changes anything: the
+   * writer unloads idle tenants and processes the command again, or refuses it.
    */
   public void require(UUID tenant, long bytes) {
     if (!admits(tenant, bytes)) {

@@ -8,12 +8,15 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One tenant in one term: where its queues are, its limits, and its sums. The object stays in
- * memory while the queues are unloaded, so it must stay small. {@link Tenants} creates and changes
- * it. Any thread may call its methods; the public fields are for the writer's thread.
+ * The writer's record of one tenant: whether its queues are loaded, its plan's limits, and its
+ * usage totals. The object stays in memory while the queues are unloaded, so it must stay small.
+ * {@link Tenants} creates and changes it. Any thread may call its methods; the public fields are
+ * for the writer's thread.
  */
 public final class Tenant {
-  /** Where a tenant's queues are. */
+  /**
+   * Whether a tenant's queues are in memory, only in PostgreSQL, or being loaded or unloaded.
+   */
   public enum State {
     /** The tenant has no queues. */
     EMPTY,
@@ -22,7 +25,7 @@ public final class Tenant {
     /** The queues are being read or built. */
     LOADING,
     LOADED,
-    /** The tenant must make room: its new requests wait, while those under way end. */
+    /** The tenant is about to be unloaded: its new requests wait, while those under way end. */
     DRAINING,
     /** Some queues have left memory, and the summary is of those. */
     UNLOADING;
@@ -57,13 +60,13 @@ public final class Tenant {
   /** When the loaded tenant last had a request. */
   public long usedMicros;
 
-  /** The background has loaded the tenant, and no request has come since. */
+  /** The tenant was loaded in the background, and no request has come since. */
   public boolean isUnasked;
 
-  /** Silence alone does not unload the tenant before this time. */
+  /** Idleness alone does not unload the tenant before this time. */
   public long staysUntilMicros;
 
-  /** Before this time the tenant has something due, and leaves only to make room for a request. */
+  /** Before this time the tenant has something due, and is unloaded only for a waiting request. */
   public long dueUntilMicros;
 
   /** While the tenant is not loaded: the first backlog sample that its load must fill in. */
@@ -90,7 +93,7 @@ public final class Tenant {
   /** A load with this tenant has failed, so it shares none with other tenants. */
   public boolean loadsAlone;
 
-  /** Null unless the last load has failed or found no room. */
+  /** Null unless the last load has failed or lacked memory. */
   public volatile Refusal refusal;
 
   volatile Move move = Move.NONE;
@@ -118,7 +121,6 @@ public final class Tenant {
     return summary;
   }
 
-  /** The limits in force. */
   public TenantLimits limits() {
     var named = namedLimits;
     return named == null ? storedLimits : named;
@@ -132,7 +134,7 @@ public final class Tenant {
   /**
    * Changes the state. The summary counts in the sums in place of the queues that it describes.
    *
-   * @throws IllegalStateException for a change that no rule makes; that ends the term
+   * @throws IllegalStateException for an illegal transition, which ends the term
    */
   void become(State next, TenantSummary nextSummary) {
     if (!state.leadsTo(next) || next.hasSummary() != (nextSummary != null)) {
@@ -151,7 +153,7 @@ public final class Tenant {
         : new TenantTotals(sign * summary.groups(), sign * summary.deadLetters().bytes(), 0);
   }
 
-  /** Whether the object says no more than its absence would. */
+  /** Whether the object has only default values, and can be dropped. */
   boolean isBlank() {
     return state == State.EMPTY
         && move == Move.NONE

@@ -26,8 +26,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The {@link Tenant}s of a term. An id without an object stands for an empty tenant without limits.
- * Only the writer's thread changes states and stores limits; all else is thread-safe.
+ * The registry of {@link Tenant} records by id, for one term (one period in which this broker owns
+ * the database). An id without a record stands for a tenant without queues and limits. Only the
+ * writer's thread changes states and stores limits; all else is thread-safe.
  */
 public final class Tenants {
   private static final int SHARED_LIMITS_MAX = 256;
@@ -143,7 +144,9 @@ public final class Tenants {
     change(id, tenant -> tenant.move = Move.NONE);
   }
 
-  /** The refusal of a shut tenant's requests; null for a tenant that is served. */
+  /**
+   * The refusal of a tenant's requests during or after its move; else null.
+   */
   public EngineUnavailableException moveRefusal(UUID id) {
     var tenant = find(id);
     var move = tenant == null ? Move.NONE : tenant.move;
@@ -186,7 +189,7 @@ public final class Tenants {
     change(id, tenant -> tenant.sums = tenant.sums.plus(more));
   }
 
-  /** The storage quota's last verdict on a tenant, which the spool uses between two terms. */
+  /** The storage quota's last result for a tenant, which the spool uses between two terms. */
   public boolean wasFull(UUID id) {
     var tenant = find(id);
     return tenant != null && tenant.wasFull;
@@ -215,7 +218,7 @@ public final class Tenants {
     return sharedLimits.computeIfAbsent(limits, same -> same);
   }
 
-  /** Notes the code of a tenant's plan, which a proxy also tells for tenants without requests. */
+  /** Records the code of a tenant's plan, which a proxy also sends for tenants without requests. */
   public void namePlan(UUID id, String code) {
     change(
         id,

@@ -1,5 +1,6 @@
 /**
- * What the writer knows of each tenant beside its queues: its state, limits, summary and sums, and
- * the heap that it is charged. Knows no queue; {@code residency} loads and unloads those.
+ * The writer's per-tenant state apart from queues: whether the tenant is loaded, its limits, its
+ * usage totals, and the heap that it is charged. It does not depend on queues; {@code residency}
+ * loads and unloads those.
  */
 package dev.queencell.broker.writer.tenant;
