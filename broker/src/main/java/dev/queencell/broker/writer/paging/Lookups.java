@@ -65,9 +65,7 @@ public final class Lookups {
     this.pageIn = pageIn;
   }
 
-  /**
-   * Whether a command must wait for a lookup; it resumes with its partitions in memory.
-   */
+  /** Whether a command must wait for a lookup; it resumes with its partitions in memory. */
   public boolean holds(Command command, Consumer<Command> resume) {
     if (directory.pagedOutCount() == 0 || term.equals(command.lookedUpIn)) {
       return false;

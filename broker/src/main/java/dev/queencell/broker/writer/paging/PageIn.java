@@ -44,9 +44,7 @@ public record PageIn(
         && directory.find(read.queue.key.tenant(), read.queue.id) == read.queue;
   }
 
-  /**
-   * Reads a page with cursors. An outdated page is dropped, and the pager tries again.
-   */
+  /** Reads a page with cursors. An outdated page is dropped, and the pager tries again. */
   void read(
       Queue queue, Order order, Position after, BiConsumer<PartitionRead, PagedReads.Page> then) {
     read(PartitionRead.begin(queue, true), order, after, pageSize(queue), then);

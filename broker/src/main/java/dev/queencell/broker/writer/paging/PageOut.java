@@ -43,7 +43,7 @@ public record PageOut(
 
     boolean isSettled =
         queue.groups.values().stream().noneMatch(group -> group.seeding && !group.backfilling);
-    var withoutLap = queue.groups.values().stream().filter(group -> !group.lap.isOn()).toList();
+
     int removed =
         idle.evict(
             Math.ceilDiv(rowsMax, rowsEach),
@@ -51,7 +51,7 @@ public record PageOut(
     if (removed > 0) {
       commit.dropPagedOut();
       cache.pagedOut(removed);
-      withoutLap.forEach(group -> group.lap.takeOver(directory.lastPartitionId()));
+
       queue.groups.values().forEach(Group::dropPagedOut);
       if (PagedQueue.of(queue).sums.backlog().messages() > 0) {
         commit.later(PagedQueue.of(queue)::touchLaggingGroups);

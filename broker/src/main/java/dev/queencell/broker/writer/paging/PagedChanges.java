@@ -79,9 +79,7 @@ public record PagedChanges(PagedQueue paged) {
     own.add(placement, paged.hasOutdatedRows());
   }
 
-  /**
-   * Whether a placement skips all deferred messages, or redelivers all from their segments.
-   */
+  /** Whether a placement skips all deferred messages, or redelivers all from their segments. */
   private boolean endsAllDeferred(Placement placement) {
     return placement.sinceMicros() == Long.MAX_VALUE
         ? placement.kind() == Kind.SEEK

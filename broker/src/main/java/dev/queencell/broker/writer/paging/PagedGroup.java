@@ -66,17 +66,13 @@ final class PagedGroup {
 
   Bounds ready = Bounds.NONE;
 
-  /**
-   * The bounds of what was paged out during this lap. The lap pages in all the rest.
-   */
+  /** The bounds of what was paged out during this lap. The lap pages in all the rest. */
   private Bounds readySinceLap = Bounds.NONE;
 
   /** Up to here, by last writes, no partition was paged out whose next message was not due. */
   Position delayedAfter = Position.END;
 
-  /**
-   * Up to here, by due times, no partition has a waiting deferred message of the group.
-   */
+  /** Up to here, by due times, no partition has a waiting deferred message of the group. */
   Position waitingAfter = Position.START;
 
   /** How far the search for the group's next due message has come, in the same order. */

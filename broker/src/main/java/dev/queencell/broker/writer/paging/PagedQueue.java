@@ -105,9 +105,7 @@ public final class PagedQueue implements PagedOut {
   /** The partitions that have left since the last {@link PagedRows#countLoaded}. */
   int unscanned;
 
-  /**
-   * The greatest name, by length and then by text. So ascending ids as names need no lookup.
-   */
+  /** The greatest name, by length and then by text. So ascending ids as names need no lookup. */
   String lastName = "";
 
   /** The longest {@link Partition#spanMicros} that was ever paged out. */
@@ -224,9 +222,7 @@ public final class PagedQueue implements PagedOut {
     return commit.nowMicros();
   }
 
-  /**
-   * The position, by last due times, before all partitions whose delay runs at a time.
-   */
+  /** The position, by last due times, before all partitions whose delay runs at a time. */
   private Position beforeDelaysRunningAt(long micros) {
     // An outage that a wrong wall clock has overstated prolongs the delays that began before it.
     return Position.before(micros - LongStream.of(commit.timeline().excesses()).max().orElse(0));

@@ -87,9 +87,7 @@ public final class PagedReads {
     }
   }
 
-  /**
-   * Ends the read; false if the queue has changed meanwhile, and the read must be repeated.
-   */
+  /** Ends the read; false if the queue has changed meanwhile, and the read must be repeated. */
   boolean end(List<PagedRows.Row> rows) {
     boolean isCurrent =
         !isDiscarded && rows.stream().noneMatch(row -> outdated.contains(row.identity().id()));

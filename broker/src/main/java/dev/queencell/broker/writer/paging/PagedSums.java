@@ -180,9 +180,7 @@ final class PagedSums implements PagedTotals {
         1, 1, pending, 0, bytes, new Open(open, waiting, waiting == pending ? 1 : 0, openBytes));
   }
 
-  /**
-   * Adds a sum to the stored totals, to some groups' backlogs, and perhaps to the queue's.
-   */
+  /** Adds a sum to the stored totals, to some groups' backlogs, and perhaps to the queue's. */
   void addSummed(PagedRows.Sum sum, boolean isBacklog, List<Group> groups) {
     var partitions = new Tally(sum.partitions(), sum.partitions(), sum.messages(), 0, sum.bytes());
     stored = stored.plus(partitions, 1);
@@ -205,9 +203,7 @@ final class PagedSums implements PagedTotals {
     return false;
   }
 
-  /**
-   * Applies the end of a group's deferred messages; false if other groups may hold them too.
-   */
+  /** Applies the end of a group's deferred messages; false if other groups may hold them too. */
   boolean deriveOutliving() {
     if (backlogByGroup.values().stream().allMatch(tally -> tally.open().messages() == 0)) {
       outliving = Outliving.NONE;

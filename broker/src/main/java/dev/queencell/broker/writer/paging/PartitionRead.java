@@ -110,9 +110,7 @@ final class PartitionRead {
     return sum;
   }
 
-  /**
-   * How many of the first {@link #rows} fit {@link #DEFERRED_ROWS_MAX}; at least one.
-   */
+  /** How many of the first {@link #rows} fit {@link #DEFERRED_ROWS_MAX}; at least one. */
   private int fittingRows() {
     int messages = 0;
     for (int i = 0; i < rows.size() && readsCursors; i++) {
@@ -210,9 +208,7 @@ final class PartitionRead {
             || row.deferred().rows() > 0);
   }
 
-  /**
-   * The partitions of the {@link #rows}: those in memory, and copies of the paged-out ones.
-   */
+  /** The partitions of the {@link #rows}: those in memory, and copies of the paged-out ones. */
   List<Partition> partitions(Cursors cursors) {
     return rows.stream()
         .map(

@@ -163,9 +163,7 @@ public record Walks(
     return recount != null;
   }
 
-  /**
-   * Pages in the next partitions that are due for retention, which expires them as usual.
-   */
+  /** Pages in the next partitions that are due for retention, which expires them as usual. */
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);
     long now = commit.nowMicros();
@@ -218,9 +216,7 @@ public record Walks(
     paged.changed();
   }
 
-  /**
-   * Keeps loads quick, see {@link PagedRows#countLoaded}. May run beside the queue's read.
-   */
+  /** Keeps loads quick, see {@link PagedRows#countLoaded}. May run beside the queue's read. */
   void scanLoaded(Queue queue) {
     if (PagedQueue.of(queue).unscanned >= Math.max(UNSCANNED_MAX, queue.partitions.size())) {
       PagedQueue.of(queue).unscanned = 0;

@@ -36,9 +36,7 @@ import java.util.concurrent.TimeUnit;
  * between. It counts as unloaded from the first step on, and its summary grows with each.
  */
 public final class Eviction {
-  /**
-   * The use of memory from which idle tenants leave, memory is short, and it is nearly full.
-   */
+  /** The use of memory from which idle tenants leave, memory is short, and it is nearly full. */
   private static final double KEPT = 1 / 16.0;
 
   private static final double SHORT = 0.5;
@@ -248,9 +246,7 @@ public final class Eviction {
     return now < resident.staysUntilMicros;
   }
 
-  /**
-   * Saves the queues of as many loaded tenants as a quick stop allows, in the last commit.
-   */
+  /** Saves the queues of as many loaded tenants as a quick stop allows, in the last commit. */
   public void saveForStop() {
     long bytesLeft = SAVED_AT_STOP_BYTES_MAX;
     for (var tenant : tenants.loaded().reversed()) {

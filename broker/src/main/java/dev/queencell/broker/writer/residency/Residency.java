@@ -111,9 +111,7 @@ public final class Residency {
 
   private boolean news;
 
-  /**
-   * Runs tenant loads one after another on its own reader, and holds the current one's state.
-   */
+  /** Runs tenant loads one after another on its own reader, and holds the current one's state. */
   private static final class Lane {
     final ColdReader reader;
 

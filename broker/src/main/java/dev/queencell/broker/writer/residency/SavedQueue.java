@@ -28,14 +28,10 @@ final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */
   private static final int FORMAT = 8;
 
-  /**
-   * The format of 0.6, which lacks only laps. It is read so that lease holders are kept.
-   */
+  /** The format of 0.6, which lacks only laps. It is read so that lease holders are kept. */
   private static final int FORMAT_WITHOUT_LAPS = 7;
 
-  /**
-   * The record types of a saved state. None sets an alarm, so a load restores them in steps.
-   */
+  /** The record types of a saved state. None sets an alarm, so a load restores them in steps. */
   private enum Entry {
     PARTITION,
     GROUP,

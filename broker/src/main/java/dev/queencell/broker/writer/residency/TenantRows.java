@@ -41,9 +41,7 @@ import java.util.stream.Stream;
  * the heap.
  */
 public final class TenantRows {
-  /**
-   * Most unleased open messages are offloaded, so only their rows take heap, for a while.
-   */
+  /** Most unleased open messages are offloaded, so only their rows take heap, for a while. */
   private static final int OPEN_ROW_BYTES = 160;
 
   // These may be millions, so the loader takes each row out as it makes the object.

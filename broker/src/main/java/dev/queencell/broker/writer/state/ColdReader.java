@@ -346,9 +346,7 @@ public final class ColdReader {
                 then));
   }
 
-  /**
-   * Reads segments that no budget counts, so the reader must not run ahead of the writer.
-   */
+  /** Reads segments that no budget counts, so the reader must not run ahead of the writer. */
   public void readInSteps(
       UUID tenant,
       SqlFunction<StoredSegments, List<Segment>> reading,

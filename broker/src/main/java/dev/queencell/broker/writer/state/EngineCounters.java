@@ -37,9 +37,7 @@ public final class EngineCounters {
   private final LongAdder commitMessages = new LongAdder();
   private final LongAdder commitNanos = new LongAdder();
 
-  /**
-   * Counts the pops whose width in partitions the broker chose, and sums those widths.
-   */
+  /** Counts the pops whose width in partitions the broker chose, and sums those widths. */
   public static final class Widths {
     private final LongAdder pops = new LongAdder();
     private final LongAdder partitions = new LongAdder();

@@ -18,9 +18,7 @@ public final class FilledPartitions {
   private Partition first;
   private Partition last;
 
-  /**
-   * How many partitions have ever joined; orders unread partitions among ready cursors.
-   */
+  /** How many partitions have ever joined; orders unread partitions among ready cursors. */
   long fills;
 
   /** The groups of the queue that subscribe. */

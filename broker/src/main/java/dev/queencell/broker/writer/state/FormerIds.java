@@ -101,9 +101,7 @@ public final class FormerIds {
     }
   }
 
-  /**
-   * Frees a tenant's ids. A marker stays, which tells other threads that it has some.
-   */
+  /** Frees a tenant's ids. A marker stays, which tells other threads that it has some. */
   public void unload(UUID tenant) {
     var kept = byTenant.get(tenant);
     if (kept != null && kept.table != null) {

@@ -253,9 +253,7 @@ public final class Group {
     return cursor;
   }
 
-  /**
-   * Removes paged-out cursors from the ready list, once they are worth a sweep.
-   */
+  /** Removes paged-out cursors from the ready list, once they are worth a sweep. */
   public void dropPagedOut() {
     if (pagedOutInReady > ready.size() / READY_SWEEP_PARTS) {
       pagedOutInReady = 0;
@@ -296,9 +294,7 @@ public final class Group {
     return since == 0 ? nextMicros.getOrDefault(partition.id, partition.oldestAtMicros) : since;
   }
 
-  /**
-   * Whether a paged-out backlog has no partition in memory that gives its lag an age.
-   */
+  /** Whether a paged-out backlog has no partition in memory that gives its lag an age. */
   public boolean lacksSample() {
     return queue.pagedOut.hasReadyBacklog(this)
         && (sample == null || sample.gone || sample.partition.isPagedOut || sample.isWaiting());
@@ -409,9 +405,7 @@ public final class Group {
     out.optional(terms, last -> out.number(last.openMax()).number(last.deferredBytesMax()));
   }
 
-  /**
-   * Restores an unfinished seeding, with the storage quota that its backfill needs.
-   */
+  /** Restores an unfinished seeding, with the storage quota that its backfill needs. */
   public void restoreSeeding(StateInput in) {
     wasSeeding = true;
     restoreTerms(in);

@@ -116,9 +116,7 @@ public abstract class GroupCursor {
     }
   }
 
-  /**
-   * How often a message was delivered, and when first; {@code leaseId} is null if unleased.
-   */
+  /** How often a message was delivered, and when first; {@code leaseId} is null if unleased. */
   public record Deliveries(int count, long firstMicros, UUID leaseId, long createdAtMicros) {}
 
   /**
@@ -211,9 +209,7 @@ public abstract class GroupCursor {
     return 0;
   }
 
-  /**
-   * Whether the next new message is a job that could not be deferred for lack of storage.
-   */
+  /** Whether the next new message is a job that could not be deferred for lack of storage. */
   public boolean isDeferralRefused() {
     return false;
   }
@@ -435,9 +431,7 @@ public abstract class GroupCursor {
     return Long.MAX_VALUE;
   }
 
-  /**
-   * The heap of the cursor's span lease, open messages and rate log.
-   */
+  /** The heap of the cursor's span lease, open messages and rate log. */
   public abstract long heldBytes();
 
   public abstract Head head();

@@ -36,9 +36,7 @@ public final class IdlePartitions {
 
   private static final int STORED_PER_COMMIT = 1_000;
 
-  /**
-   * A task of several commits that pins partitions in memory until it has processed them.
-   */
+  /** A task of several commits that pins partitions in memory until it has processed them. */
   public interface Holder {
     /** Called for each partition that is about to be paged in; the task may begin to hold it. */
     void beforePageIn(Partition partition);
@@ -118,9 +116,7 @@ public final class IdlePartitions {
     partition.isStoredIdle = false;
   }
 
-  /**
-   * Counts a loaded partition. Unless stored as idle, it has work until it is found finished.
-   */
+  /** Counts a loaded partition. Unless stored as idle, it has work until it is found finished. */
   public void load(Partition partition, long idleOffset) {
     partition.isStoredIdle = idleOffset == partition.nextOffset;
     if (!partition.isStoredIdle) {

@@ -90,8 +90,10 @@ public final class Lap {
    * long ready list. Otherwise the partitions that stay in memory would get two turns before the
    * paged-out ones get one.
    */
-  public void takeOver(long lastId) {
-    if (isOn() && group.readyCount() > group.queue.idle.sizes().windowStep()) {
+  void beforePageOut(Partition partition, long lastId) {
+    if (!isOn()
+        && group.readyCount() > group.queue.idle.sizes().windowStep()
+        && partition.hasDueFor(group)) {
       begin(lastId);
       atId = (group.isUnreadNext() ? group.firstUnread : group.ready.element().partition).id - 1;
       hasGap = true;
@@ -251,9 +253,7 @@ public final class Lap {
             && !queue.charge.isMemoryShort();
   }
 
-  /**
-   * Moves the lap back to a cursor that is paged out unserved, so that it keeps its turn.
-   */
+  /** Moves the lap back to a cursor that is paged out unserved, so that it keeps its turn. */
   void returnTo(GroupCursor cursor) {
     var behind =
         window.stream()

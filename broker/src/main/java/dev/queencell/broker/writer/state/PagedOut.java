@@ -55,9 +55,7 @@ public interface PagedOut {
   /** Whether a partition may be paged out, so that it needs a lookup. PostgreSQL stores no NUL. */
   boolean mayHold(String name);
 
-  /**
-   * Pages in some partitions, as far as they exist, and runs a task while they are in memory.
-   */
+  /** Pages in some partitions, as far as they exist, and runs a task while they are in memory. */
   void lookUp(Collection<String> names, Collection<Long> ids, Runnable then);
 
   /** Reads a page of the partitions with delayed jobs. The next position is null at the end. */

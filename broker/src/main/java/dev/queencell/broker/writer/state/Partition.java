@@ -330,9 +330,7 @@ public final class Partition {
     return true;
   }
 
-  /**
-   * Whether a commit, a sweep, deduplication or a cursor prevents a page-out.
-   */
+  /** Whether a commit, a sweep, deduplication or a cursor prevents a page-out. */
   public boolean needsMemory() {
     return open != null
         || contentsChanged

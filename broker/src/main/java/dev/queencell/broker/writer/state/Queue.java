@@ -63,9 +63,7 @@ public final class Queue {
 
   public RetentionPolicy retention;
 
-  /**
-   * The rings of table slots for new segments and keys; null for the never truncated slot.
-   */
+  /** The rings of table slots for new segments and keys; null for the never truncated slot. */
   public Ring segmentRing;
 
   public Ring hashRing;
@@ -198,9 +196,7 @@ public final class Queue {
         + partitionRowBytes();
   }
 
-  /**
-   * The rows of partitions beyond those that the plan includes; only the quota bounds them.
-   */
+  /** The rows of partitions beyond those that the plan includes; only the quota bounds them. */
   public long partitionRowBytes() {
     int free = isFifo() ? FIFO_PARTITIONS_FREE : options.partitionsMax();
     return free == 0

@@ -191,9 +191,7 @@ public final class QueueDirectory {
         : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, options));
   }
 
-  /**
-   * The options of a tenant's new queue: these, with its plan's default retention.
-   */
+  /** The options of a tenant's new queue: these, with its plan's default retention. */
   public QueueOptions underPlan(UUID tenant, QueueOptions options) {
     return OptionsJson.retaining(options, defaultRetentionSeconds(tenant));
   }
@@ -228,9 +226,7 @@ public final class QueueDirectory {
     return queue;
   }
 
-  /**
-   * Deletes the oldest counted awaited queues without a parked pop, until one more fits.
-   */
+  /** Deletes the oldest counted awaited queues without a parked pop, until one more fits. */
   private void forgetOldest(UUID tenant, int queuesMax, Predicate<Queue> counts) {
     if (awaited.of(tenant).size() >= queuesMax) {
       var counted = awaited.of(tenant).stream().filter(counts).toList();
@@ -374,9 +370,7 @@ public final class QueueDirectory {
     return partition;
   }
 
-  /**
-   * Records the plan's included partitions in a queue that outgrows them, and keeps it current.
-   */
+  /** Records the plan's included partitions in a queue that outgrows them, and keeps it current. */
   private void noteCap(Queue queue) {
     int cap = tenants.limits(queue.key.tenant()).includedPartitions();
     int noted = queue.options.partitionsMax();
@@ -412,6 +406,7 @@ public final class QueueDirectory {
   public void pageOut(Partition partition) {
     var queue = partition.queue;
 
+    queue.groups.values().forEach(group -> group.lap.beforePageOut(partition, partitionId));
     new DueTimes(partition).forgetIfEnded(commit);
     commit.pageOut(partition, queue.pagedOut.add(partition));
     noteDeferred(queue);

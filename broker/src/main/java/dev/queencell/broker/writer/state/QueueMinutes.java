@@ -246,9 +246,7 @@ public final class QueueMinutes {
     }
   }
 
-  /**
-   * Restores a queue's empty pops of this minute from before its unloading; no row has them.
-   */
+  /** Restores a queue's empty pops of this minute from before its unloading; no row has them. */
   void load(Queue queue) {
     var earlier = parts == null ? null : parts.get(queue.key);
     if (earlier != null && !earlier.hasMoreThanEmptyPops()) {

@@ -36,9 +36,7 @@ public final class ReadBatch<K, V> {
     this.bytesOf = bytesOf;
   }
 
-  /**
-   * Later runs {@code then} with the result, or {@code alone}, which starts a single read.
-   */
+  /** Later runs {@code then} with the result, or {@code alone}, which starts a single read. */
   public void add(UUID tenant, K key, Consumer<V> then, Runnable alone) {
     byTenant.computeIfAbsent(tenant, _ -> new ArrayList<>()).add(new Read<>(key, then, alone));
   }

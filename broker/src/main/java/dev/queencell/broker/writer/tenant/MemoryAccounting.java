@@ -42,9 +42,7 @@ public final class MemoryAccounting {
   /** Each tenant's potential heap; none for 0. */
   private final Map<UUID, Long> potential = new HashMap<>();
 
-  /**
-   * The growth of all tenants' potential heap in this pass, whose end may create the cursors.
-   */
+  /** The growth of all tenants' potential heap in this pass, whose end may create the cursors. */
   private long newPotentialBytes;
 
   private long lackingPotentialBytes;
@@ -93,9 +91,7 @@ public final class MemoryAccounting {
     return budget.free() < -budget.capacity() / OVERDRAFT_PARTS - reserveBytes;
   }
 
-  /**
-   * Whether some bytes fit the overdraft for spooled pushes and leases, a tenth of the whole.
-   */
+  /** Whether some bytes fit the overdraft for spooled pushes and leases, a tenth of the whole. */
   public boolean admitsOverdraft(long bytes) {
     return noted(bytes <= 0 || bytes <= budget.free() + budget.capacity() / OVERDRAFT_PARTS);
   }

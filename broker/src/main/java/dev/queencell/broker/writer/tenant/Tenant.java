@@ -14,9 +14,7 @@ import java.util.concurrent.CompletableFuture;
  * for the writer's thread.
  */
 public final class Tenant {
-  /**
-   * Whether a tenant's queues are in memory, only in PostgreSQL, or being loaded or unloaded.
-   */
+  /** Whether a tenant's queues are in memory, only in PostgreSQL, or being loaded or unloaded. */
   public enum State {
     /** The tenant has no queues. */
     EMPTY,

@@ -144,9 +144,7 @@ public final class Tenants {
     change(id, tenant -> tenant.move = Move.NONE);
   }
 
-  /**
-   * The refusal of a tenant's requests during or after its move; else null.
-   */
+  /** The refusal of a tenant's requests during or after its move; else null. */
   public EngineUnavailableException moveRefusal(UUID id) {
     var tenant = find(id);
     var move = tenant == null ? Move.NONE : tenant.move;
