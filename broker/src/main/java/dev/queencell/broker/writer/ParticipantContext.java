@@ -197,7 +197,7 @@ public final class ParticipantContext {
       requiredBytes += parts.growth.bytesToMake(tenant, name);
     }
     requiredBytes += parts.growth.bytesToAppend(tenant, items);
-    parts.growth.accounting().require(tenant, requiredBytes);
+    parts.growth.requireCapacity(tenant, requiredBytes);
   }
 
   /** Whether an item's partition exists, or fits into the memory budget. */

@@ -151,7 +151,7 @@ public record GroupAdmin(
     if (queue == null) {
       return true;
     }
-    growth.accounting().require(key.tenant(), queue.charge.ofCursors(key.group(), 0));
+    growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), 0));
     var group = directory.group(queue, key.group());
 
     if (seek.isByTime() && PagedQueue.of(queue).awaitsCleanup(group)) {
@@ -192,7 +192,7 @@ public record GroupAdmin(
               .map(start -> queue.partitionsById.get(start.getKey()))
               .filter(partition -> partition != null && partition.cursor(key.group()) == null)
               .count();
-      growth.accounting().require(key.tenant(), queue.charge.ofCursors(key.group(), missing));
+      growth.requireCapacity(key.tenant(), queue.charge.ofCursors(key.group(), missing));
     }
     int moved = 0;
     int taken = 0;

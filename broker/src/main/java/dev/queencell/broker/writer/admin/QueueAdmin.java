@@ -74,9 +74,8 @@ public record QueueAdmin(
   private void requireCapacity(
       UUID tenant, String name, String namespace, String task, QueueOptions options) {
     var known = directory.findPopped(tenant, name);
-    growth
-        .accounting()
-        .require(tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
+    growth.requireCapacity(
+        tenant, QueueCharge.ofConfiguring(known, name, namespace, task, options));
   }
 
   /** Gives a queue other options. Applications send the same ones at every start. */

@@ -7,6 +7,7 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.Partition;
+import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -103,6 +104,10 @@ public record Cursors(
     return group.queue.isFifo()
         ? group.isQueueMode()
         : group.queue.defersJobs() && group.queue.charge.admitsSpareCursors();
+  }
+
+  public boolean lacksStorageToDefer(Queue queue) {
+    return budget.lacksStorageToDefer(queue);
   }
 
   /** Makes a cursor that a group needs at once, after a load or its subscription. */

@@ -193,7 +193,7 @@ public record DeadLetterFiling(
   private boolean hasCapacity(Queue target, Partition from) {
     var name = targetName(from);
     return target.partitions.containsKey(name)
-        || growth.accounting().admits(target.key.tenant(), QueueCharge.ofPartition(target, name));
+        || growth.hasCapacity(target.key.tenant(), QueueCharge.ofPartition(target, name));
   }
 
   /**

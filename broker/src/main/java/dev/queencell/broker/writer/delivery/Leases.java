@@ -44,7 +44,7 @@ public final class Leases {
   private final ColdReader reader;
   private final QueueMinutes history;
   private final DeadLetterFiling deadLetters;
-  final EndedLeases ended;
+  private final EndedLeases ended;
   private final Map<UUID, Covered> byId = new HashMap<>();
 
   /**
@@ -309,6 +309,14 @@ public final class Leases {
         lease ->
             lease.save(out.id(lease.id).number(lease.end).number(microsAt(lease.deadlineNanos)));
     out.optional(cursor.lease, save).each(ended.of(cursor), save);
+  }
+
+  boolean hasEnded(SpanCursor cursor) {
+    return ended.keepsAnyOf(cursor);
+  }
+
+  boolean endedNeedMemory(SpanCursor cursor) {
+    return ended.needsMemory(cursor);
   }
 
   /** Restores them; the live lease replaces the one of the cursor's row, which says less. */

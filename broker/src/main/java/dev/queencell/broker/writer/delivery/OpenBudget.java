@@ -214,7 +214,7 @@ public final class OpenBudget {
   }
 
   /** The same by the quota sent with a queue's last pop. */
-  public boolean lacksStorageToDefer(Queue queue) {
+  boolean lacksStorageToDefer(Queue queue) {
     return queue.groups.values().stream()
         .filter(group -> group.terms != null)
         .max(Comparator.comparingLong(group -> group.lastPopMicros))

@@ -56,7 +56,7 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   protected boolean needsMemory() {
-    return super.needsMemory() || lease != null || leases.ended.needsMemory(this);
+    return super.needsMemory() || lease != null || leases.endedNeedMemory(this);
   }
 
   @Override
@@ -286,7 +286,7 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public boolean hasStateToSave() {
-    return super.hasStateToSave() || lease != null || leases.ended.keepsAnyOf(this);
+    return super.hasStateToSave() || lease != null || leases.hasEnded(this);
   }
 
   @Override

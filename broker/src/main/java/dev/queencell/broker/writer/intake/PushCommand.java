@@ -120,7 +120,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       return;
     }
     if (!checksEachItem) {
-      growth.accounting().require(tenant, newBytes);
+      growth.requireCapacity(tenant, newBytes);
     }
     originalOffsets = appends.originals(this, items, keys);
     if (originalOffsets == null) {

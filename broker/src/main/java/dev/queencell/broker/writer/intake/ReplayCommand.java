@@ -57,7 +57,7 @@ public final class ReplayCommand extends WriterCommand<Step> {
         if (!capCheck.admit(this, caps, List.of(firstDestination(source, destination)))) {
           return;
         }
-        growth.accounting().require(tenant, growth.bytesToMake(tenant, job.order().destination()));
+        growth.requireCapacity(tenant, growth.bytesToMake(tenant, job.order().destination()));
       }
       if (job.isRunning() && source.options.encryptionEnabled()) {
         directory.queueForEncrypted(tenant, job.order().destination());

@@ -92,7 +92,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
   private boolean hasCapacityForPage(Queue queue) {
     return !queue.idle.isOverfull()
         && queue.groups.values().stream().noneMatch(group -> group.seeding)
-        && !cursors.budget().lacksStorageToDefer(queue);
+        && !cursors.lacksStorageToDefer(queue);
   }
 
   /**

@@ -85,7 +85,7 @@ public final class PopMatch {
       pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
       return;
     }
-    growth.accounting().require(pop.tenant, bytesToSubscribe(request));
+    growth.requireCapacity(pop.tenant, bytesToSubscribe(request));
     if (request.queue() == null) {
       parked.park(pop, null);
       return;
@@ -129,7 +129,7 @@ public final class PopMatch {
   /** The memory that a pop adds; for a discovery pop, the least on any of its queues. */
   private long bytesToSubscribe(PopRequest request) {
     if (request.queue() == null) {
-      return growth.accounting().isShort(request.tenant())
+      return growth.isShortOfCapacity(request.tenant())
           ? directory.queuesOf(request.tenant()).stream()
               .filter(queue -> queue.matches(request))
               .mapToLong(queue -> queue.charge.ofRegistering(request.group()))
@@ -321,9 +321,7 @@ public final class PopMatch {
     return queue.matches(request)
         && admitsLeases(queue, request)
         && growth.admitsGroup(request.tenant(), queue, request.group(), request.groupsMax())
-        && growth
-            .accounting()
-            .admits(request.tenant(), queue.charge.ofRegistering(request.group()));
+        && growth.hasCapacity(request.tenant(), queue.charge.ofRegistering(request.group()));
   }
 
   private void serveDiscovery(PopCommand pop, long nanoTime) {

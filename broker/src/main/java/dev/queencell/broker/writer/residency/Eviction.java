@@ -238,8 +238,7 @@ public final class Eviction {
 
   /** Whether an idle tenant stays while memory is not short; records until when. */
   private boolean stays(Tenant resident, long now) {
-    // The metrics page needs the series of the tenant's groups until then.
-    resident.staysUntilMicros = unloader.backlogs().lag(resident.id).dormantAtMicros();
+    resident.staysUntilMicros = unloader.dormantMicros(resident.id);
     if (now >= resident.staysUntilMicros && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
       resident.staysUntilMicros = now + SOON_MICROS;
     }

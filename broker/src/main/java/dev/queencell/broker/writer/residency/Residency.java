@@ -182,7 +182,7 @@ public final class Residency {
   /** Notes a tenant that has no queue in memory; a null summary for one without queues. */
   public void leave(UUID tenant, TenantSummary summary) {
     if (summary == null) {
-      unloader.backlogs().dropCopies(tenant);
+      unloader.dropSeries(tenant);
     }
     forget(tenant);
     samples.unloading(tenant);
@@ -516,7 +516,7 @@ public final class Residency {
     if (tenants.summary(tenant).isKnown()) {
       commit.rows().summariesGone.add(tenant);
     }
-    unloader.backlogs().dropCopies(tenant);
+    unloader.dropSeries(tenant);
     tenants.become(tenant, state, summary);
   }
 

@@ -197,6 +197,16 @@ public record TenantUnloader(
     windows.remove(partition);
   }
 
+  /** From when the metrics page needs no series of the tenant's groups. */
+  long dormantMicros(UUID tenant) {
+    return backlogs.lag(tenant).dormantAtMicros();
+  }
+
+  /** Drops the metrics series that stood in for an unloaded tenant's queues. */
+  void dropSeries(UUID tenant) {
+    backlogs.dropCopies(tenant);
+  }
+
   /** Ends a tenant's long polls without messages. */
   void endLongPolls(UUID tenant) {
     parked.endEmpty(

@@ -72,9 +72,8 @@ public record SqsQueues(
     if (queue == null || !queue.options.sqs().equals(seen.sqs())) {
       return false;
     }
-    growth
-        .accounting()
-        .require(seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
+    growth.requireCapacity(
+        seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
     var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
     if (change.options().isEmpty()) {
       queue.options = withSqs;

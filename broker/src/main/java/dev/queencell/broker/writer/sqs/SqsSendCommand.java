@@ -132,7 +132,7 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
         boolean isNew = !queue.partitions.containsKey(name) && missing.add(name);
         newBytes += isNew ? QueueCharge.ofPartition(queue, name) : 0;
       }
-      growth.accounting().require(tenant, newBytes);
+      growth.requireCapacity(tenant, newBytes);
     }
     var outcomes = new ArrayList<Sent>(sends.size());
     for (var send : sends) {

@@ -31,7 +31,7 @@ public final class Group {
 
   public final long createdAtMicros;
   public final Consumers consumers;
-  final OpenCommit commit;
+  private final OpenCommit commit;
 
   /** The group has a subscription: it reads new partitions from their beginning. */
   public boolean registered;
@@ -393,6 +393,14 @@ public final class Group {
         .map(partition -> partition.cursor(this))
         .filter(Objects::nonNull)
         .toList();
+  }
+
+  void changed(GroupCursor cursor) {
+    commit.dirty(cursor);
+  }
+
+  long nowMicros() {
+    return commit.nowMicros();
   }
 
   /** Saves what the group's row lacks, see {@code SavedQueue}. */

@@ -142,7 +142,7 @@ public abstract class GroupCursor {
 
   /** Marks the cursor for the open commit, which writes or logs its state when it closes. */
   public void markDirty() {
-    group.commit.dirty(this);
+    group.changed(this);
   }
 
   /** Queues the cursor for a turn, if it has anything to deliver. */
@@ -173,7 +173,7 @@ public abstract class GroupCursor {
 
   /** Whether the next new message is known not to be due yet. */
   public boolean isDelayed() {
-    return delayedUntilMicros() > group.commit.nowMicros();
+    return delayedUntilMicros() > group.nowMicros();
   }
 
   /** Whether some pending message is not known to be delayed. */

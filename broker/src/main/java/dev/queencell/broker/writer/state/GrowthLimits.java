@@ -53,6 +53,19 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
     return bytes == 0 || accounting.admitsOverdraft(bytes + accounting.potentialBytes(tenant));
   }
 
+  public boolean hasCapacity(UUID tenant, long bytes) {
+    return accounting.admits(tenant, bytes);
+  }
+
+  /** See {@link MemoryAccounting#require}. */
+  public void requireCapacity(UUID tenant, long bytes) {
+    accounting.require(tenant, bytes);
+  }
+
+  public boolean isShortOfCapacity(UUID tenant) {
+    return accounting.isShort(tenant);
+  }
+
   /** Whether a queue has a group of this name, or its tenant may have one more. */
   public boolean admitsGroup(UUID tenant, Queue queue, String name, int groupsMax) {
     return name.equals(PopRequest.QUEUE_MODE)

@@ -243,7 +243,7 @@ public final class Lap {
   /** The windows of all groups without a recent pop together keep at most one window in memory. */
   private boolean keepsPlace(GroupCursor ready) {
     var queue = group.queue;
-    int readyMax = group.commit.sizes.ready();
+    int readyMax = queue.idle.sizes().ready();
     return group.hasPoppedLately()
         ? (ready.inWindow ? windowSize() : group.ready.size()) <= readyMax
             && queue.idle.admitsPage()
