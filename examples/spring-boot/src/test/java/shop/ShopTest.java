@@ -11,7 +11,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.TestConfiguration;
 import org.springframework.context.annotation.Bean;
 
-/** Needs neither a cell nor a database. */
+/** Unit tests of the example shop, which need neither a queue server nor a database. */
 @SpringBootTest(properties = {"spring.sql.init.mode=never", "queen.listeners-enabled=false"})
 class ShopTest {
   private static final RecordingSender SENDER = new RecordingSender();

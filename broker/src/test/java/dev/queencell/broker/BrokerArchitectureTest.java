@@ -25,7 +25,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Which package may know which, and the wall around the writer. */
+/**
+ * Checks the allowed dependencies between the broker's packages, and the writer's encapsulation.
+ */
 class BrokerArchitectureTest {
   private static final String ROOT = "dev.queencell.broker";
 

@@ -27,10 +27,10 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The checks of conformance with Queen MQ's API over HTTP, on the real engine and a real
- * PostgreSQL; numbers in the tests' names are the check's. Those that need retention, transactions
- * or a spool are in {@link ConformanceOverTimeIT}. Beside each test a second tenant has a queue,
- * partition, group and transaction ids of the same names, and must not notice anything.
+ * Checks conformance with Queen MQ's API over HTTP, on the real engine and a real PostgreSQL. A
+ * number in a test's name identifies its conformance check. Checks that need retention,
+ * transactions or a spool are in {@link ConformanceOverTimeIT}. A second tenant uses the same
+ * queue, partition, group and transaction ids, and must be unaffected.
  */
 @Timeout(120)
 class BrokerConformanceIT extends SkippingBrokerCase {

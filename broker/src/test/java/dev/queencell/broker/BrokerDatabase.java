@@ -6,7 +6,7 @@ import dev.queencell.testsupport.TestDatabase;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 
-/** Databases with the broker's schema. The migrations run once in a JVM, not once in a class. */
+/** Creates test databases with the broker's schema. The migrations run once per JVM. */
 public final class BrokerDatabase {
   private static final TestDatabase.Migrations MIGRATIONS =
       (url, user, password) -> new Database(new DatabaseAddress(url, user, password)).migrate();

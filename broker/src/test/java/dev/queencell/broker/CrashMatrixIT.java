@@ -77,7 +77,7 @@ class CrashMatrixIT {
   enum Point {
     /** All is decided in memory. */
     BEFORE_SEND(Outcome.NOTHING),
-    /** PostgreSQL has the commit and works on when the broker is gone already. */
+    /** PostgreSQL has received the commit, and continues it after the broker has died. */
     SENT(Outcome.EITHER),
     /** The same with a commit of several statements, of which some are through. */
     SENT_IN_PART(Outcome.EITHER),
@@ -101,7 +101,7 @@ class CrashMatrixIT {
     EITHER
   }
 
-  /** An operation that the broker is killed at. */
+  /** An operation that is in flight when the broker is killed. */
   private record Crashed(
       Cell cell, CrashOperation operation, String queue, String other, ApiRequest request) {
     CompletableFuture<ApiResponse> ask() {
@@ -109,7 +109,7 @@ class CrashMatrixIT {
     }
   }
 
-  /** A database, and the broker that serves it now. */
+  /** A test database and the broker process that currently serves it. */
   private static final class Cell {
     final Commit commit;
     final String database;

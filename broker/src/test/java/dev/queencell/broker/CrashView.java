@@ -23,10 +23,11 @@ record CrashView(
     List<String> entries) {
 
   /**
-   * Where a group stands.
+   * A consumer group's position in a partition.
    *
    * @param lease empty without one
-   * @param open in a work queue, the highest offset handed out and the open messages; else null
+   * @param open in a work queue, the highest delivered offset and the uncompleted messages; else
+   *     null
    */
   record Place(String group, long committed, int retries, String lease, String open) {
     @Override

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Ephemeral queues at a broker process. A neighbour keeps a message in a queue of the same name.
+ * Tests ephemeral (in-memory) queues on a broker process. A second tenant has a message in a queue
+ * of the same name.
  */
 @Timeout(300)
 class EphemeralIT {

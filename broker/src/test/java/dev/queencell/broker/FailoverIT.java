@@ -39,7 +39,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** A broker on a primary and its synchronous standby, as a role without superuser rights. */
+/**
+ * Tests a broker's failover from a PostgreSQL primary to its synchronous standby, under a role
+ * without superuser rights.
+ */
 @Timeout(300)
 class FailoverIT {
   private static final UUID TENANT = UUID.randomUUID();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** Reading by offset, on a broker whose tail cache is so small that most reads are cold. */
+/** Tests reading messages by offset, with a cache so small that most reads go to PostgreSQL. */
 @Timeout(180)
 class FetchIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

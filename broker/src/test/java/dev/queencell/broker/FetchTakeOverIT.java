@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Reading by offset through a standby, while the owner is killed. */
+/** Tests reading messages by offset through a standby broker, while the active broker is killed. */
 @Timeout(300)
 @Breadth
 class FetchTakeOverIT {

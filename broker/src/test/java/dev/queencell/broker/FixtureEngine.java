@@ -42,8 +42,8 @@ import java.util.concurrent.Semaphore;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * An engine that remembers what it was asked and hands out, once, what was pushed to a queue. A pop
- * that finds nothing parks until {@link #serve} or its cancellation.
+ * A fake engine that records its requests and delivers each pushed message once. A pop on an empty
+ * queue waits until {@link #serve} is called or the pop is cancelled.
  */
 public final class FixtureEngine implements Engine {
   private final Disk disk =
@@ -56,7 +56,7 @@ public final class FixtureEngine implements Engine {
 
   record Asked(UUID tenant, String what, Object details) {}
 
-  /** A parked pop and what became of it; of a taken one the result is about to come. */
+  /** A waiting pop and its outcome. A pop that was taken is about to get its result. */
   public record Parked(
       PopRequest request,
       CompletableFuture<PopResult> result,
@@ -92,7 +92,7 @@ public final class FixtureEngine implements Engine {
   /** A real writer for all that is not asked of the engine; null for none. */
   WriterCalls calls;
 
-  /** Answers a parked pop with one message. */
+  /** Completes a parked pop with one message. */
   public static void serve(Parked pop, PushItem item) {
     pop.result().complete(result(pop.request(), List.of(item)));
   }

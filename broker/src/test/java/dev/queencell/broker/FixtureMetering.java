@@ -5,7 +5,7 @@ import dev.queencell.broker.engine.Metering;
 import java.util.List;
 import java.util.Map;
 
-/** Meters that show what they are told. */
+/** A fake source of engine metrics, which reports the values that a test sets. */
 final class FixtureMetering implements Metering {
   volatile Map<String, TenantCounts> tenants = Map.of();
   volatile List<QueueDepth> deadLetters = List.of();

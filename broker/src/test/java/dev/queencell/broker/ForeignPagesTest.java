@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Requests with the headers that browsers send for pages, at a broker without tokens. */
+/**
+ * Tests how a broker without tokens treats requests that a browser sends on behalf of web pages.
+ */
 class ForeignPagesTest {
   private static final String POP = "GET /api/v1/pop/queue/q?autoAck=true";
   private static final String BROWSER = "User-Agent: Mozilla/5.0; Accept-Language: en";

@@ -17,7 +17,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Gates of an API under test: open, without a spool and without a key unless told otherwise. */
+/** Builds the API's request gates for tests. By default they are open, with no spool and no key. */
 public final class GatesFixture implements AutoCloseable {
   /** Everything is open, as in a broker without settings. */
   public static final AuthConfig OPEN = AuthSettings.read(new Settings(Map.of()));

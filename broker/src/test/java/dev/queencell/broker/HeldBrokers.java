@@ -8,8 +8,9 @@ import java.util.HashMap;
 import java.util.StringJoiner;
 
 /**
- * Brokers in one process, one for each database in {@code DATABASES}, so that one SIGKILL hits
- * several commits. Their commits stop where {@link CommitHold} is told to. Prints their ports.
+ * A program that runs one broker for each database in {@code DATABASES}, so that one SIGKILL hits
+ * several commits. {@link CommitHold} stops the commits at a chosen point. Prints the brokers'
+ * ports.
  */
 final class HeldBrokers {
   static final String PORTS = "ports ";

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** A response names the fields and parameters that had no effect, and no others. */
+/** Tests that a response lists exactly the request's fields and parameters that had no effect. */
 class IgnoredFieldsIT extends StateCase {
 
   private final ApiClient client = cell.tenant();

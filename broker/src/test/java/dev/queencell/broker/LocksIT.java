@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** Locks and semaphores; a neighbour uses the same names. */
+/** Tests the API for locks and semaphores. A second tenant uses the same names. */
 @Timeout(180)
 class LocksIT {
   @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;

@@ -32,9 +32,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Every kind of long poll, sent every way: on the selector, over a link and on a thread. The real
- * engine serves them, and a stand-in where the engine has to stay silent or the test has to choose
- * the moment of a result. Tests that wait for a deadline run all their cases at once.
+ * Tests every kind of long poll on every transport: HTTP on the selector thread, a proxy's
+ * multiplexed link, and HTTP on a request thread. A fake engine replaces the real one where a test
+ * must withhold a result or choose its moment. Tests that wait for a deadline run all their cases
+ * at once.
  */
 @Timeout(120)
 class LongPollIT {
@@ -59,7 +60,7 @@ class LongPollIT {
 
   record Case(Kind kind, Way way) {}
 
-  /** A poll that the stand-in has parked. */
+  /** A long poll that waits in the fake engine. */
   private record Held(Case of, RawConnection connection, Parked pop) {}
 
   static List<Case> all() {

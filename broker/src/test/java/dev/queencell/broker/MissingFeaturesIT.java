@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An option that selects messages has its effect, or is refused by name. */
+/** Tests that an option that selects messages either takes effect or is rejected by name. */
 class MissingFeaturesIT extends StateCase {
 
   private final ApiClient client = cell.tenant();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** A tenant's incidents and metrics, also while the tenant is unloaded. */
+/** Tests a tenant's incident reports and metrics, also while the tenant is unloaded from memory. */
 @Timeout(120)
 class MonitoringIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.withClocksApart();

@@ -15,9 +15,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every integration test lets a second tenant with the same names work beside the first: by the
- * engine's fixture, which brings one and fails when it was given nothing to do, or by a field named
- * {@code neighbour} that the test or its superclass uses.
+ * Checks that every integration test runs a second tenant with the same names, to prove isolation.
+ * A test either uses the engine's fixture, which provides that tenant and fails if it stayed idle,
+ * or it or its superclass uses a field named {@code neighbour}.
  */
 class NeighbourRuleTest {
   private static final Map<String, String> ALONE_WITH_REASON =

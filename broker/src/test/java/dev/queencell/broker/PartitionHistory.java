@@ -12,14 +12,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * What concurrent clients did to the partitions of one queue and what they were answered, and the
- * rules that every such history must obey, whatever the order in which the broker took the
- * requests.
+ * Records the requests and responses of concurrent clients on one queue's partitions, and checks
+ * the delivery rules that must hold in whichever order the broker processed them.
  *
- * <p>Each operation has the instants of its request and of its answer: it took effect somewhere
- * between them. A rule is broken only when no choice of these moments can explain the answers. An
- * operation without a clear answer may or may not have happened, at any time from its request on.
- * Recording is thread-safe.
+ * <p>An operation took effect at some moment between its request and its response. A rule is broken
+ * only when no choice of these moments explains the responses. An operation without a clear
+ * response may or may not have happened, at any time from its request on. Recording is thread-safe.
  */
 final class PartitionHistory {
   /** What a lease may live longer than asked for, when its owner reloads: it is read back late. */
@@ -30,7 +28,7 @@ final class PartitionHistory {
   /**
    * A push of one message.
    *
-   * @param status queued, duplicate, or null when nobody knows
+   * @param status queued, duplicate, or null if the outcome is unknown
    */
   record Push(
       String partition,
@@ -62,12 +60,12 @@ final class PartitionHistory {
   }
 
   /**
-   * An acknowledgement.
+   * A recorded acknowledgement.
    *
    * @param lease empty for none
    * @param upTo the highest offset that it completed, -1 for none
-   * @param success null when nobody knows
-   * @param released whether it ended the lease; true also when nobody knows
+   * @param success null if the outcome is unknown
+   * @param released whether it ended the lease; true also if the outcome is unknown
    */
   record Ack(
       String group,
@@ -79,7 +77,7 @@ final class PartitionHistory {
       long start,
       long end) {}
 
-  /** A renewal that succeeded. */
+  /** A successful lease renewal. */
   record Renewal(String lease, long leaseNanos, long start, long end) {}
 
   private final Collection<Push> pushes = new ConcurrentLinkedQueue<>();
@@ -115,7 +113,7 @@ final class PartitionHistory {
         .formatted(pushes.size(), pops.size(), acks.size(), renewals.size(), rolledBack.size());
   }
 
-  /** Every broken rule in words; empty for a history that breaks no rule. */
+  /** Describes every broken rule; empty for a valid history. */
   List<String> violations() {
     var found = new ArrayList<String>();
     var offsets = offsets(found);
@@ -195,7 +193,7 @@ final class PartitionHistory {
     }
   }
 
-  /** A push that began after another one was answered stands behind it. */
+  /** A push that began after another one's response is ordered after it. */
   private void pushesKeepTheirOrder(Map<String, Map<String, Long>> offsets, List<String> found) {
     for (var later : pushes) {
       var laterAt = at(offsets, later);

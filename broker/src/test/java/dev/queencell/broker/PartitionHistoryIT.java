@@ -97,7 +97,7 @@ class PartitionHistoryIT extends BrokerCase {
             + " WHERE datname = current_database() AND pid <> pg_backend_pid()");
   }
 
-  /** One tenant's clients and what they saw. */
+  /** One tenant's clients and their recorded history. */
   private final class Tenant {
     final UUID id;
     final PartitionHistory history = new PartitionHistory();

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** The judge is judged: a right history passes, and each kind of wrong one is found. */
+/**
+ * Tests the checker {@link PartitionHistory}: a valid history passes, and each kind of violation is
+ * found.
+ */
 class PartitionHistoryTest {
   private static final long LEASE = 100;
 

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A new tenant's client of the queue {@code q}, which waits for messages with one kind of request,
- * sent one way. Each message has a partition of its own, named by its text.
+ * A new tenant's client that long-polls the queue {@code q} with one kind of request on one
+ * transport. Each message has a partition of its own, named by its text.
  */
 final class PollingClient implements AutoCloseable {
-  /** The requests that wait. */
+  /** The kinds of long-poll request. */
   enum Kind {
     POP(204, "\"deliveryAttempt\":1"),
     ACK_AND_POP(200, "\"deliveryAttempt\":1"),

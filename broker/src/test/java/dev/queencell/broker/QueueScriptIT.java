@@ -19,8 +19,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The commands of {@code tools/queue.sh} against the broker's routes. A second tenant has queues of
- * the same names. {@code tests/scripts/commands.bats} runs the script itself, through a proxy.
+ * Tests the commands of {@code tools/queue.sh} against the broker's routes. A second tenant has
+ * queues of the same names. {@code tests/scripts/commands.bats} runs the script itself, through a
+ * proxy.
  */
 @Timeout(120)
 class QueueScriptIT {

@@ -17,10 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * What the broker counts for a tenant's quotas: the rows' overhead, dead letters, traces and
- * groups.
- */
+/** Tests what counts towards a tenant's quotas: row overhead, dead letters, traces and groups. */
 @Timeout(120)
 class QuotaCountsIT extends StateCase {
 

@@ -12,8 +12,8 @@ import java.nio.ByteBuffer;
 import java.util.regex.Pattern;
 
 /**
- * A client's HTTP connection or a proxy's link, by hand: a test decides how it ends, and a request
- * can't fall back from the link to HTTP unseen.
+ * A raw socket to the broker that speaks either HTTP or the proxy's link protocol. The test decides
+ * how the connection ends, and a request can't silently fall back from the link to HTTP.
  */
 final class RawConnection implements AutoCloseable {
   /** The status of a request that a link has handed back, to be sent over HTTP. */
@@ -32,14 +32,14 @@ final class RawConnection implements AutoCloseable {
   private int number = 1;
 
   /**
-   * An answer; over a link, its first piece.
+   * A response; over a link, only its first chunk.
    *
-   * @param count what a link states beside the answer; null for nothing
+   * @param count the count that a link sends along with the response; null for none
    */
   record Response(int status, String fields, String body, String count) {}
 
   RawConnection(int port) throws IOException {
-    // A large answer that the test does not read stays with the broker.
+    // A large response that the test does not read stays with the broker.
     socket.setReceiveBufferSize(16 * 1024);
     socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     socket.setSoTimeout(30_000);
@@ -113,12 +113,12 @@ final class RawConnection implements AutoCloseable {
     return new Response(status, text.substring(0, fieldBytes), text.substring(fieldBytes), count);
   }
 
-  /** Waits for the beginning of an answer, and leaves its rest unread. */
+  /** Waits for the beginning of a response, and leaves the rest unread. */
   void awaitResponseBegun() throws IOException {
     var _ = isLink ? readFrame() : readHead();
   }
 
-  /** Ends the sending side of the request; its answer is still read. */
+  /** Closes the sending side of the request; its response is still read. */
   void halfClose() throws IOException {
     if (isLink) {
       write(CANCEL, new byte[1]);

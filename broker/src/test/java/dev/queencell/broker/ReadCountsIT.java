@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A request that needs a message of many partitions reads them by the page. Nothing is cached. */
+/**
+ * Tests that a request that needs a message from each of many partitions batches its database
+ * reads. Nothing is cached.
+ */
 @Timeout(120)
 class ReadCountsIT extends BrokerCase {
 

@@ -3,7 +3,7 @@ package dev.queencell.broker;
 import dev.queencell.broker.owner.OwnerEngine;
 import dev.queencell.testsupport.SharedService;
 
-/** The real engine with the usual settings, and an API with tenants on it. */
+/** A test fixture: the real engine with default settings, behind a multi-tenant HTTP API. */
 public record SharedEngine(OwnerEngine engine, ApiFixture api) implements AutoCloseable {
   /** For the tests of the API that restart nothing and read no count of the whole broker. */
   public static final SharedService<SharedEngine> OF_JVM =

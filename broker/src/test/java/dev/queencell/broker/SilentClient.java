@@ -9,9 +9,9 @@ import java.net.Socket;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A program that wants a network of its own: parks a pop at an API, shuts the network down, so that
- * neither side hears of the other any more, and prints after how many milliseconds the pop was
- * given up. Its arguments are those of {@link ClientProbes}.
+ * A program for a network namespace of its own. It starts a long poll at an API, takes the network
+ * down without closing the connection, and prints after how many milliseconds the server abandoned
+ * the poll. Its arguments are those of {@link ClientProbes}.
  */
 final class SilentClient {
   /** Far more than any probes take, far less than the pop waits. */

@@ -12,9 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A client whose network is gone says nothing; its parked pop is given up by the kernel's probes,
- * as soon as the settings say. What a client says that ends in order, or resets, is in {@link
- * LongPollIT}.
+ * Tests that TCP keep-alive probes end the long poll of a client that lost its network, within the
+ * configured time. {@link LongPollIT} covers clients that close or reset their connection.
  */
 @Timeout(180)
 class SilentClientIT {

@@ -21,7 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** A standby between a proxy and the owner. No single response of a real owner has all headers. */
+/**
+ * Tests that a standby broker forwards every internal header between a proxy and the active broker.
+ * No single response of a real broker has all headers.
+ */
 class StandbyHeadersTest {
   @Test
   void theTableHasEveryHeaderThatTheBrokerNames() throws IOException {

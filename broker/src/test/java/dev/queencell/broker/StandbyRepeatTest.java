@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests a standby's retries when the owner reads a request and disconnects without responding. */
+/**
+ * Tests a standby broker's retries when the active broker reads a forwarded request and disconnects
+ * without responding.
+ */
 class StandbyRepeatTest {
   private final AtomicInteger tries = new AtomicInteger();
 

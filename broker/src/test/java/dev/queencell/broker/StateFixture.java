@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A broker with an encryption key for tests of keys, timers and streams. Its cache holds only a few
- * entries, so that most are read back. A neighbour has a key and a timer of the names that the
- * tests use, and finds them untouched in the end.
+ * A broker with an encryption key for tests of key-values, timers and streams. Its cache is tiny,
+ * so most entries are read from PostgreSQL. A second tenant has a key and a timer of the same
+ * names, which must be unchanged at the end.
  */
 final class StateFixture implements AutoCloseable {
   private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)), List.of());

@@ -37,7 +37,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Fifty callers race for keys, a bounded counter and timers, while the broker's process is killed.
+ * Tests keys, a bounded counter and timers under fifty concurrent callers, while the broker's
+ * process is killed.
  */
 @Timeout(400)
 @Breadth

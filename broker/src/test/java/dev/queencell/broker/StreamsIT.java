@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/** Queries, state and cycles of streams over HTTP. */
+/** Tests the HTTP API for stream processing: queries, their state and their processing cycles. */
 @Timeout(180)
 class StreamsIT extends StateCase {
 

@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** With tokens or CORS, pushes, pops and acknowledgements take no thread and stay on the link. */
+/**
+ * Tests that with tokens or CORS enabled, pushes, pops and acknowledgements still need no request
+ * thread and no fallback from the proxy's link to HTTP.
+ */
 @Timeout(60)
 class ThreadlessGatesTest {
   private static final String PUSH = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** Timers over HTTP. */
+/** Tests the HTTP API for timers, which push a message at a later time. */
 @Timeout(180)
 class TimersIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

@@ -9,16 +9,16 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * What the concurrent workers of one group did on a {@code shared} or {@code ordered} queue, and
- * the rules that every such history must obey. As in {@link PartitionHistory}, an operation took
- * effect between its request and its answer, and a rule is broken only when no choice of these
- * moments explains the answers. Recording is thread-safe.
+ * Records the requests and responses of one group's concurrent workers on a {@code shared} or
+ * {@code ordered} queue, and checks the delivery rules. As in {@link PartitionHistory}, an
+ * operation took effect between its request and its response, and a rule is broken only when no
+ * choice of these moments explains the responses. Recording is thread-safe.
  */
 final class WorkQueueHistory {
   /** The queue's options. */
   record Rules(boolean ordered, int concurrency, int rate, long rateWindowNanos, long leaseNanos) {}
 
-  /** One message of a pop's answer. */
+  /** One message of a pop's response. */
   record Delivery(String partition, long offset, String lease, int attempt, long start, long end) {
     boolean isOfSameMessage(Delivery other) {
       return offset == other.offset && partition.equals(other.partition);
@@ -26,10 +26,10 @@ final class WorkQueueHistory {
   }
 
   /**
-   * The one acknowledgement of a delivery.
+   * The acknowledgement of a delivery.
    *
-   * @param completes false for one that gives the message back
-   * @param success null when nobody knows
+   * @param completes false if it returns the message to the queue
+   * @param success null if the outcome is unknown
    */
   record Ack(Delivery of, boolean completes, Boolean success, long start, long end) {
     boolean mayHaveCompleted() {
@@ -37,10 +37,10 @@ final class WorkQueueHistory {
     }
   }
 
-  /** A renewal that succeeded. */
+  /** A successful lease renewal. */
   record Renewal(String lease, long start, long end) {}
 
-  /** The time in which a delivery's worker held its message for certain; may be empty. */
+  /** The interval in which a worker certainly held a message's lease; may be empty. */
   private record Hold(Delivery of, long until) {
     boolean includes(long instant) {
       return of.end() <= instant && instant < until;
@@ -73,7 +73,7 @@ final class WorkQueueHistory {
         .formatted(deliveries.size(), acks.size(), renewals.size());
   }
 
-  /** Every broken rule in words; empty for a history without fault. */
+  /** Describes every broken rule; empty for a valid history. */
   List<String> violations() {
     var found = new ArrayList<String>();
     for (var own :

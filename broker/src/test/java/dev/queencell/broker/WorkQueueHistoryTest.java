@@ -10,7 +10,10 @@ import dev.queencell.broker.WorkQueueHistory.Rules;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The judge is judged: a right history passes, and each kind of wrong one is found. */
+/**
+ * Tests the checker {@link WorkQueueHistory}: a valid history passes, and each kind of violation is
+ * found.
+ */
 class WorkQueueHistoryTest {
   private static final long LEASE = 100;
   private static final long WINDOW = 50;

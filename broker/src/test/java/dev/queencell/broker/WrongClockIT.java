@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** Responses, keys, schedules and moves on PostgreSQL, when broker time is not the wall clock. */
+/**
+ * Tests responses, keys, schedules and tenant moves on PostgreSQL, when the broker's internal time
+ * differs from the wall clock.
+ */
 @Timeout(300)
 class WrongClockIT {
   @RegisterExtension static final TestDatabase FIRST = BrokerDatabase.migrated();

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Dependencies point one way: the entry point knows the subcommands, those know what they are made
- * of, and {@code output} and {@code process} know nobody.
+ * Checks that package dependencies point one way: from the entry point to the subcommands, and from
+ * those to their components. {@code output} and {@code process} depend on no other package.
  */
 class PackageDirectionsTest {
   private static final String ROOT = "dev.queencell.cell";

@@ -18,7 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Every call of the client against the real broker, beside a tenant with the same names. */
+/**
+ * Tests every call of the Java client against the real broker. A second tenant uses the same names.
+ */
 @Timeout(120)
 class ClientAgainstBrokerIT {
   @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;

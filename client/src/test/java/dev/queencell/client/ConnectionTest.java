@@ -27,7 +27,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The ways in which a server may frame an answer, against bare sockets. A bar ends a line. */
+/**
+ * Tests that the client reads every HTTP response framing, on raw sockets. A {@code |} in the test
+ * data ends a line.
+ */
 @Timeout(120)
 class ConnectionTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The consume loop and typed messages against the real broker; each test is a tenant. */
+/**
+ * Tests the consume loop and typed messages against the real broker. Each test has its own tenant.
+ */
 @Timeout(180)
 class ConsumerIT {
   @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;
@@ -332,7 +334,10 @@ class ConsumerIT {
     assertEquals(6, queen.pop(PopRequest.fromQueue("q").partitions(4)).size());
   }
 
-  /** Consumes one message, and computes until the test ends the program. */
+  /**
+   * A program that consumes one message with a CPU-bound handler, which runs until the test ends
+   * the program.
+   */
   static final class Computing {
     private Computing() {}
 
@@ -448,7 +453,10 @@ class ConsumerIT {
     }
   }
 
-  /** Puts a trace context into what is sent, and notes each observation with the one it got. */
+  /**
+   * A fake tracer that adds a trace context to sent messages, and records each observation with the
+   * context that it received.
+   */
   private record Tracing(LinkedBlockingQueue<String> stopped)
       implements ObservationHandler<Observation.Context> {
     @Override

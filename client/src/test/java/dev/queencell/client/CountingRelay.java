@@ -13,7 +13,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import org.apache.hc.core5.io.Closer;
 
-/** Passes connections on to a server, half-closes included, and keeps what the clients send. */
+/**
+ * A TCP relay to a server that forwards half-closes too, and records the bytes that clients send.
+ */
 final class CountingRelay implements AutoCloseable {
   private final ServerSocket listener;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();

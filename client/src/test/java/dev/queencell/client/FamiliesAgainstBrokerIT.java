@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** State, timers, riders, fetch, ephemeral queues and streams against the real broker. */
+/**
+ * Tests the client's key-values and timers (alone and in transactions), fetch, ephemeral queues and
+ * streams against the real broker.
+ */
 @Timeout(180)
 class FamiliesAgainstBrokerIT {
   @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;

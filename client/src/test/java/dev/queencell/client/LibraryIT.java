@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The promises of the client's page: its example runs, and a consumer outlives its broker. */
+/**
+ * Tests the claims of the Java client's manual page: its example runs, and a consumer survives a
+ * broker restart.
+ */
 @Timeout(300)
 class LibraryIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();

@@ -12,7 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A worker begins no message under a lease that the server has ended, wholly or in part. */
+/**
+ * Tests that a worker starts no message under a lease that the server has ended, wholly or in part.
+ */
 @Timeout(30)
 class LostLeaseTest {
   private final AtomicInteger pops = new AtomicInteger();

@@ -24,7 +24,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jobs that hang, fail or kill their worker, against the real broker; each test is a tenant. */
+/**
+ * Tests jobs that hang, fail or kill their worker, against the real broker. Each test has its own
+ * tenant.
+ */
 @Timeout(180)
 class MisbehavingJobIT {
   @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;

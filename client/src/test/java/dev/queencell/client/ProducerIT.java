@@ -34,7 +34,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Single sends to the real broker, straight and through relays that make trouble. */
+/**
+ * Tests sending single messages to the real broker, directly and through relays that inject network
+ * faults.
+ */
 @Timeout(120)
 class ProducerIT {
   @RegisterExtension static final SharedService<JavaProcess> BROKER = SharedBroker.OF_JVM;
@@ -123,7 +126,7 @@ class ProducerIT {
     }
   }
 
-  /** Relays connections to the broker, and cuts the first few when their answer begins. */
+  /** Relays connections to the broker, and cuts the first few when their response begins. */
   private static void relay(ServerSocket listener, int cuts) {
     try (var near = listener.accept();
         var far = new Socket(url.getHost(), url.getPort())) {

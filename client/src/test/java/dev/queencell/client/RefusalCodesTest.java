@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The library decides by a refusal's code, and by its text only where a server sends no code. */
+/**
+ * Tests that the client classifies an error by its code, and by its text only if the server sends
+ * no code.
+ */
 @Timeout(30)
 class RefusalCodesTest {
   private static final ProducerOptions UNTIL_FLUSH =

@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** For how long a worker trusts a lease of 60 s, on a clock that the test moves. */
+/** Tests how long a worker treats a lease of 60 s as valid, on a clock that the test moves. */
 class RenewalTest {
   private static final PopResult POPPED =
       PopResult.parse(JsonBytes.ascii("{\"leaseId\":\"L\",\"messages\":[{\"leaseId\":\"L\"}]}"));

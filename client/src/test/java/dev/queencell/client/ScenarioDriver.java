@@ -12,7 +12,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
-/** The Java library's driver for {@code tests/scripts/libraries/scenarios.py}. */
+/**
+ * A program through which {@code tests/scripts/libraries/scenarios.py} runs its scenarios on the
+ * Java client.
+ */
 final class ScenarioDriver {
   private final AtomicInteger flakyRuns = new AtomicInteger();
 

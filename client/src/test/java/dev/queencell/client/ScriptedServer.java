@@ -9,23 +9,23 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** A real HTTP server that records every request and answers what a test's script says. */
+/** A real HTTP server that records every request and responds according to a test's script. */
 final class ScriptedServer implements AutoCloseable {
-  /** What arrived; header names in lower case. */
+  /** A recorded request, with header names in lower case. */
   record Seen(String method, String target, Map<String, String> headers, String body, int port) {
     String line() {
       return method + " " + target;
     }
   }
 
-  /** What to answer; a null body sends none. */
+  /** A scripted response; a null body sends none. */
   record Reply(int status, String body, Map<String, String> headers) {
     static Reply json(int status, String body) {
       return new Reply(status, body, Map.of());
     }
   }
 
-  /** Decides the answer; runs on the request's own thread and may block. */
+  /** Chooses the response to a request. Runs on the request's own thread and may block. */
   interface Script {
     Reply response(Seen request) throws InterruptedException;
   }

@@ -5,7 +5,7 @@ import dev.queencell.testsupport.Ports;
 import dev.queencell.testsupport.SharedService;
 import dev.queencell.testsupport.TestDatabase;
 
-/** The real broker, with tenants, for all tests that do not kill it. */
+/** A real multi-tenant broker, shared by all tests that do not kill it. */
 final class SharedBroker {
   static final SharedService<JavaProcess> OF_JVM =
       new SharedService<>(TestDatabase.empty(), SharedBroker::start);

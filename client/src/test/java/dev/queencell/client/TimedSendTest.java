@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Sends with a timeout, against a server that is silent until the test lets it respond. */
+/** Tests sends with a timeout, against a server that responds only when the test allows it. */
 @Timeout(120)
 class TimedSendTest {
   private static final Duration LONG = Duration.ofMinutes(10);

@@ -13,12 +13,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Broken exchanges against bare sockets: each failure keeps its own name. */
+/** Tests that the client reports each kind of connection failure distinctly, on raw sockets. */
 class TransportFailureTest {
   private static final QueenTransport.Options SHORT =
       QueenTransport.Options.DEFAULTS.withResponseTimeoutMs(200);
 
-  /** What a peer does with the connection after it has read the request's head. */
+  /** A fake server's action on the connection after it has read the request's headers. */
   private interface Peer {
     void meet(Socket socket) throws IOException;
   }

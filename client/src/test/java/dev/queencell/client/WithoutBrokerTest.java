@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What an application uses before, or instead of, a connection. */
+/**
+ * Tests the client's features that need no connection, such as recorded messages for testing
+ * handlers.
+ */
 class WithoutBrokerTest {
   record Order(int number) {}
 

@@ -7,14 +7,14 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 
-/** Speaks HTTP by hand, byte by byte, to a server on this machine. */
+/** An HTTP client on a raw socket, which lets a test control each byte sent to a local server. */
 public final class RawClient implements AutoCloseable {
   private static final int QUIET_MS = 100;
 
   private final Socket socket;
   private final InputStream in;
 
-  /** Whether the last answer said that the connection ends. */
+  /** Whether the last response announced the end of the connection. */
   private boolean ending;
 
   public RawClient(int port) throws IOException {
@@ -37,7 +37,7 @@ public final class RawClient implements AutoCloseable {
     return line.toString();
   }
 
-  /** The next answer's body, of announced length. */
+  /** The next response's body, of announced length. */
   public String body() throws IOException {
     int length = 0;
     ending = false;

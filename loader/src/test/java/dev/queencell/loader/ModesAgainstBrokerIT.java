@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** The modes without tenants against the real broker. */
+/** Tests the load generator's modes that use no tenants, against the real broker. */
 @Timeout(240)
 class ModesAgainstBrokerIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();

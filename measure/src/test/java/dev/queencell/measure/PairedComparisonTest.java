@@ -20,7 +20,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A paired comparison with known results, from a run's record and CPU samples to the report. */
+/**
+ * Tests a paired benchmark comparison with known results, from a run's record and CPU samples to
+ * the report.
+ */
 class PairedComparisonTest {
   private static final String ORDER = "abbabaab";
   private static final String SENTENCE =

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
-/** Points of which a test says only what it is about. */
+/** Builds benchmark results for tests, with defaults for every value that a test does not set. */
 public final class PointBuilder {
   private final String label;
   private String folder = "out";
@@ -88,7 +88,7 @@ public final class PointBuilder {
         problems);
   }
 
-  /** Points without a word of the scripts that measured them. */
+  /** Points without any metadata from the scripts that measured them. */
   public static Measured measured(List<Point> points) {
     return new Measured(points, Map.of(), Map.of(), List.of());
   }

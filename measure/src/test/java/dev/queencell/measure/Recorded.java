@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Two points as they were measured, one with a sampler that stood still for some seconds. */
+/** Two recorded benchmark runs; in one, the sampler stalled for some seconds. */
 final class Recorded {
   static final List<String> RUNS = List.of("br-2000", "px-3000");
 

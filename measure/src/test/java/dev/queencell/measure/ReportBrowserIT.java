@@ -26,8 +26,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A report in a real browser: an installed Chromium, driven by Playwright, which downloads none. It
- * is skipped where there is no Chromium on the PATH. Screenshots are left in {@code target/}.
+ * Tests a benchmark report in an installed Chromium, driven by Playwright, which downloads no
+ * browser. Skipped if there is no Chromium on the PATH. Screenshots are left in {@code target/}.
  */
 class ReportBrowserIT {
   private static final double DEADLINE_MS = 120_000;

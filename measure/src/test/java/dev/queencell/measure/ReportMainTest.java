@@ -17,7 +17,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole reports from recorded points, as the command line writes them. */
+/** Tests whole reports that the command line generates from recorded benchmark runs. */
 class ReportMainTest {
   private static final String HOSTILE =
       "</script><script>alert(1)</script><img src=x onerror=alert(2)>";

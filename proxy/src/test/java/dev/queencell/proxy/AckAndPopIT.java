@@ -35,8 +35,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Acknowledgements in the body of a pop, through the proxy to a real broker. A neighbour has a
- * leased and a waiting message under the same names, and keeps both through every test.
+ * Tests acknowledgements in the body of a pop, through the proxy to a real broker. A second tenant
+ * has a leased and a waiting message under the same names, which must stay unchanged.
  */
 class AckAndPopIT {
   private static final String POP = "/api/v1/pop/queue/";

@@ -23,8 +23,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Requests that take no thread, over HTTP: which they are, and what a broken side does to the other
- * one. For the same over links see {@link LinkedEdgeIT}.
+ * Tests which requests the proxy forwards over HTTP without a thread, and how a failure of the
+ * client or the broker affects the other. {@link LinkedEdgeIT} tests the same over multiplexed
+ * links.
  */
 class AsyncEdgeIT extends EdgeFixture {
   private static final String POP = "/api/v1/pop/queue/q";

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The cost of many tenants, with the real tenant state and the real broker. */
+/** Measures the resource cost of many tenants, with the real tenant-state service and broker. */
 class DensityIT {
   @RegisterExtension static final TestDatabase STATE = EdgeBench.stateDatabase();
   @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;

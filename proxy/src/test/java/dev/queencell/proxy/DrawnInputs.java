@@ -35,7 +35,7 @@ final class DrawnInputs {
   private static final List<String> TIMES =
       List.of("1970-01-01T00:00:00Z", "2020-01-01T00:00:00Z", "9999-12-31T23:59:59Z");
 
-  /** What a request is for. */
+  /** The profiles that determine the sizes and options of a random request. */
   enum Mood {
     /** To keep the most: long lists of long names, small payloads, few options. */
     HOARDS,

@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.TestInfo;
 
-/** The real tenant state, a recording broker, and as many proxies as a test starts. */
+/**
+ * A test environment: the real tenant-state service, a fake broker that records requests, and any
+ * number of proxies.
+ */
 final class EdgeBench implements AutoCloseable {
   /** The real broker, for all tests that do not kill it. */
   static final SharedService<JavaProcess> SHARED_BROKER = newBroker();

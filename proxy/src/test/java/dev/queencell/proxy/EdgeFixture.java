@@ -12,7 +12,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** One {@link EdgeBench} for all tests of a class; each test has a proxy of its own. */
+/**
+ * Base class that shares one {@link EdgeBench} among a class's tests, and gives each test its own
+ * proxy.
+ */
 abstract class EdgeFixture {
   static final String ONE = "{\"items\":[{\"queue\":\"orders\",\"payload\":1}]}";
 

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Grants, quotas, metering and deletion of state, timers, streams, fetch and ephemeral queues, on a
- * real broker. Bodies are written with single quotes.
+ * Tests feature grants, quotas, metering and deletion for key-values, timers, streams, fetch and
+ * ephemeral queues, on a real broker. Bodies are written with single quotes.
  */
 class FamiliesIT extends EdgeFixture {
   /** A broker of its own, since a test ends its sessions. */

@@ -9,7 +9,10 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Answers 200 to everything, has no links, and closes without a word when it is told to. */
+/**
+ * A fake HTTP-only broker that responds 200 to everything, or on demand closes the connection
+ * without a response.
+ */
 final class FlakyBroker implements AutoCloseable {
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final AtomicBoolean drop = new AtomicBoolean();
@@ -22,7 +25,7 @@ final class FlakyBroker implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  /** The next request that arrives gets no answer. */
+  /** The next request that arrives gets no response. */
   void dropNext() {
     drop.set(true);
   }

@@ -6,7 +6,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A proxy without links, before a broker that each test has to itself and may end. */
+/**
+ * Base class with a proxy that forwards over plain HTTP, to a broker that each test has to itself
+ * and may stop.
+ */
 abstract class ForwardingFixture extends EdgeFixture {
   RecordingBroker broker;
 

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** How requests and answers cross, also those of clients that are slow or leave. */
+/**
+ * Tests how the proxy forwards requests and responses, also for clients that are slow or
+ * disconnect.
+ */
 class ForwardingIT extends ForwardingFixture {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 1000, 65_536, 65_537, 3_000_000})

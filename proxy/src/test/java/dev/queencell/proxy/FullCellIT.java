@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tenants who send more at once than the proxy lets through. */
+/** Tests tenants that send more concurrent requests than the proxy admits. */
 @Timeout(180)
 class FullCellIT extends EdgeFixture {
   @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;

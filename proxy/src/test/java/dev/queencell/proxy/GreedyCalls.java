@@ -15,17 +15,17 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * All that a tenant can call, with the schemas of the inputs: the rows of the table of routes as
+ * Lists every call that a tenant can make, with the schemas of its inputs: the proxy's routes as
  * {@code openapi.json} describes them, and the SQS actions. {@code greedy-fields.json} has one
- * schema for the parameters of all SQS actions, and says of some fields what the document says only
- * in words. Its own keywords are:
+ * schema for the parameters of all SQS actions, and adds constraints that the OpenAPI document
+ * states only in prose. Its own keywords are:
  *
  * <ul>
  *   <li>{@code knownAs}: the name under which {@link KnownNames} has the field's values;
  *   <li>{@code sentShare}, {@code newShare}: how often an optional field is sent, and a name is
  *       new;
- *   <li>{@code stock}: a name that is neither new nor told is one of so many;
- *   <li>{@code endings}, {@code template}: what ends a new name, and what stands around a name;
+ *   <li>{@code stock}: the size of the pool for names that are neither new nor from a response;
+ *   <li>{@code endings}, {@code template}: a new name's suffixes, and the text around a name;
  *   <li>{@code waits}: the field makes a call wait for messages.
  * </ul>
  */

@@ -35,9 +35,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@link GreedyTenant}s at a broker and a proxy with small heaps, which end at their first {@code
- * OutOfMemoryError}. The tenants have every feature and the limits of the plan {@code free}, except
- * for its rates, which would only stretch the run.
+ * Tests that {@link GreedyTenant}s, which send random resource-hungry calls, can't exhaust the
+ * small heaps of a broker and a proxy. Both exit at their first {@code OutOfMemoryError}. The
+ * tenants have every feature and the limits of the plan {@code free}, except for its rates, which
+ * would only stretch the run.
  *
  * <p>{@code -Dqueencell.seed=N} repeats the draws, though ids and the order of unread calls differ.
  * {@code -Dqueencell.rounds=N} runs longer; each round brings new tenants, and one more odd value
@@ -377,6 +378,8 @@ class GreedyTenantsIT {
   }
 
   /**
+   * The broker's measured heap, and the bytes that its memory budgets account for.
+   *
    * @param ledgerBytes without what the ledger keeps free for cursors that don't exist yet
    * @param otherBytes what the broker's other budgets count
    */

@@ -10,8 +10,8 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * A valid call of every route of the broker's API document, which names things by their names and
- * ids: whose, is filled in later.
+ * A valid request template for every route of the broker's OpenAPI document. A test fills in the
+ * names and ids of a tenant's resources.
  */
 final class IsolationCases {
   private static final String DOCUMENT = "/dev/queencell/broker/system/openapi.json";
@@ -153,7 +153,9 @@ final class IsolationCases {
       "\"transactionId\":\"{transactionId}\",\"partitionId\":\"{partitionId}\","
           + "\"leaseId\":\"{leaseId}\",\"consumerGroup\":\"{group}\",\"status\":\"completed\"}";
 
-  /** Names and ids, by the words that the document has for them. */
+  /**
+   * The names and ids of a tenant's resources, under their parameter names in the OpenAPI document.
+   */
   record Things(
       String queue,
       String partition,
@@ -201,7 +203,7 @@ final class IsolationCases {
     }
   }
 
-  /** A line of the table. */
+  /** One request template: its method, path, query and body. */
   record Line(String method, String template, String query, String body) {
     String route() {
       return method + " " + template;

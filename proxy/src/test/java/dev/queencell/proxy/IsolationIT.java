@@ -36,10 +36,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Two tenants on a real broker, with the same names for everything. One of them calls every route
- * that the broker documents with the other's names and ids, and with every header and host that
- * might make it the other. After each call the rows of the victim are compared with what they were;
- * an answer may not carry its payloads, and has to be the one that ids of nobody get.
+ * Tests the isolation of two tenants with the same names on a real broker. One calls every
+ * documented route with the other's names and ids, and with every header and host that might
+ * impersonate the other. After each call the victim's rows must be unchanged. The response must not
+ * contain the victim's payloads, and must equal the response for nonexistent ids.
  */
 class IsolationIT {
   private static final String SECRET = "text-of-the-victim";
@@ -377,7 +377,7 @@ class IsolationIT {
             line.body(things),
             pretence.headers());
     assertTrue(
-        // The proxy answers its own probes to anybody.
+        // The proxy serves its own probes to anybody.
         response.status() >= 400 || List.of("/live", "/ready").contains(line.template()),
         () -> "%s as %s answered %s".formatted(line, pretence, response.text()));
     assertFalse(response.text().contains(SECRET), line::toString);

@@ -11,9 +11,9 @@ import java.util.random.RandomGenerator;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The names and ids that a tenant has used or was told. Each object of a request or an answer is
- * kept as a row of its fields and those of the objects around it, so a lease stays with its
- * message, partition and group.
+ * Collects the names and ids from a tenant's requests and responses, for use in later random
+ * requests. Each JSON object is kept as a row of its fields and those of the enclosing objects, so
+ * a lease stays with its message, partition and group.
  */
 final class KnownNames {
   private static final int ROWS_MAX = 40;

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The largest requests of any route. They grow from the route's ordinary calls in {@link
- * IsolationCases}, or from its bare path where there is none.
+ * Builds the largest requests for each route, by enlarging its ordinary calls in {@link
+ * IsolationCases}, or its bare path where there is none.
  */
 final class LargestCalls {
   /** The first list of objects in a body: what stands before its first element, and behind. */

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The proxy and a broker that offers a link: what crosses it, and what a broken side does. */
+/**
+ * Tests forwarding over a link, the multiplexed connection from proxy to broker: which requests use
+ * it, and the effects of a failure on either side.
+ */
 class LinkedEdgeIT extends EdgeFixture {
   private static final String POP = "/api/v1/pop/queue/";
   private static final int LARGE_BYTES = 64 * 1024 * 1024;
@@ -383,7 +386,7 @@ class LinkedEdgeIT extends EdgeFixture {
     return (int) EdgeBench.metric(proxy, "queencell_proxy_broker_connections_in_use");
   }
 
-  /** Answers what comes over links as its path says. */
+  /** A fake broker that accepts links; a request's path selects the response. */
   private static final class LinkedBroker implements AutoCloseable {
     static final byte[] QUEUED =
         "[{\"index\":0,\"status\":\"queued\"}]".getBytes(StandardCharsets.UTF_8);

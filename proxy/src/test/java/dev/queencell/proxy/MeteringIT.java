@@ -28,7 +28,10 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is billed, from the broker's answer to the tenant state's table; conformance check 16. */
+/**
+ * Tests usage metering, from the broker's response to the tenant-state service's billing table;
+ * conformance check 16.
+ */
 class MeteringIT {
   private static final Map<String, String> QUICK = Map.of("QUEEN_PROXY_METER_FLUSH_MS", "50");
 
@@ -263,7 +266,7 @@ class MeteringIT {
     assertTrue(stored - told.get() <= 16, "at most what was under way may differ");
   }
 
-  /** Stores each id once, like a broker with a window. */
+  /** Stores each message id once, like a broker with a deduplication window. */
   private static final class Ledger {
     final Set<String> stored = ConcurrentHashMap.newKeySet();
 
@@ -315,7 +318,7 @@ class MeteringIT {
     return told.get();
   }
 
-  /** True when the client was told that its message is stored. */
+  /** True when the response confirmed that the message is stored. */
   private boolean pushOnce(int target, String id) {
     try {
       return new EdgeClient(target)

@@ -6,7 +6,10 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.queencell.platform.process.DnsCache;
 import org.junit.jupiter.api.Test;
 
-/** A JVM reads the life of its DNS cache once, so no running proxy of a test can show it. */
+/**
+ * Tests that the proxy shortens the JVM's DNS cache lifetime. A JVM reads that setting once, so a
+ * proxy that runs in a test can't show it.
+ */
 class MovedNameTest {
   @Test
   void theProxyShortensItsDnsCache() {

@@ -9,9 +9,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Each call once for each of its texts and numbers, with an odd value in that field: a value at the
- * edge of the field's type, or of another type. The call's schema is narrowed so that the field is
- * always sent, and with that value.
+ * Generates one variant of each API call per text or number field, with a boundary value or a value
+ * of the wrong type in that field. The call's schema is narrowed so that the field is always sent
+ * with that value.
  */
 final class OddCalls {
   private static final List<Object> TEXTS =

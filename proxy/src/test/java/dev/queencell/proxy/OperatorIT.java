@@ -15,7 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * People at the proxy's bare address: operators at the control plane, admins at their own cluster.
+ * Tests signed-in users at the proxy's address without a cluster name: operators reach the control
+ * plane, admins their own cluster.
  */
 class OperatorIT extends EdgeFixture {
   private static final String HOST = "127.0.0.1:6711";

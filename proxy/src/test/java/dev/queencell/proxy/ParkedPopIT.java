@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Pops that wait at the broker: how many may, and what their clients do meanwhile. */
+/**
+ * Tests long polls through the proxy: the limit on their number, and their clients' actions during
+ * the wait.
+ */
 class ParkedPopIT extends ForwardingFixture {
   @Test
   void aParkedPopIsGivenUpWhenItsClientLeaves() throws Exception {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a plan and its overrides limit: sizes, rates, queues, retention and features. */
+/** Tests the limits of a plan and its overrides: sizes, rates, queues, retention and features. */
 class PlanLimitIT extends EdgeFixture {
   private final RecordingBroker broker = bench.broker;
 

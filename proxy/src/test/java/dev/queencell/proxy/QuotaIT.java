@@ -20,7 +20,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The quotas that last: storage, the month, queues; conformance checks 9, 12 and 13. */
+/**
+ * Tests the long-term quotas on storage, monthly usage and queues; conformance checks 9, 12 and 13.
+ */
 @Tag(TenantState.OWN_PROCESS)
 class QuotaIT extends EdgeFixture {
   private static final String ONE_FOR_Q = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";

@@ -19,8 +19,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A real HTTP server in a broker's place: it notes what arrives and answers as the test says. A pop
- * with {@code wait=true} stays parked until {@link #release()}, or until its client leaves.
+ * A fake broker on a real HTTP server, which records requests and sends the responses that the test
+ * sets. A pop with {@code wait=true} waits until {@link #release()}, or until its client
+ * disconnects.
  */
 final class RecordingBroker implements AutoCloseable {
   /** A request as it arrived. */
@@ -30,7 +31,7 @@ final class RecordingBroker implements AutoCloseable {
     }
   }
 
-  /** Answers a request that was noted. */
+  /** Responds to a recorded request. */
   @FunctionalInterface
   interface Responder {
     void write(Context ctx, Seen seen) throws Exception;

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Browsers at the proxy, directly and behind nginx with the manual's configuration. */
+/**
+ * Tests browser requests to the proxy, directly and behind nginx with the manual's configuration.
+ */
 class ReverseProxyIT extends EdgeFixture {
   private static final String PASSWORD = "password";
   private static final String POP = "/api/v1/pop/queue/orders?autoAck=true";

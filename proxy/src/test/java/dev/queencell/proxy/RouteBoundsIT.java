@@ -39,10 +39,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Every row of the table of routes, and every action of SQS, at a broker and a proxy with small
- * heaps: read by fifty clients that never take their answers, on the largest items that can be
- * stored, and called with the largest bodies. Both services end at their first {@code
- * OutOfMemoryError}, as in a cell, and a second tenant is served throughout.
+ * Tests that no route or SQS action can exhaust the small heaps of a broker and a proxy. Each is
+ * called with the largest bodies, and by fifty clients that request the largest storable items and
+ * never read the responses. Both services exit at their first {@code OutOfMemoryError}, as in
+ * production, and a second tenant must be served throughout.
  */
 class RouteBoundsIT {
   private static final int MIB = 1 << 20;
@@ -67,14 +67,17 @@ class RouteBoundsIT {
   private static Things stored;
   private static SqsRequest.Pair pair;
 
-  /** A port, and the headers that name a tenant there. */
+  /**
+   * An endpoint under test: its port, the headers that identify a tenant there, and its body size
+   * limit.
+   */
   private record Door(int port, String headers, int bodyBytesMax) {
     static Door atProxy(int port, TenantState.Tenant who) {
       var headers = "Host: %s\r\nAuthorization: Bearer %s\r\n".formatted(who.host(), who.key());
       return new Door(port, headers, PROXY_BODY_BYTES_MAX);
     }
 
-    /** Sends a head, over a connection that takes little of an answer by itself. */
+    /** Sends a request head, over a connection that buffers little of a response. */
     Socket open(String method, String target, String moreHeaders) throws IOException {
       var socket = new Socket();
       socket.setReceiveBufferSize(16 * 1024);
@@ -90,7 +93,7 @@ class RouteBoundsIT {
       try {
         socket.getOutputStream().write(body);
       } catch (SocketException e) {
-        // Refused before its end: the answer is there, or the connection was reset.
+        // Refused before its end: the response has arrived, or the connection was reset.
         socket.close();
       }
       return socket;

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Sends calls over one connection, and notes what the selectors of this JVM allocate for each. */
+/**
+ * Sends requests over one connection, and measures the heap that this JVM's selector threads
+ * allocate for each.
+ */
 final class SelectorAllocation {
   private static final ThreadMXBean THREADS =
       ManagementFactory.getPlatformMXBean(ThreadMXBean.class);

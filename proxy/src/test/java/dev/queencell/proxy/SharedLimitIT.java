@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Three proxies, one quota. */
+/** Tests that three proxies together enforce one quota of a tenant. */
 class SharedLimitIT {
   private static final int PROXIES = 3;
   private static final int RESERVES_PER_BURST = 8;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A tenant at its limits, beside another one. */
+/** Tests that a tenant that has reached its limits does not affect another tenant. */
 @Timeout(120)
 class SharesIT extends EdgeFixture {
   private static final String NO_REQUESTS = "{\"max_req_per_sec\": 0, \"req_burst\": 0}";

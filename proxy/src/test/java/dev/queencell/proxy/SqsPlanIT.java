@@ -40,8 +40,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Plans, usage, isolation and outages of SQS calls, on a real broker. Each test begins with the
- * queue {@code q}. Bodies are written with single quotes.
+ * Tests plan limits, usage, isolation and outages for SQS calls, on a real broker. Each test begins
+ * with the queue {@code q}. Bodies are written with single quotes.
  */
 class SqsPlanIT extends EdgeFixture {
   @RegisterExtension static final TestDatabase MESSAGES = EdgeBench.brokerDatabase();

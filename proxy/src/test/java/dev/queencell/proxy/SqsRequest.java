@@ -25,7 +25,7 @@ import software.amazon.awssdk.identity.spi.AwsCredentialsIdentity;
  * may change it in between. The SDK opens no connection.
  */
 final class SqsRequest {
-  /** The SQS pair of a key. */
+  /** The SQS access key id and secret that belong to an API key. */
   record Pair(String id, String secret) {
     /** Asks a proxy for it. */
     static Pair of(EdgeClient client, String key) {
@@ -161,7 +161,7 @@ final class SqsRequest {
     assertEquals(200, response.status(), response::text);
   }
 
-  /** The answer is this error, in the form of its protocol. */
+  /** The response is this error, in the form of its protocol. */
   static void assertError(SqsError error, EdgeClient.Response response) {
     assertEquals(error.status(), response.status(), response::text);
     assertNotNull(response.header("x-amzn-RequestId"), response::text);
@@ -174,7 +174,7 @@ final class SqsRequest {
     }
   }
 
-  /** The answer is that of a receive on an empty queue. */
+  /** The response is that of a receive on an empty queue. */
   static void assertNoMessages(EdgeClient.Response response) {
     assertServed(response);
     assertNotNull(response.header("x-amzn-RequestId"));

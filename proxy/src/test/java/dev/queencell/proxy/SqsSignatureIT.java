@@ -47,8 +47,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Pairs, signatures and scopes of SQS calls, and what of a call reaches the broker. The broker is a
- * recording one, because the subject is which requests arrive there, and with which headers.
+ * Tests the credentials, signatures and scopes of SQS calls at the proxy. A fake broker records
+ * which requests are forwarded, and with which headers.
  */
 @Tag(TenantState.OWN_PROCESS)
 class SqsSignatureIT extends EdgeFixture {
@@ -417,7 +417,7 @@ class SqsSignatureIT extends EdgeFixture {
         receives.getFirst().header("x-queen-lease"), receives.getLast().header("x-queen-lease"));
   }
 
-  /** Sends a GET on a kept connection, which the broker closes in place of its first answer. */
+  /** Sends a GET on a kept connection, which the broker closes in place of its first response. */
   private List<RecordingBroker.Seen> triesAfterABreak(String action, int status) {
     EdgeClient.onEverySelector(() -> assertServed(form(LIST).send(client, pair)));
     var tries = new CopyOnWriteArrayList<RecordingBroker.Seen>();

@@ -16,7 +16,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The real tenant-state service, and its operator. */
+/** Runs the real tenant-state service for the proxy's tests, and calls it as an operator. */
 final class TenantState implements AutoCloseable {
   /** The tag of a test, or of a fixture's class, that needs {@link #process}. */
   static final String OWN_PROCESS = "tenant-state-process";

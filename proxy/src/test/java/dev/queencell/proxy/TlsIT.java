@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The proxy with certificates that {@code openssl} makes. */
+/** Tests the proxy's TLS, with certificates from {@code openssl}. */
 class TlsIT extends EdgeFixture {
   private static final String EC = "ecparam -genkey -name prime256v1";
   private static final int HANDSHAKE_RECORD = 22;

@@ -23,15 +23,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Draws invitations, resets, removals, promotions and closings among five people, first without
- * mail and then with it. Admins often keep the links that they are shown, and everybody keeps every
- * session.
+ * Tests access rules over random invitations, password resets, removals, promotions and tenant
+ * closings among five users, first without mail and then with it. Admins often keep the links that
+ * they are shown, and everybody keeps every session.
  *
- * <p>The model knows no accounts. Whichever session or password a person holds, the person reaches
- * a cluster only with the role of the person's own address or as an operator, and only operators
- * reach a closed tenant. An invitation with the admin token always lets the owner of an address in.
- * No member can lock all admins out, make a person join unasked, or demote an admin by inviting
- * them.
+ * <p>The model tracks people, not accounts. Whichever session or password a person holds, the
+ * person reaches a cluster only with the role of the person's own address or as an operator, and
+ * only operators reach a closed tenant. An invitation with the admin token always lets the owner of
+ * an address in. No member can lock all admins out, make a person join unasked, or demote an admin
+ * by inviting them.
  *
  * <p>Uniform draws would seldom test a rule, so most steps follow up on a link that somebody has
  * kept.
@@ -44,7 +44,7 @@ class AccessModelIT extends FrontFixture {
     }
   }
 
-  /** A link in a person's hands; a reset link has no role. */
+  /** An invitation or password reset link that a user holds; a reset link has no role. */
   private record Link(String holder, String url, Seat seat, String role) {
     boolean isKept() {
       return !holder.equals(seat.email());

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How people get, change and lose their accounts. */
+/** Tests creating, changing and removing user accounts. */
 class AccountsIT extends FrontFixture {
   @Test
   void aNewPasswordEndsTheOtherSessionsOfItsAccount() throws Exception {

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The migration finds in the audit trail who may have seen the links of existing accounts, and
- * which terms a tenant has accepted.
+ * Tests the migration that derives from the audit trail who may have seen existing accounts'
+ * invitation or reset links, and which terms a tenant has accepted.
  */
 class AccountsMigrationIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();

@@ -8,7 +8,7 @@ import dev.queencell.state.purge.Sweeps;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
-/** What bounds the audit trail and the keys, which count in no quota. */
+/** Tests the limits on the audit trail and on API keys, which count towards no quota. */
 class AuditBoundsIT extends FrontFixture {
   private static final String KEY = "{\"name\": \"k\", \"scopes\": [\"read\"]}";
 

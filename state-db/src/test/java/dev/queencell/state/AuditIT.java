@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
-/** The audit keeps one row for each mutation. */
+/** Tests that the audit trail has one row for each change. */
 class AuditIT extends ControlPlaneFixture {
   @Test
   void everyMutationWritesItsAuditRowAndItsChange() throws Exception {

@@ -25,7 +25,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** The stock plans, what a key is told of its plan, and the operator's lists and export. */
+/**
+ * Tests the built-in plans, the plan details that an API key can read, and the operator's billing
+ * lists and export.
+ */
 class BillingIT {
   private static final Map<String, Long> UNITS =
       Map.of("KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "hours", 3_600L, "days", 86_400L);

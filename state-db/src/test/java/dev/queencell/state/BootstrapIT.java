@@ -12,7 +12,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Bootstrap and provision make a tenant in one call that can be repeated. */
+/** Tests that bootstrapping and provisioning each create a tenant in one idempotent call. */
 class BootstrapIT extends ControlPlaneFixture {
   @Test
   void bootstrapMakesEverythingAndShowsTheKeyOnce() throws Exception {

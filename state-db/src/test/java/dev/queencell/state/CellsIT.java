@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Several cells and several brokers under one tenant state. */
+/** Tests one tenant-state service that manages several cells and brokers. */
 class CellsIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   private RunningState state;

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The seven days between a tenant's closing and its deletion. Days pass by moving the stored times
- * back.
+ * Tests the seven days between a tenant's closing and its deletion. Days pass by moving the stored
+ * times back.
  */
 class ClosingIT extends FrontFixture {
   private String ann;

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Whether clusters are used, and what the control plane asks their broker. */
+/**
+ * Tests how the control plane tracks clusters' activity, and the requests that it sends to their
+ * broker.
+ */
 class ClusterLifeIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** A new tenant state with one cell for each test of the control plane. */
+/** Gives each control plane test a new tenant-state service with one cell. */
 abstract class ControlPlaneFixture {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Keys, tokens, refusals and restarts of the control plane. */
+/** Tests the control plane's API keys, tokens, rejections and restarts. */
 class ControlPlaneIT extends ControlPlaneFixture {
   @Test
   void aKeyIsIssuedOnceAndRevokedOnce() throws Exception {

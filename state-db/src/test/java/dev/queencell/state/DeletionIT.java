@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** The end of a tenant, with a broker that can fail. The real broker is in the end-to-end tests. */
+/**
+ * Tests deleting a tenant, with a fake broker that can fail. The end-to-end tests use the real
+ * broker.
+ */
 class DeletionIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();

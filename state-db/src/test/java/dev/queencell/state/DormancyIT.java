@@ -11,7 +11,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who is warned and closed for being idle. Days pass by moving the stored times back. */
+/** Tests which idle tenants are warned and closed. Days pass by moving the stored times back. */
 class DormancyIT extends FrontFixture {
   private static final String TERMS = "{\"max_idle_days\": 30, \"max_dormant_days\": 14}";
 

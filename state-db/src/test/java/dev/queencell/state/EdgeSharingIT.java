@@ -19,7 +19,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** What proxies tell of their brokers, share as tokens and switch together. */
+/**
+ * Tests the state that proxies share through the tenant-state service: their reports on brokers,
+ * rate limit tokens and switches.
+ */
 class EdgeSharingIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();

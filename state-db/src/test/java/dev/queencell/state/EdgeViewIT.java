@@ -10,7 +10,7 @@ import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** The edge reads a cluster and follows its changes. */
+/** Tests the API by which a proxy reads a cluster's configuration and follows its changes. */
 class EdgeViewIT extends ControlPlaneFixture {
   @Test
   void theEdgeSeesPlanOverridesStatusAndCellMerged() throws Exception {

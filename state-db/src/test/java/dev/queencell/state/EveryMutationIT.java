@@ -14,7 +14,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Each call that changes something: audited once, announced as it must be, and idempotent. */
+/**
+ * Tests that each mutating call is audited once, sends the required change notifications, and is
+ * idempotent.
+ */
 class EveryMutationIT {
   private static final String CP = "/api/cp";
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What the operator and an inviting admin see of mail that fails. */
+/** Tests how failed mail is reported to the operator and to an inviting admin. */
 class FailingMailIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
 

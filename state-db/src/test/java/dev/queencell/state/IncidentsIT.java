@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When a cluster is checked for incidents, and which of them are mailed. */
+/** Tests when a cluster is checked for incidents, and which incidents are mailed. */
 class IncidentsIT extends FrontFixture {
   private TransactionRunner transactions;
   private IncidentWatch watch;

@@ -20,7 +20,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Notices on their way from the outbox to a real SMTP server. */
+/** Tests sending notices from the outbox to a real SMTP server. */
 class MailIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
 

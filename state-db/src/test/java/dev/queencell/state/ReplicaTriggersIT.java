@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The schema's triggers under logical replication, whose sessions skip ordinary triggers. */
+/** Tests the schema's triggers under logical replication, whose sessions skip ordinary triggers. */
 class ReplicaTriggersIT {
   private static final String TENANT =
       """
@@ -113,7 +113,7 @@ class ReplicaTriggersIT {
     }
   }
 
-  /** Makes a publisher of that name and its subscriber, and answers the subscriber's name. */
+  /** Makes a publisher of that name and its subscriber, and returns the subscriber's name. */
   private static String subscribe(String name, String tables) throws SQLException {
     execute(copy(name), "CREATE PUBLICATION state FOR " + tables);
     // Within one server, a subscription that makes its own slot would wait for itself.

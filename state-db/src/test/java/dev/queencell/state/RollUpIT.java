@@ -34,7 +34,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Usage gets coarser with age, and no sum changes, whatever happens to the roll-up. */
+/**
+ * Tests that rolling old usage up into coarser periods changes no total, even if the roll-up fails.
+ */
 class RollUpIT {
   private static final Instant START = Instant.parse("2031-03-10T00:00:00Z");
 

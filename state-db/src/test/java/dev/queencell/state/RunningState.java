@@ -16,7 +16,10 @@ import java.util.function.Consumer;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A service in this process on a fresh database, with one cell, and short ways to speak to it. */
+/**
+ * Runs the tenant-state service in this process on a fresh database with one cell, and has helper
+ * methods to call it.
+ */
 final class RunningState implements AutoCloseable {
   private final TestDatabase database;
   private final Map<String, String> environment;
@@ -87,7 +90,7 @@ final class RunningState implements AutoCloseable {
     }
   }
 
-  /** Makes a tenant with one cluster of the same slug; answers the cluster's id. */
+  /** Makes a tenant with one cluster of the same slug; returns the cluster's id. */
   String tenant(String slug) {
     return client
         .post("/api/cp/bootstrap", "{\"tenant_slug\": \"%s\"}".formatted(slug))

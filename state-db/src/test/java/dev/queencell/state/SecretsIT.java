@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Goes through everything that a secret passes, and then looks for it everywhere. */
+/** Runs every operation that handles a secret, and then checks that no secret has leaked. */
 class SecretsIT {
   private static final String PASSWORD = "correct-horse-battery-9";
   private static final String CELL_SECRET = "cell-secret-of-this-test";

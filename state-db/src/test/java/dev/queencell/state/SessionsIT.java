@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What people do with a password, a cookie and the console, as the proxy carries it here. */
+/**
+ * Tests users' passwords, session cookies and console requests, as the proxy forwards them to the
+ * tenant-state service.
+ */
 class SessionsIT extends FrontFixture {
   @Test
   void aPasswordOpensASessionWithAGuardedCookie() throws Exception {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Common passwords, guesses, signing out, and the second factor. */
+/** Tests sign-in: common passwords, password guessing, signing out, and the second factor. */
 class SignInIT extends FrontFixture {
   private static final String VIC = "vic@acme.test";
   private static final String PASSWORD = "password of vic";

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** The SQS pair of an API key: who is told it, and what it depends on. */
+/** Tests the SQS credentials of an API key: who may read them, and what they are derived from. */
 class SqsPairsIT {
   private static final String SETTING = "QUEENCELL_SQS_SECRET";
   private static final String SECRET = "sqs-secret-of-the-test";

@@ -12,7 +12,7 @@ final class StateClient implements AutoCloseable {
   static final String ADMIN_TOKEN = "admin-token-of-the-test";
   static final String EDGE_TOKEN = "edge-token-of-the-test";
 
-  /** A status and a body. */
+  /** An HTTP response's status and body. */
   record Response(int status, ObjectNode body) {
     String text(String name) {
       return body.path(name).asString();

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The tenant state on a primary and its synchronous standby, as an ordinary role. */
+/**
+ * Tests the tenant-state service's failover from a PostgreSQL primary to its synchronous standby,
+ * under an unprivileged role.
+ */
 @Timeout(300)
 class StateFailoverIT {
   private ServerPair servers;

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Clusters with a quota of 1,000 bytes, in an upgrade after which their data counts more. */
+/**
+ * Tests an upgrade after which the same data counts more towards the storage quota, on clusters
+ * with a quota of 1,000 bytes.
+ */
 class StorageRecountIT {
   private static final Path MIGRATION =
       Path.of("src/main/resources/dev/queencell/state/schema/V16__storage_recount.sql");

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What goes with age, and what must not. Days pass by moving the stored times back. */
+/**
+ * Tests which rows housekeeping deletes with age, and which it must keep. Days pass by moving the
+ * stored times back.
+ */
 class SweepsIT extends FrontFixture {
   @Test
   void eachKindOfRowGoesAtItsAge() throws Exception {

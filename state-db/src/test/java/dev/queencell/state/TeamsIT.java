@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** How a tenant changes hands in a cell without mail, and what its admins can always do and see. */
+/**
+ * Tests handing a tenant over to other admins in a cell without mail, and what admins can always do
+ * and see.
+ */
 class TeamsIT extends FrontFixture {
   private static final String ANN = "ann@acme.test";
   private static final String VIC = "vic@acme.test";

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** The commands of {@code tools/tenant.sh} against a running service. */
+/** Tests the commands of {@code tools/tenant.sh} against a running tenant-state service. */
 class TenantCommandIT {
   private record Ran(int code, String out, String err) {
     JsonNode json() {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Keys that rotate and end, people and their roles, invoices, the audit trail. */
+/** Tests a tenant's key rotation and expiry, members and roles, invoices and audit trail. */
 class TenantLifeIT {
   @RegisterExtension static final TestDatabase DATABASE = StateSchema.migrated();
   @RegisterExtension final LoggedErrors errors = LoggedErrors.failTheTest();

@@ -9,7 +9,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** What verified and unverified accounts can reach, in a cell without mail. */
+/**
+ * Tests what accounts with verified and unverified email addresses can access, in a cell without
+ * mail.
+ */
 class VerifiedAddressesIT extends FrontFixture {
   private static final String BOB = "bob@new.test";
   private static final String ADMINS_CHOICE = "chosen by the admin";

@@ -10,7 +10,10 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A browser with one cookie, whose calls reach the service as the proxy carries them. */
+/**
+ * A simulated browser with one cookie, whose requests reach the service as the proxy would forward
+ * them.
+ */
 final class Visitor {
   private static final AtomicInteger CALLS = new AtomicInteger();
 

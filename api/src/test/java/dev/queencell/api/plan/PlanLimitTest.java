@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The two places that can't read the table of limits are held to it. */
+/**
+ * Checks that the console and the manual, which repeat the list of plan limits, name every limit.
+ */
 class PlanLimitTest {
   private static List<String> missingIn(String file, String form) throws IOException {
     var text = Files.readString(Path.of("..", file));

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Published keys: when they are fetched, and when not. */
+/**
+ * Tests when a token issuer's public keys (JWKS) are fetched, and when the cached ones are used.
+ */
 class JwksTest {
   private static final KeyPair RSA = Tokens.pair("RSA");
   private static final KeyPair ED = Tokens.pair("Ed25519");

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.node.ObjectNode;
 
-/** What is believed of a token, and the texts with which the rest is refused. */
+/** Tests which tokens and claims are accepted, and the error messages for rejected tokens. */
 class TokenVerifierTest {
   private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
   private static final KeyPair RSA = Tokens.pair("RSA");

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Tests browsing over HTTP on PostgreSQL. A second tenant has the same names, with messages in
- * other states.
+ * Tests the HTTP routes for browsing stored messages, on PostgreSQL. A second tenant has the same
+ * names, with messages in other states.
  */
 @Timeout(120)
 class BrowseIT {

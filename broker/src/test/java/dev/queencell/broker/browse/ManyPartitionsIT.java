@@ -18,7 +18,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Lists and searches over more partitions than are merged at once, most of them paged out. */
+/**
+ * Tests listing and searching messages over more partitions than are merged at once, most of them
+ * paged out of memory.
+ */
 @Timeout(240)
 class ManyPartitionsIT extends BrokerCase {
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code contains=} over HTTP. */
+/** Tests searching message payloads over HTTP with the parameter {@code contains}. */
 @Timeout(120)
 class PayloadSearchIT {
   @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;

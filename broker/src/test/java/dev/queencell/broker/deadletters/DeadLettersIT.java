@@ -25,8 +25,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Dead letters over HTTP on the real engine and a real PostgreSQL. A second tenant has a dead
- * letter in a queue of the same name, and keeps it.
+ * Tests the HTTP API for dead letters, on the real engine and PostgreSQL. A second tenant has a
+ * dead letter in a queue of the same name, which must remain.
  */
 @Timeout(120)
 class DeadLettersIT {

@@ -26,8 +26,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Ten thousand dead letters are replayed while consumers work, and the owner is killed in the
- * middle. The queue has no deduplication window, which would hide a letter that is moved twice.
+ * Kills the active broker while it replays ten thousand dead letters to running consumers. The
+ * queue has no deduplication window, which would hide a dead letter that is replayed twice.
  */
 @Timeout(600)
 @Breadth

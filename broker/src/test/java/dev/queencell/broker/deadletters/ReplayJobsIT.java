@@ -26,7 +26,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Replay jobs and causes over HTTP. A neighbour keeps a dead letter of the same queue and cause.
+ * Tests the HTTP API for dead letters' failure causes and for the jobs that replay dead letters. A
+ * second tenant's dead letter of the same queue and cause must remain.
  */
 @Timeout(120)
 class ReplayJobsIT extends BrokerCase {

@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which groups get series on the metrics page, when more have a backlog than the page takes. */
+/**
+ * Tests which consumer groups get metric series when more groups have a backlog than the metrics
+ * page may list.
+ */
 class BacklogRankingTest {
   private static final int CROWD = ListedBacklogs.GROUPS_MAX + 20;
   private static final long MINUTE_MS = Duration.ofMinutes(1).toMillis();

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The real engine behind one simulated CPU, which serves requests in the order of their arrival and
- * takes the same time to push a message as to deliver one. A tenant's producers keep a schedule
- * with many requests under way, and its one consumer has one, as with real clients.
+ * Simulates an overloaded broker: the real engine behind one simulated CPU, which serves requests
+ * in arrival order and takes as long to push a message as to deliver one. As with real clients, a
+ * tenant's producers push on a schedule with many requests in flight, and its single consumer has
+ * one in flight.
  */
 final class BusyCell implements AutoCloseable {
   private static final long MESSAGE_NANOS = 500_000;
@@ -22,7 +23,10 @@ final class BusyCell implements AutoCloseable {
   private static final long IDLE_NANOS = 5_000_000;
   private static final int PUSH_BATCH = 20;
 
-  /** What a push's body counts as: a tenant's room holds a second of them, as in a real cell. */
+  /**
+   * The assumed size of a push's body: a tenant's capacity holds a second of them, as in a real
+   * cell.
+   */
   private static final int PUSH_BYTES = 200_000;
 
   private static final int POP_BATCH = 50;
@@ -51,12 +55,12 @@ final class BusyCell implements AutoCloseable {
         });
   }
 
-  /** The clients of one tenant, on a queue of the same name as all others. */
+  /** One tenant's producers and consumer. All tenants use the same queue name. */
   final class Tenant {
     long pushed;
     long delivered;
 
-    /** Pushes whose answer was held. */
+    /** Pushes whose response was delayed. */
     long held;
 
     private final UUID id = new UUID(1, tenants.size());
@@ -89,7 +93,7 @@ final class BusyCell implements AutoCloseable {
       return this;
     }
 
-    /** The consumer pushes so many messages for each, and awaits the answers before it pops. */
+    /** The consumer pushes so many messages for each, and awaits the responses before it pops. */
     Tenant pushesForEachMessage(int messages) {
       fanOut = messages;
       return this;

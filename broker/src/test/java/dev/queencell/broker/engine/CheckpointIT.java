@@ -13,7 +13,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A start finds the segments behind the checkpoint, whichever marks a killed broker has left. */
+/**
+ * Tests that a starting broker finds the message segments written after the last checkpoint,
+ * whichever checkpoint marks a killed broker has left.
+ */
 @Timeout(120)
 class CheckpointIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

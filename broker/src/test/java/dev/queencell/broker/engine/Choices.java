@@ -36,7 +36,7 @@ sealed interface Choices {
     return value.toString().replace(", ", ";");
   }
 
-  /** Draws the choices, and keeps their script. */
+  /** Draws a history's choices at random, and records them as a script. */
   final class Drawn implements Choices {
     private static final int STEPS = 80;
 

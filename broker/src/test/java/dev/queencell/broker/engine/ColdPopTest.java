@@ -18,8 +18,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Pops over partitions whose messages all have to be read back are as full as if they were in
- * memory. A second tenant has the same partitions, of which nothing may come.
+ * Tests that pops return equally full batches whether the messages are cached or must be read from
+ * storage. A second tenant has partitions of the same names, whose messages must not be delivered.
  */
 @Timeout(120)
 class ColdPopTest {

@@ -34,7 +34,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Draws the requests of a {@link ComparedHistory}: on two native queues, and on two of SQS. */
+/**
+ * Generates the random requests of a {@link ComparedHistory}, on two native queues and two SQS
+ * queues.
+ */
 final class ComparedClient {
   static final UUID TENANT = new UUID(1, 1);
   private static final List<String> QUEUES = List.of("app.a", "app.a", "app.a", "app.b");

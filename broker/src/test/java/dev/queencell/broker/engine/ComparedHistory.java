@@ -18,9 +18,9 @@ import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 
 /**
- * One seeded history of a tenant's {@link ComparedClient}, as a transcript of all that the client
- * and the operator's alerts see. Steps follow each other, so two runs of a seed can be compared
- * line by line.
+ * Runs one tenant's {@link ComparedClient} from a seed, and writes a transcript of all responses
+ * and operator alerts. The steps are sequential, so two runs of a seed can be compared line by
+ * line.
  */
 final class ComparedHistory {
   /** Each commit adds a microsecond to the broker's time, so no step may fall on a deadline. */

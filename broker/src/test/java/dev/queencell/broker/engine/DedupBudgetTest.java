@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Deduplication with memory for a handful of keys, and for ids that the broker minted itself. */
+/** Tests deduplication with memory for only a few keys, and for ids that the broker generated. */
 @Timeout(120)
 class DedupBudgetTest {
   private static final int KEYS_IN_MEMORY = 8;

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * What deduplication reads, and how often. A second tenant has partitions of the same names with
- * the same keys, which are other messages.
+ * Tests which database reads deduplication makes, and how often. A second tenant has other messages
+ * under the same partition names and keys.
  */
 @Timeout(120)
 class DedupLoadIT {
@@ -92,7 +92,7 @@ class DedupLoadIT {
   void theKeysOfAForgottenWindowAreIndexedOnceAndEachPushProbesForItsOwn() throws Exception {
     assertPushed("grows", "p", 0, LARGE, Status.QUEUED);
     push(OTHER, "grows", "p", 0, LARGE + 50);
-    // Room for both there is not: the windows of before are forgotten.
+    // Both don't fit in memory, so the earlier windows are evicted.
     assertPushed("grows", "q", 0, LARGE, Status.QUEUED);
     cell.restart();
     // Once in a term it is not read whole either, as it is more than half of what memory holds.

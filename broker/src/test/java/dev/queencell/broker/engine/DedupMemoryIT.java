@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Weighs the heap that a full budget of deduplication holds. */
+/** Measures the heap that deduplication uses when its memory budget is full. */
 @Timeout(300)
 @RunsAlone
 @Breadth
@@ -109,7 +109,10 @@ class DedupMemoryIT {
     }
   }
 
-  /** Weighs once some objects are collected; the watch of timeouts holds answers for a moment. */
+  /**
+   * Measures the heap once some objects are collected; the timeout watcher briefly retains
+   * responses.
+   */
   private static Map<Boolean, Long> liveBytesWithout(List<WeakReference<?>> leaving) {
     Await.until(
         "the objects are collected",

@@ -13,19 +13,19 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What the clients of one group know of one partition, and the promises that every delivery is held
- * against. It knows only requests and answers, and takes an unanswered request as possibly done.
- * Times are in milliseconds.
+ * A model of one consumer group on one partition, which checks every delivery against the queue's
+ * guarantees. It sees only requests and responses, and treats a request without a response as
+ * possibly executed. Times are in milliseconds.
  */
 final class DeliveryModel {
   /** Leases are stored in whole milliseconds. */
   private static final long TOLERANCE_MS = 2;
 
   /**
-   * What a queue promises beyond durability and exclusive leases; a limit of 0 is none.
+   * A queue's guarantees beyond durability and exclusive leases; a limit of 0 is none.
    *
-   * @param inOrder no message is delivered before all in front of it are completed
-   * @param concurrency messages that may be held at once
+   * @param inOrder no message is delivered before all earlier ones are completed
+   * @param concurrency messages that may be leased at once
    * @param rate deliveries in any window of {@code rateMs}
    */
   record Promises(boolean inOrder, int concurrency, int rate, long rateMs) {}
@@ -52,7 +52,7 @@ final class DeliveryModel {
     this.promises = promises;
   }
 
-  /** A pop was answered with these messages of the partition, leased at an instant. */
+  /** Records that a pop returned these messages of the partition, leased at an instant. */
   void delivered(List<Got> batch, long atMs, long leaseMs) {
     if (promises.inOrder()) {
       checkOrder(batch);
@@ -138,14 +138,14 @@ final class DeliveryModel {
     messages.get(got.offset()).completions++;
   }
 
-  /** That acknowledgement was answered. */
+  /** Records the response to that acknowledgement. */
   void completed(Got got, boolean success) {
     var message = messages.get(got.offset());
     message.completed |= success;
     message.completions -= success ? 0 : 1;
   }
 
-  /** Checks a drained partition against the texts whose pushes were answered. */
+  /** Checks a drained partition against the texts whose pushes were confirmed. */
   void checkDrained(Set<String> stored) {
     for (var text : stored) {
       var offset = offsets.get(text);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Consumers that wait for whichever queue of a namespace gets something first. */
+/** Tests long polls that wait for a message on any queue of a namespace. */
 @Timeout(120)
 class DiscoveryPopsTest {
   private static final int WAIT_MS = 60_000;

@@ -26,9 +26,9 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Drives an engine in few words: push texts, pop texts, acknowledge what was popped. Beside every
- * queue, partition and group that it names the {@link Neighbour} has its own; that nothing has
- * touched those is checked at the end, and nothing of them may be delivered here.
+ * Gives tests short methods to push, pop and acknowledge text messages on an engine. A second
+ * tenant, the {@link Neighbour}, gets a queue, partition and group of each name that is used. Its
+ * data must be unchanged at the end, and is never delivered to the tested tenant.
  */
 final class EngineFixture implements AutoCloseable {
   static final UUID TENANT = UUID.fromString("11111111-1111-4111-8111-111111111111");

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What is decided about groups survives the broker that decided it. */
+/** Tests that changes to consumer groups, such as seeks and deletions, survive a broker restart. */
 @Timeout(120)
 class EngineGroupsIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

@@ -7,8 +7,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A few histories of the model on PostgreSQL, for what {@link EngineModelTest} can't show: the SQL
- * of commits, loads, seeks and retention, the threads, firing timers, and sessions that are cut.
+ * Runs a few random histories against the reference model on PostgreSQL, for what {@link
+ * EngineModelTest} can't cover: the SQL of commits, loads, seeks and retention, real threads,
+ * firing timers, and cut database sessions.
  */
 class EngineModelIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

@@ -5,7 +5,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Many histories of the model in simulation, see {@link ModelHistory}. */
+/**
+ * Compares the simulated engine with a reference model over many random histories; see {@link
+ * ModelHistory}.
+ */
 class EngineModelTest {
   @Test
   void theEngineDoesWhatTheModelSaysThroughFailingCommitsRestartsAndJumpsOfTime() {

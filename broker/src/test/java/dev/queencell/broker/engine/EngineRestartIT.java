@@ -28,7 +28,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What must survive a restart, with a tail cache so small that nearly every read is cold. */
+/**
+ * Tests the state that must survive a broker restart, with a message cache so small that nearly
+ * every read goes to PostgreSQL.
+ */
 class EngineRestartIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/** The engine's promises in simulation. Each test has a queue of its own. */
+/** Tests the engine's delivery guarantees in simulation. Each test has a queue of its own. */
 class EngineRulesTest {
   private static EngineFixture cell;
 

@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Has one request in twelve meet a commit that fails. The answer must be the same as without the
- * fault, but the reload forgets what was in memory only: a model hears of that before the request
- * if the commit was lost, and after it if the commit had happened.
+ * Makes the commit of one request in twelve fail. The response must be the same as without the
+ * fault, but the reload drops state that was only in memory. The model is notified of that before
+ * the request if the commit was lost, and after it if the commit had happened.
  */
 final class FailingCommits implements Simulation.Listener {
   private static final List<Fault> FAULTS =

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Pops that the writer holds: polls that come far more often than messages, and unfilled batches.
+ * Tests pops whose response the broker delays: polls that come far more often than messages, and
+ * pops that wait for a fuller batch.
  */
 @Timeout(120)
 class HeldPopsTest {

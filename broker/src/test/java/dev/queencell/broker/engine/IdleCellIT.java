@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Ten thousand queues to which nothing happens cost next to nothing. */
+/** Tests that ten thousand idle queues cost the broker and its database almost nothing. */
 @Timeout(300)
 class IdleCellIT {
   private static final UUID NEIGHBOUR = Neighbour.TENANT;
@@ -109,7 +109,7 @@ class IdleCellIT {
   /**
    * The checkpoint covers what was pushed, the history of the minute of the pushes is written when
    * that minute is over, and PostgreSQL counts both, and the slots that retention has opened at the
-   * start: a session that has just written tells so up to ten seconds later.
+   * start: a session reports its writes up to ten seconds late.
    */
   private static boolean isSettled(Connection connection) {
     try (var statement = connection.createStatement();
@@ -132,7 +132,7 @@ class IdleCellIT {
     }
   }
 
-  /** What the broker and its sessions have used up to now. */
+  /** The cumulative resource usage of the broker and its database sessions at one instant. */
   private record Reading(long walBytes, long rowsWritten, long cpuNanos) {
     static Reading of(Connection connection) throws SQLException {
       try (var statement = connection.createStatement()) {

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one partition of a {@code shared} or {@code ordered} queue should do for one group: a list
- * of messages, each with its own state. Times are in milliseconds.
+ * A reference model of one group on one partition of a {@code shared} or {@code ordered} queue: a
+ * list of messages, each with its own delivery state. Times are in milliseconds.
  */
 final class MessageModel {
   /**
@@ -95,7 +95,7 @@ final class MessageModel {
     }
   }
 
-  /** The answer of a lease never reached its consumer. */
+  /** The response with a lease never reached its consumer. */
   void giveBack(String lease) {
     heldBy(lease).forEach(MessageModel::giveBack);
   }

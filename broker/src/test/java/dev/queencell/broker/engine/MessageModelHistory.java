@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Random steps, one at a time, against a simulated {@code shared} or {@code ordered} queue and its
- * {@link MessageModel}; both must say the same after each.
+ * Applies random steps, one at a time, to a simulated {@code shared} or {@code ordered} queue and
+ * its {@link MessageModel}; both must give the same result for each.
  *
  * <p>Leases and delays are multiples of 100 ms, and each wait is 1 ms more than such a multiple. So
  * no step falls on a deadline, which the engine counts in microseconds.
@@ -63,7 +63,7 @@ final class MessageModelHistory {
     nowMs++;
   }
 
-  /** Returns the steps with their answers. */
+  /** Returns the steps with their responses. */
   List<String> run() {
     cell.neighbour.push(QUEUE, PARTITION);
     configure();
@@ -279,7 +279,7 @@ final class MessageModelHistory {
   }
 
   private void pass() {
-    // A long wait shelves the messages that have come back.
+    // A long wait offloads the returned messages.
     long millis = 100L * random.nextInt(random.nextInt(3) == 0 ? 100 : 20) + 1;
     cell.pass(millis);
     nowMs += millis;

@@ -33,10 +33,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A broker of today on a database that an earlier version has filled. A database is migrated to
- * each earlier version, gets rows as that version kept them (those of a running broker, less the
- * tables and columns that came later), and is opened: what was stored, leased, completed,
- * configured and remembered for deduplication is as it was, for two tenants with the same names.
+ * Tests that the current broker opens a database of each earlier schema version. The database is
+ * filled with a running broker's rows, less the tables and columns that came later. Messages,
+ * leases, completions, configuration and deduplication keys must be unchanged, for two tenants with
+ * the same names.
  */
 @Timeout(180)
 class MigrationsIT {
@@ -170,7 +170,7 @@ class MigrationsIT {
     }
   }
 
-  /** What the queues' documents tell. */
+  /** Checks what the queues' documents report. */
   private static void assertSame(EngineFixture now) {
     for (var tenant : List.of(TENANT, Neighbour.TENANT)) {
       for (var queue : List.of(KEPT, AGED, "dead")) {

@@ -25,8 +25,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Random steps of every kind, one at a time, against the engine and the {@link ReferenceModel};
- * both must say the same after each. In a simulation, commits fail and time passes too.
+ * Applies random steps of every kind, one at a time, to the engine and the {@link ReferenceModel};
+ * both must give the same result for each. In a simulation, commits also fail and time passes.
  */
 final class ModelHistory {
   /** So small that deliveries are read back from the storage again and again. */
@@ -39,7 +39,7 @@ final class ModelHistory {
   private static final List<AckStatus> NOT_COMPLETED =
       List.of(AckStatus.GIVE_BACK, AckStatus.RETRY, AckStatus.FAILED, AckStatus.DLQ);
 
-  /** What a step does, and how often it is drawn in a simulation and on PostgreSQL. */
+  /** The kinds of random step, each with its weights in a simulation and on PostgreSQL. */
   private enum Step {
     PUSH(22, 22),
     POP(20, 18),
@@ -92,7 +92,7 @@ final class ModelHistory {
     this.commits = new FailingCommits(simulation, random, () -> {});
   }
 
-  /** Returns the answers to pushes, pops and acknowledgements. */
+  /** Returns the responses to pushes, pops and acknowledgements. */
   List<Object> run(int steps) throws Exception {
     var drawn = new ArrayList<Step>();
     for (var step : Step.values()) {
@@ -233,7 +233,7 @@ final class ModelHistory {
     }
   }
 
-  /** A pop whose consumer went away before its answer. */
+  /** A pop whose consumer disconnected before the response. */
   private void giveBack() throws Exception {
     int batch = 1 + random.nextInt(3);
     var ticket = cell.engine.pop(request(batch, false, 0));
@@ -311,7 +311,7 @@ final class ModelHistory {
     cell.engine.configure(TENANT, queue, null, null, options, false);
   }
 
-  /** All of the engine's sessions end; it must come back with all that was answered. */
+  /** All of the engine's sessions end; it must come back with all that it has confirmed. */
   private void cut() throws SQLException {
     if (simulation != null) {
       simulation.loseDatabase(Duration.ZERO);

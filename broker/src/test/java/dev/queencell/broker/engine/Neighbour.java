@@ -16,10 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * A second tenant with the names of the first: the same queues, partitions and groups, other
- * messages. It works once beside each name (pushes; pops and completes the first message in a
- * group) and says at the end whether it has got exactly what it pushed, in order, and nothing else.
- * Nothing that the first tenant does in between may touch it. Thread-safe.
+ * A second tenant that checks isolation: it has the tested tenant's queue, partition and group
+ * names, but other messages. It uses each name once (it pushes, and completes the first message in
+ * a group). At the end it checks that it receives exactly its own messages, in order. Thread-safe.
  */
 public final class Neighbour {
   public static final UUID TENANT = UUID.fromString("99999999-9999-4999-8999-999999999999");
@@ -140,7 +139,10 @@ public final class Neighbour {
     return EngineFixture.texts(got);
   }
 
-  /** What an engine answers once it is there; the first tenant's test may have it reload. */
+  /**
+   * Returns the call's result once the engine is available; the first tenant's test may make it
+   * reload.
+   */
   private static <T> T awaited(java.util.concurrent.Callable<T> call) {
     return Await.value(
         "the engine serves the neighbour",

@@ -14,7 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who is slowed in a full cell, and what it then delivers. All time is simulated. */
+/**
+ * Tests which producers an overloaded broker throttles, and how much it then delivers. All time is
+ * simulated.
+ */
 class OverloadTest {
   private static final int HOLD_MS = PaceConfig.PUSH_HOLD_MS_DEFAULT;
   private static final double TOP = BusyCell.TOP_MESSAGES_PER_SECOND;

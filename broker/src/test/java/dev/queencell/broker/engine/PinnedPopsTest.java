@@ -16,7 +16,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Consumers that wait for one partition each: whatever gives it something to deliver wakes them.
+ * Tests that a long poll on a single partition is woken by every event that makes a message there
+ * deliverable.
  */
 @Timeout(120)
 class PinnedPopsTest {
@@ -29,7 +30,7 @@ class PinnedPopsTest {
 
   @BeforeAll
   static void open() {
-    // Room for next to nothing: what is delivered twice is read back.
+    // The cache holds almost nothing, so a redelivered message is read back.
     cell = EngineFixture.simulated(100);
   }
 

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 
-/** Makes pops for tests. */
+/** Builds pop requests for tests. */
 public final class PopRequests {
   private PopRequests() {}
 

@@ -26,9 +26,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
 /**
- * PostgreSQL is killed in the middle of pushes, pops and acknowledgements, twice. What was answered
- * as queued is delivered, in order, and what was acknowledged with success is not delivered again.
- * Two tenants with the same names do so at once, each with messages of its own.
+ * Kills PostgreSQL twice during pushes, pops and acknowledgements. Every confirmed push must be
+ * delivered, in order, and no successfully acknowledged message may be delivered again. Two tenants
+ * with the same names run at once, each with its own messages.
  */
 class PostgresCrashIT {
   private static final UUID TENANT = UUID.fromString("22222222-2222-4222-8222-222222222222");

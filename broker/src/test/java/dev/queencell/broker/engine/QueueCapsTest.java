@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The caps on queues and partitions. A destination is written as {@code queue/partition}. */
+/**
+ * Tests the limits on the number of queues and partitions. A destination is written as {@code
+ * queue/partition}.
+ */
 class QueueCapsTest {
   private static final String QUEUES = "max_queues = 2";
   private static final String PARTITIONS = "max_partitions_per_queue = 2";

@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * The producers and consumers of one tenant's queue in a {@link RandomHistory}. Their requests
- * overlap, and every answer goes into the {@link DeliveryModel} of its group and partition.
+ * overlap, and the {@link DeliveryModel} of each group and partition checks every response.
  */
 final class RandomClients {
   private static final String QUEUE = "jobs";
@@ -30,7 +30,7 @@ final class RandomClients {
   private static final int LEASE_SECONDS = 5;
   private static final long LEASE_MS = LEASE_SECONDS * 1_000L;
 
-  /** What a consumer holds of one partition. */
+  /** The messages of one partition that a consumer has leased. */
   private record Batch(String group, DeliveryModel accounting, List<Got> messages) {}
 
   private final RandomHistory history;
@@ -43,7 +43,7 @@ final class RandomClients {
 
   private final Map<String, DeliveryModel> ledgers = new HashMap<>();
 
-  /** By partition: the texts whose push was answered. */
+  /** By partition: the texts whose push was confirmed. */
   private final Map<String, Set<String>> stored = new LinkedHashMap<>();
 
   private final List<PushItem> pushed = new ArrayList<>();
@@ -100,7 +100,7 @@ final class RandomClients {
     push(newItems());
   }
 
-  /** Pushes the last message again, as a client does that has waited too long for its answer. */
+  /** Pushes the last message again, as a client does after a timeout. */
   void repeatPush() {
     push(List.of(pushed.getLast()));
   }
@@ -192,7 +192,7 @@ final class RandomClients {
     }
   }
 
-  /** A consumer goes away before its pop is answered. */
+  /** A consumer disconnects before its pop's response. */
   void leave() {
     if (!openPops.isEmpty()) {
       var ticket = openPops.remove(random.nextInt(openPops.size()));
@@ -274,7 +274,7 @@ final class RandomClients {
     batch.messages().forEach(got -> batch.accounting().renewed(got, askedMs, LEASE_MS));
   }
 
-  /** Takes and completes what there is, with an engine that answers at once. */
+  /** Pops and completes all available messages, with an engine that responds at once. */
   void drain() {
     batches.clear();
     for (var group : GROUPS) {
@@ -294,7 +294,7 @@ final class RandomClients {
         .sum();
   }
 
-  /** Every answered push has reached every group. */
+  /** Every confirmed push has reached every group. */
   void checkDrained() {
     assertEquals(0, pending(), "left in the queue");
     stored.forEach(

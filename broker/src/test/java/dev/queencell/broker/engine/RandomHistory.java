@@ -30,7 +30,7 @@ final class RandomHistory implements Simulation.Listener {
   private static final List<Fault> FAULTS = List.of(Fault.values());
   private static final int DRAIN_ROUNDS_MAX = 200;
 
-  /** What happens next, and how often it is drawn. */
+  /** The kinds of random event in a history, each with its weight. */
   private enum Event {
     PUSH(11),
     IMPATIENT_PUSH(3),
@@ -68,7 +68,7 @@ final class RandomHistory implements Simulation.Listener {
   private final List<RandomClients> tenants = new ArrayList<>();
   private final List<String> responses = new ArrayList<>();
 
-  /** The requests that the broker has not answered. */
+  /** The requests that have no response yet. */
   private final IdentityHashMap<Object, Boolean> open = new IdentityHashMap<>();
 
   private long lastCommitMs;
@@ -88,7 +88,7 @@ final class RandomHistory implements Simulation.Listener {
     startNanos = simulation.clock().nanoTime();
   }
 
-  /** Runs the history of a seed on queues with this {@code delivery}, and returns all answers. */
+  /** Runs the history of a seed on queues with this {@code delivery}, and returns all responses. */
   static List<String> run(long seed, String delivery, PlantedFault planted) {
     var history = new RandomHistory(seed);
     try (var simulation = history.simulation) {
@@ -132,7 +132,7 @@ final class RandomHistory implements Simulation.Listener {
       }
       case STEP -> simulation.step();
       case TICK -> {
-        // Now and then long enough for returned messages to be shelved amid requests and reads.
+        // Now and then long enough for returned messages to be offloaded amid requests and reads.
         long millisMax = random.nextInt(4) == 0 ? 8_000 : 1_500;
         simulation.clock().advance(random.nextLong(1, millisMax) * 1_000_000);
       }
@@ -162,7 +162,7 @@ final class RandomHistory implements Simulation.Listener {
         Duration.ofMillis(random.nextLong(-msMax, msMax)), random.nextBoolean());
   }
 
-  /** Works off what waits. A call that blocks would wait for ever for a killed broker. */
+  /** Processes the pending requests. A blocking call would wait for ever for a killed broker. */
   private void endFaults() {
     simulation.release();
     simulation.failNextCommit(null);
@@ -184,7 +184,7 @@ final class RandomHistory implements Simulation.Listener {
     tenants.forEach(RandomClients::checkDrained);
   }
 
-  /** Sends a request. A refusal tells the client nothing that the ledger needs. */
+  /** Sends a request. A refusal carries nothing that the ledger needs. */
   <T> void call(Supplier<CompletableFuture<T>> request, Consumer<T> responded) {
     CompletableFuture<T> response;
     try {
@@ -204,7 +204,7 @@ final class RandomHistory implements Simulation.Listener {
             .whenComplete((_, thrown) -> keep(thrown));
   }
 
-  /** The client takes no answer to this request any more. */
+  /** The client no longer accepts a response to this request. */
   void abandon(CompletableFuture<?> response) {
     open.remove(response);
   }
@@ -244,7 +244,7 @@ final class RandomHistory implements Simulation.Listener {
     return (simulation.clock().nanoTime() - startNanos) / 1_000_000;
   }
 
-  /** When the last commit was decided; an answer in doubt comes later than that. */
+  /** When the last commit was decided; an in-doubt response comes later than that. */
   long lastCommitMs() {
     return lastCommitMs;
   }

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one queue should do, in as few words as possible: lists and loops, no memory budget, no
- * database, no threads. Partitions are popped by name; a group starts at the beginning.
+ * The simplest possible implementation of one queue, against which the engine is compared: lists
+ * and loops, with no memory budget, database or threads. Partitions are popped by name; a group
+ * starts at the beginning.
  */
 final class ReferenceModel {
   private final Map<String, Partition> partitions = new LinkedHashMap<>();
@@ -19,7 +20,7 @@ final class ReferenceModel {
   /** What {@code retryLimitCounts} says; null while no limit has been set. */
   String counts;
 
-  /** One partition: everything ever stored in it, and where what is kept begins. */
+  /** One partition: all messages ever stored in it, and the position of the first retained one. */
   private static final class Partition {
     final List<String> messages = new ArrayList<>();
     final Map<String, Integer> offsets = new HashMap<>();
@@ -28,7 +29,7 @@ final class ReferenceModel {
     int first;
   }
 
-  /** How far a group has come, and who holds what follows. */
+  /** A consumer group's position in a partition, and the lease on the following messages. */
   private static final class Cursor {
     int committed;
     String lease = "";
@@ -154,7 +155,7 @@ final class ReferenceModel {
     }
   }
 
-  /** The lease has ended without a word. */
+  /** The lease has ended without an acknowledgement. */
   private void expire(Partition stored, Cursor cursor) {
     cursor.lease = "";
     boolean single = cursor.leaseEnd == Math.max(cursor.committed + 1, stored.first);
@@ -182,7 +183,7 @@ final class ReferenceModel {
     cursor.unanswered = 0;
   }
 
-  /** What each acknowledgement of one call must answer: "ok", "noop", or the error. */
+  /** The expected result of each acknowledgement of one call: "ok", "noop", or the error. */
   List<String> ack(String group, String partition, List<AckItem> items) {
     var lease = items.getFirst().leaseId();
     var ids = items.stream().map(item -> item.transactionId().text()).toList();

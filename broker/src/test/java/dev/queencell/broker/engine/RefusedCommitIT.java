@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * PostgreSQL refuses a row of a commit that carries many requests: a constraint of this test
- * forbids queues of some names to one tenant. The request that brought the row fails, alone.
+ * Tests that when PostgreSQL rejects one row of a group commit, only the request that added the row
+ * fails. The test adds a constraint that forbids some queue names to one tenant.
  */
 @Timeout(120)
 class RefusedCommitIT {

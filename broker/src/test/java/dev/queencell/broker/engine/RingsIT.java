@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The rings of buckets over time. Time passes while the broker is down: everything stored becomes
- * older by some hours.
+ * Tests the rings of time-bucketed tables, whose slots are emptied whole once their rows have
+ * expired. Time passes by stopping the broker and making all stored rows some hours older.
  */
 @Timeout(120)
 class RingsIT {

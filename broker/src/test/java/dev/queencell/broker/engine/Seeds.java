@@ -17,15 +17,15 @@ public final class Seeds {
   /** The merge gate runs a fifth of the histories. */
   private static final int GATE_DIVISOR = 5;
 
-  /** One history. */
+  /** A randomized test that runs from one seed. */
   public interface History {
-    /** Returns the answers that the clients got. */
+    /** Returns the responses that the clients got. */
     List<?> run(long seed) throws Exception;
   }
 
   private Seeds() {}
 
-  /** Prints the seeds, the speed and a digest of all answers; a failure names its seed. */
+  /** Prints the seeds, the speed and a digest of all responses; a failure names its seed. */
   public static void run(String name, int histories, History history) {
     Long only = Long.getLong("queencell.seed");
     long first = TestSeed.get();

@@ -10,7 +10,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Random histories of overlapping requests and faults, see {@link RandomHistory}. */
+/**
+ * Runs the simulated broker through random histories of overlapping requests and faults; see {@link
+ * RandomHistory}.
+ */
 class SimulationTest {
   private static final int HISTORIES = 200;
 

@@ -30,8 +30,8 @@ import java.util.Set;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * What keys and pending timers should do, as a map and a set; draws random riders and holds the
- * engine against them.
+ * A reference model of key-values and pending timers, as a map and a set. It draws random key and
+ * timer operations for transactions, and compares the engine's results with its own.
  */
 final class StateModel {
   private final String space;

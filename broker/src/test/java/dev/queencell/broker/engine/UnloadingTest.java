@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** No client can tell that its tenant was unloaded, or that the broker was restarted in order. */
+/**
+ * Tests that clients see no difference after their tenant is unloaded from memory, or after a
+ * graceful broker restart.
+ */
 class UnloadingTest {
   private static final int HISTORIES = 20;
   private static final Path PINNED = Path.of("src/test/histories");

@@ -5,7 +5,10 @@ import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.Objects;
 
-/** What the threads of writers have used: a measure of work that no busy machine changes. */
+/**
+ * Reads the resource usage of the brokers' writer threads, which does not depend on the machine's
+ * load.
+ */
 final class WriterThreads {
   private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

@@ -15,7 +15,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Memory and time of ephemeral queues, on a clock that the test moves. */
+/**
+ * Tests the memory limits and timing of ephemeral (in-memory) queues, on a clock that the test
+ * moves.
+ */
 class EphemeralQueuesTest {
   private final UUID tenant = UUID.randomUUID();
   private final AtomicLong clock = new AtomicLong();

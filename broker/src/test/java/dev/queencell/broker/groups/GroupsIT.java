@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Consumer groups over HTTP on the real engine. A second tenant has the same queue, partition and
- * group, stands in the middle of its messages, and must not be moved.
+ * Tests the HTTP API for consumer groups on the real engine. A second tenant has a half-consumed
+ * queue of the same names, and its group's position must not change.
  */
 @Timeout(120)
 class GroupsIT extends BrokerCase {

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * History and analytics over HTTP on a real PostgreSQL. A second tenant has queues of the same
- * names and does three times as much.
+ * Tests the HTTP API for queue history and analytics on PostgreSQL. A second tenant has queues of
+ * the same names and three times the traffic.
  */
 @Timeout(120)
 class AnalyticsIT {

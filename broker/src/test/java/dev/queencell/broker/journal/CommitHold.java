@@ -7,9 +7,10 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Stops a writer for ever at a point of its commit's way, once a file of the point's name is there,
- * and says so. Whoever made the file kills the process then. At the {@link #GATE} a writer stands
- * only while the file is there, so that the requests of its next commit can gather.
+ * Blocks a broker's writer for ever at a chosen point of a commit, and reports that, so that the
+ * test can kill the process there. A file with the point's name selects the point. At the {@link
+ * #GATE} a writer blocks only while the file exists, so that requests accumulate for its next
+ * commit.
  */
 public final class CommitHold implements CommitWatch {
   public static final String BEFORE_SEND = "before-send";

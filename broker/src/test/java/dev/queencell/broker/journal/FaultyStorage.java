@@ -5,7 +5,7 @@ import java.sql.SQLException;
 
 /** A storage whose next commit can be made to fail. Used by one thread at a time. */
 public final class FaultyStorage implements Storage {
-  /** What happens to a commit. */
+  /** The faults that can be injected into a commit. */
   public enum Fault {
     /** The database refuses its rows. */
     REFUSED,
@@ -19,7 +19,7 @@ public final class FaultyStorage implements Storage {
     KILLED_AFTER_COMMIT
   }
 
-  /** Unwinds the writer of a broker that is killed; no code of the broker catches it. */
+  /** Thrown to simulate a killed broker: it unwinds the writer, and no broker code catches it. */
   public static final class Killed extends Error {
     @Serial private static final long serialVersionUID = 1;
 

@@ -4,8 +4,8 @@ import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Ends the next commit of entries as a cut connection does: the writer can't tell whether it
- * happened.
+ * Fails the next commit of entries like a cut database connection, so that its outcome is unknown
+ * to the writer.
  */
 public final class LostSession implements CommitWatch {
   public final AtomicBoolean beforeSend = new AtomicBoolean();

@@ -10,7 +10,9 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** One cursor's open rows in {@link MemoryTables}. */
+/**
+ * The rows of one cursor's uncompleted messages in {@link MemoryTables}, the simulation's database.
+ */
 record MemoryDeferredRows(MemoryTables tables, long partitionId, long groupId)
     implements DeferredRows {
   private static final Comparator<OpenRow> BY_OFFSET = Comparator.comparingLong(OpenRow::offset);

@@ -10,13 +10,13 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** Reads and indexes a partition's transaction keys in tables in memory. */
+/** Reads and indexes a partition's deduplication keys in the simulation's in-memory tables. */
 record MemoryKeys(MemoryTables tables, Source source, Index index) implements StoredKeys {
   private static final int KEY_BYTES = 16;
   private static final int INDEX_STEP_KEYS = 5_000;
   private static final Mark NO_MARK = new Mark(0, Long.MIN_VALUE);
 
-  /** What is stored of one partition's keys beside the rows of its commits. */
+  /** The stored index of one partition's deduplication keys, apart from the rows of its commits. */
   static final class Index {
     private final Map<UUID, Occurrence> keys = new HashMap<>();
     private Mark mark = NO_MARK;

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** The rows of paged-out partitions, from tables in memory. */
+/** Reads the rows of paged-out partitions from the simulation's in-memory tables. */
 record MemoryPagedRows(MemoryTables tables) implements PagedRows {
   private PagedRows.Row row(PartitionRow identity) {
     var paged = tables.pagedOut.get(identity.id());

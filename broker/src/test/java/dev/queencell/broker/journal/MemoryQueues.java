@@ -23,7 +23,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** The rows of tenants, from tables in memory. */
+/** Reads tenants' stored state from the simulation's in-memory tables. */
 record MemoryQueues(MemoryTables tables) implements StoredQueues {
   private static <T> List<T> only(Collection<T> rows, ToLongFunction<T> idOf, long[] ids) {
     var wanted = LongStream.of(ids).boxed().collect(Collectors.toSet());

@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Reads the segments of tables in memory. */
+/** Reads message segments from the simulation's in-memory tables. */
 record MemorySegments(MemoryTables tables) implements StoredSegments {
   @Override
   public List<Segment> forward(Source source, long from, long to, int segmentsMax, long bytesMax) {

@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** A snapshot of tables in memory. No tenant moves in them. */
+/** A read snapshot of the simulation's in-memory tables. Tenant moves are not simulated. */
 record MemorySnapshot(MemoryTables tables, long wallMicros) implements Snapshot {
   @Override
   public HighestIds ids() {

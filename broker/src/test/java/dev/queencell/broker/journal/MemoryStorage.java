@@ -32,8 +32,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 
 /**
- * The twin of {@link PostgresStorage} in memory; {@link StorageContract} holds both to the same
- * behaviour. Used by one thread at a time.
+ * An in-memory replacement of {@link PostgresStorage} for simulations; {@link StorageContract}
+ * tests both for the same behaviour. Used by one thread at a time.
  */
 public final class MemoryStorage implements Storage {
   private static final String SESSION_TERMINATED = "57P01";

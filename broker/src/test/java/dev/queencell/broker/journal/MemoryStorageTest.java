@@ -1,6 +1,6 @@
 package dev.queencell.broker.journal;
 
-/** The storage in memory behaves as {@link StorageContract} says. */
+/** Runs the tests of {@link StorageContract} on the in-memory storage. */
 class MemoryStorageTest extends StorageContract {
 
   private final MemoryStorage storage = new MemoryStorage(() -> 0);

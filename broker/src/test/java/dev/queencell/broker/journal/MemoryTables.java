@@ -35,9 +35,9 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * The tables that the writer reads back, as maps, with the constraints of the schema. Rows that
- * only people read (minutes, replay jobs) are dropped, and rows under a deleted queue, group or
- * partition are never reclaimed.
+ * The simulation's database: the tables that the writer reads back, as maps with the schema's
+ * constraints. Rows that the writer never reads (per-minute statistics, replay jobs) are dropped,
+ * and rows of a deleted queue, group or partition are never reclaimed.
  */
 final class MemoryTables {
   private static final String UNIQUE_VIOLATION = "23505";

@@ -32,9 +32,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * While another session holds a snapshot, PostgreSQL keeps every version of a row. The blocks that
- * a commit reads must not grow with them. {@code -Dcommits=150000} makes a measurement of it, and
- * {@code -Dload} selects loads by a regular expression.
+ * Tests that a commit reads no more blocks as dead row versions accumulate, which PostgreSQL keeps
+ * while another session holds a snapshot. {@code -Dcommits=150000} turns the test into a
+ * measurement, and {@code -Dload} selects workloads by a regular expression.
  */
 class OldSnapshotIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
@@ -58,6 +58,8 @@ class OldSnapshotIT {
   private static Journal journal;
 
   /**
+   * A workload of commits on one table.
+   *
    * @param rows how many rows of the table the commits leave
    * @param fill fills the n-th commit, from 1
    */
@@ -68,7 +70,7 @@ class OldSnapshotIT {
     }
   }
 
-  /** What the journal's session has used. */
+  /** The resource usage of the database session that writes the commits. */
   private record Cost(double blocks, double cpuMicros) {}
 
   @BeforeAll

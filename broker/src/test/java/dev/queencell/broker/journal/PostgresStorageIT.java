@@ -10,7 +10,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The storage in PostgreSQL behaves as {@link StorageContract} says. */
+/** Runs the tests of {@link StorageContract} on the PostgreSQL storage. */
 class PostgresStorageIT extends StorageContract {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -70,8 +70,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What the writer may expect of a {@link Storage}. The simulation is worth as much as its storage
- * is like PostgreSQL, so a new kind of row or read gets a test here.
+ * The tests that every {@link Storage} must pass. Simulations are valid only if their storage
+ * behaves like PostgreSQL, so a new kind of row or read gets a test here.
  */
 abstract class StorageContract extends StorageFixture {
   @Test

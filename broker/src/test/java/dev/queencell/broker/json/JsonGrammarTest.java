@@ -16,7 +16,10 @@ import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.json.JsonFactory;
 
-/** Judges texts like Jackson's strict parser does, which was written and tested by others. */
+/**
+ * Tests that the broker's JSON parser accepts and rejects the same texts as Jackson's strict
+ * parser, an independent implementation.
+ */
 class JsonGrammarTest {
   private static final JsonFactory JACKSON =
       JsonFactory.builder()

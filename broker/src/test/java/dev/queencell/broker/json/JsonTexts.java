@@ -6,8 +6,8 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 
 /**
- * Random valid JSON texts, written in every odd way that the grammar allows. Drawn from a seed
- * rather than composed of arbitraries: recursive ones take minutes to shrink.
+ * Generates random valid JSON texts in every unusual notation that the grammar allows. It uses a
+ * seed, because recursive property-test generators take minutes to shrink.
  */
 public final class JsonTexts {
   private static final List<String> SPACES = List.of("", "", "", " ", "\n\t", "\r\n  ");

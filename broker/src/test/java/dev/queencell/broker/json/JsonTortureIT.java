@@ -28,7 +28,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Payloads that parsers and printers change, from push to pop on the wire: bytes in, bytes out. */
+/**
+ * Tests that payloads which JSON libraries tend to alter are popped byte for byte as they were
+ * pushed.
+ */
 class JsonTortureIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -22,8 +22,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What pops leave to the broker with {@code autopilot=true}, in each of its modes, over HTTP on the
- * real engine. A second tenant has more partitions under the same names, which must change nothing.
+ * Tests the pop parameters that the broker chooses itself with {@code autopilot=true}, in each
+ * mode, over HTTP. A second tenant has more partitions under the same names, which must have no
+ * effect.
  */
 @Timeout(120)
 class AutopilotIT {

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/** Queues with a lease for each message, over HTTP. The neighbour's queue leases spans. */
+/**
+ * Tests queues that lease each message separately, over HTTP. A second tenant's queue leases whole
+ * ranges of messages.
+ */
 @Timeout(120)
 class DeliveryModesIT extends SkippingBrokerCase {
 

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What holds messages back from a pop: fill waits, delays and windows. */
+/**
+ * Tests the settings that delay a pop's messages: the wait for a full batch, delivery delays and
+ * buffering windows.
+ */
 class PopWaitingIT extends PopsOverHttp {
   @Test
   void aFillWaitGathersABatch() throws Exception {

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A queue for each test, over HTTP on the real engine. Beside each test a second tenant has a plain
- * queue of the same name, which must deliver everything at once.
+ * Base class that gives each test a queue, over HTTP on the real engine. A second tenant has a
+ * plain queue of the same name, which must deliver everything at once.
  */
 @Timeout(120)
 abstract class PopsOverHttp extends SkippingBrokerCase {

@@ -9,7 +9,9 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A transaction id that a batch repeats, and a transaction that a client repeats. */
+/**
+ * Tests a transaction id that occurs twice in a batch, and a transaction that a client sends twice.
+ */
 class RepetitionsIT extends PopsOverHttp {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})

@@ -14,11 +14,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A flood of pushes to a slowed queue, each on a connection of its own. */
+/** Tests a flood of pushes to a throttled queue, each on a connection of its own. */
 class SlowedPushesIT extends PopsOverHttp {
   private static final int PUSHES = 45;
 
-  /** Bodies of this size fill a tenant's room with the 34th. */
+  /** The 34th body of this size fills a tenant's capacity. */
   private static final int BODY_BYTES = 250_000;
 
   private static final int ADMITTED = 34;

@@ -29,7 +29,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Transactions: each test has eight queues, and a tenant with the same names. */
+/**
+ * Tests the transaction API. Each test has eight queues, and a second tenant with the same names.
+ */
 @Timeout(120)
 class TransactionIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

@@ -12,8 +12,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The statements by which {@link TenantImport} keeps former partition ids. They run on one staged
- * page, because a whole move needs over 100,000 partitions to reach the limit on those ids.
+ * Tests the SQL by which {@link TenantImport} preserves the ids that partitions had before a move.
+ * It runs on one staged page, because a whole move needs over 100,000 partitions to reach the limit
+ * on those ids.
  */
 class FormerIdsIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The routes on a queue of which most partitions are paged out. */
+/** Tests the HTTP routes on a queue of which most partitions are paged out of memory. */
 @Timeout(120)
 class PagedPartitionsIT extends SkippingBrokerCase {
   private static final String QUEUE = "/api/v1/resources/queues/q";

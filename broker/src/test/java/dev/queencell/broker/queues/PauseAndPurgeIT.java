@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Pausing and purging one queue over HTTP. */
+/** Tests pausing and purging a queue over HTTP. */
 @Timeout(120)
 class PauseAndPurgeIT extends BrokerCase {
   private static final String QUEUE = "/api/v1/resources/queues/q";

@@ -12,7 +12,10 @@ import java.sql.Statement;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Dead letters have a generated column and sums, which moving their rows must respect. */
+/**
+ * Tests that compacting the dead-letter table frees space, and preserves its generated column and
+ * its totals.
+ */
 class TableCompactionIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What a deduplication window and its ranges know, and that they never guess. */
+/**
+ * Tests that a deduplication window and its stored ranges give either the correct verdict on a key
+ * or none.
+ */
 class DedupWindowTest {
   private static TransactionKey timed(long ms) {
     return new TransactionKey(ms << 16 | 0x7000, 1);

@@ -23,7 +23,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
 
-/** The table of queue options decides what is parsed, stored, shown and documented. */
+/**
+ * Tests that the table of queue options determines which options are parsed, stored, shown and
+ * documented.
+ */
 class OptionTableTest {
   private static final Path OPEN_API =
       Path.of("src/main/resources/dev/queencell/broker/system/openapi.json");

@@ -12,7 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * A standby must tell an owner's passing failure from a refusal, which uses up a record's tries.
+ * Tests that a standby broker distinguishes the active broker's transient failures from rejections,
+ * which use up a spooled push's attempts.
  */
 class OwnerClientTest {
   private static Cause causeOf(String row) {

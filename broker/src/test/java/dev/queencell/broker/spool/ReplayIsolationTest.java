@@ -28,7 +28,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** One tenant's replay fails or stalls beside that of a healthy tenant. */
+/**
+ * Tests that a failing or stalled replay of one tenant's spooled pushes does not affect another
+ * tenant's.
+ */
 class ReplayIsolationTest implements Replay.Destination {
   private static final UUID TROUBLED = new UUID(0, 1);
   private static final UUID HEALTHY = new UUID(0, 2);

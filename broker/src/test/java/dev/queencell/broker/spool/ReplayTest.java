@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the replay does with a destination that refuses. */
+/** Tests how the replay of spooled pushes handles a destination that rejects them. */
 class ReplayTest {
   private static final UUID TENANT = new UUID(0, 1);
 

@@ -51,7 +51,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** PostgreSQL goes away and comes back under an API with a spool. */
+/** Tests the spool, which buffers pushes on disk, through an outage and recovery of PostgreSQL. */
 @Timeout(180)
 class SpoolIT {
   private static final UUID ANN = UUID.fromString("aaaaaaaa-0000-4000-8000-000000000001");

@@ -32,7 +32,7 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of the spool: what is kept, what is cut, what is refused. */
+/** Tests the files that buffer pushes on disk: which records are kept, truncated or rejected. */
 class SpoolTest {
   private static final UUID TENANT = new UUID(0, 9);
   private static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)), List.of());

@@ -5,7 +5,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 
-/** Appends until it is killed, and says of each record when it is kept. */
+/**
+ * A program that appends to a spool until it is killed, and prints each record once it is stored.
+ */
 final class SpoolWriter {
   private SpoolWriter() {}
 

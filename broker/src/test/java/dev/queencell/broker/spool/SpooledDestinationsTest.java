@@ -13,7 +13,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** How many names the spool takes under a plan's caps. */
+/** Tests for how many queues and partitions the disk spool accepts pushes under a plan's limits. */
 class SpooledDestinationsTest {
   private static final UUID TENANT = UUID.randomUUID();
 

@@ -21,7 +21,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A broker with an encryption key, whose clock runs by itself and can be put forward. */
+/**
+ * A broker for SQS tests, with an encryption key and a running clock that tests can skip forward.
+ */
 final class SqsCell implements AutoCloseable {
   static final PayloadCipher CIPHER = PayloadCipher.of(List.of("ab".repeat(32)), List.of());
   private static final UUID BYSTANDER = new UUID(1, 1);

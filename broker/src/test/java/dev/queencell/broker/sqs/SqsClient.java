@@ -28,8 +28,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A tenant's client of either protocol. Tests write parameters and read results in the shape of the
- * JSON protocol, with apostrophes for quotes; the client translates as an SDK does.
+ * A tenant's SQS client for both the Query and the JSON protocol. Tests write parameters and read
+ * results as in the JSON protocol, with apostrophes for quotes; the client translates as an SDK
+ * does.
  */
 record SqsClient(ApiFixture api, UUID tenant, SqsProtocol protocol, Map<String, String> headers) {
   private static final Map<String, String> LISTS_OF_RESULTS =

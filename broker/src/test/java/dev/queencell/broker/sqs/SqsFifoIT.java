@@ -10,7 +10,7 @@ import dev.queencell.testsupport.Await;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The order of FIFO queues, their handles and their attempt ids. */
+/** Tests SQS FIFO queues: message order, receipt handles and receive attempt ids. */
 class SqsFifoIT extends SqsCase {
   private static final String LONG = "'VisibilityTimeout':600";
   private static final List<String> NONE = List.of();

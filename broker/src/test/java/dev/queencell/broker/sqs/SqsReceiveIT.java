@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/** Receives, deletes and visibility on standard queues. */
+/** Tests receives, deletes and visibility timeouts on standard SQS queues. */
 class SqsReceiveIT extends SqsCase {
   private static final String LONG = "'VisibilityTimeout':600";
   private static final String BAD_HANDLE = "400 ReceiptHandleIsInvalid";

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Dead-letter queues and move tasks. */
+/** Tests SQS dead-letter queues and message move tasks. */
 class SqsRedriveIT extends SqsCase {
   private static final String DLQ = "dlq";
   private static final String AT_ONCE = "'VisibilityTimeout':0";

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** What a send accepts, refuses and deduplicates. */
+/** Tests which messages an SQS send accepts, rejects and deduplicates. */
 class SqsSendIT extends SqsCase {
   private String send(String queue, String body, String fields) {
     return sqs.error("SendMessage", sqs.on(queue, fields).put("MessageBody", body));

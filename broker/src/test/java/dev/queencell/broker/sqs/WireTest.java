@@ -26,7 +26,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** The readers and writers of both protocols, against the JDK's and Jackson's own. */
+/**
+ * Compares the parsers and writers of both SQS wire protocols with those of the JDK and Jackson.
+ */
 class WireTest {
   private static final String SOME = "ab.&=+%<>]\"'\\ \t\r\n\u0085é\u2028\ufffd";
 

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What each hot statement touches follows its batch, not the backlog: run on the very texts that
- * the broker runs, with the generic plans of its sessions, over backlogs of none, ten thousand and
- * 200,000 segments. Half of the backlog is in one partition, half spread over a thousand.
+ * Tests that the cost of each frequent SQL statement depends on its batch size, not on the backlog.
+ * It runs the broker's own statements with generic plans, over backlogs of 0, 10,000 and 200,000
+ * segments. Half of the backlog is in one partition, half spread over a thousand.
  */
 @Timeout(300)
 class HotStatementsIT {

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A plan that PostgreSQL made for an empty table stays in use while the table grows, until the next
- * ANALYZE. Such a plan must look rows up, although a pass over the whole table seems cheaper.
+ * Tests that query plans made for empty tables use index lookups, although a sequential scan seems
+ * cheaper. PostgreSQL keeps such a plan while the table grows, until the next ANALYZE.
  */
 class StaleStatisticsIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();

@@ -7,7 +7,10 @@ import dev.queencell.broker.store.Timeline.Period;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** The rules of a timeline, through more steps and outages than it has periods. */
+/**
+ * Tests the mapping between broker time and the wall clock, through more clock steps and outages
+ * than the mapping has periods.
+ */
 class TimelineTest {
   private static final long START = 1_000_000;
 

@@ -11,7 +11,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What {@code /health} says of a database that takes no new connection. */
+/** Tests the response of {@code /health} when the database accepts no new connection. */
 class HealthIT {
   @RegisterExtension static final TestDatabase DATABASE = BrokerDatabase.migrated();
 

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The Prometheus page of a broker that works. A second tenant has a queue of the same name with a
- * dead letter of its own.
+ * Tests the Prometheus metrics of a broker with traffic. A second tenant has a queue of the same
+ * name with a dead letter of its own.
  */
 @Timeout(120)
 class MetricsIT {

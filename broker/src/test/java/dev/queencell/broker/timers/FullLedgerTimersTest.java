@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Timers and schedules whose queue or partition finds no room in the ledger. */
+/**
+ * Tests timers and schedules whose target queue or partition does not fit in the broker's memory
+ * budget.
+ */
 class FullLedgerTimersTest {
   @Test
   void aTimerWaitsARunIsSkippedAndAScheduleForANewQueueIsRefused() {

@@ -21,9 +21,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Schedules through a change of summer time, while commits fail, the broker restarts or dies, the
- * database stays away, the clock jumps, and deployments set the schedules again. Each planned
- * instant must have one message, or be stated as missed by a later message; none may have two.
+ * Simulates recurring schedules through a daylight saving change, while commits fail, the broker
+ * restarts or dies, the database is down, the clock jumps, and deployments set the schedules again.
+ * Each planned instant must have one message, or be reported as missed by a later message; none may
+ * have two.
  */
 class ScheduleSimulationTest {
   private static final int STEPS = 250;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The rules of schedules, on a simulated clock that starts 10 s after a new year. */
+/** Tests recurring schedules, on a simulated clock that starts 10 s into a new year. */
 class SchedulesTest {
   private static final String MINUTELY = "'cron':'* * * * *'";
   private static final Duration MINUTE = Duration.ofMinutes(1);

@@ -34,7 +34,7 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
 
   static final int SCHEDULES_MAX = 4;
 
-  /** A message of a schedule. */
+  /** The message that one run of a schedule has pushed. */
   record Run(String txn, UUID id, JsonNode headers) {
     Instant planned() {
       return Instant.parse(headers.get("queen-scheduled-at").stringValue());
@@ -118,7 +118,7 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
         .toList();
   }
 
-  /** Gives timers that were read to the writer. A broker that dies meanwhile never answers. */
+  /** Gives timers that were read to the writer. A broker that dies meanwhile never responds. */
   void fire(List<Entry> read) {
     if (!read.isEmpty()) {
       var term = simulation.engine().calls().term();

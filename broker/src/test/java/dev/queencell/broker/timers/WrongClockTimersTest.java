@@ -11,7 +11,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Schedules follow the wall clock, and the delay of a timer keeps its length. */
+/**
+ * Tests that when the wall clock jumps, schedules follow it and a timer's delay keeps its length.
+ */
 class WrongClockTimersTest {
   private static final String EVERY_MINUTE = "'cron':'* * * * *'";
 

@@ -20,7 +20,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
-/** Traces over HTTP on a real PostgreSQL; a second tenant uses the same names throughout. */
+/** Tests the HTTP API for message traces on PostgreSQL. A second tenant uses the same names. */
 @Timeout(120)
 class TracesIT {
   @RegisterExtension static final SharedService<SharedEngine> BROKER = SharedEngine.OF_JVM;

@@ -28,7 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which message an acknowledgement acts on, by its transaction id, its offset and its lease. */
+/**
+ * Tests which message an acknowledgement applies to, given its transaction id, offset and lease.
+ */
 class AckTargetTest {
   private static final long NO_OFFSET = -1;
 

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A pop over several partitions has logged their cursors, whose rows lag. */
+/**
+ * Tests the cursor log, in which a pop over several partitions records its cursor updates before
+ * the cursors' own rows are written.
+ */
 class CursorLogTest {
   private static final int PARTITIONS = 4;
 

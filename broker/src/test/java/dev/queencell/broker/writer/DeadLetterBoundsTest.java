@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Many large messages that are given up at once become dead letters in small commits. */
+/** Tests that many large messages that fail for good at once are dead-lettered in small commits. */
 class DeadLetterBoundsTest {
   private static final int MIB = 1 << 20;
   private static final int MESSAGES = 32;

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jobs that wait for their time or their retry hold no memory, and hold up no other job. */
+/** Tests that jobs that wait for their due time or a retry use no memory and block no other job. */
 class DeferredMessagesTest {
   private static final int DAY = 86_400;
   private static final MessageLimits FOUR = MessageLimits.ordinary(4);

@@ -38,7 +38,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** A full ledger refuses new queues, groups and partitions, and all that exists goes on. */
+/**
+ * Tests that a full memory budget rejects new queues, groups and partitions, while existing ones
+ * keep working.
+ */
 class FullMemoryTest {
   private static final long LEDGER_BYTES = 125_000;
   private static final int NO_LIMIT = PlanHeaders.NO_LIMIT;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which states of a group call for a person. */
+/** Tests which states of a consumer group raise an alert. */
 class GroupAlarmsTest {
   private static final String HOURS = "'delivery':'%s','leaseTime':3600,'retryDelay':3600000";
 

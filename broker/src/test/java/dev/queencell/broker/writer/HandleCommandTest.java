@@ -26,7 +26,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Messages by their handles, repeated pops and redrives. */
+/**
+ * Tests the commands that address messages by receipt handle, repeated pops, and redrives to
+ * dead-letter queues.
+ */
 class HandleCommandTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final UUID tenant = UUID.randomUUID();

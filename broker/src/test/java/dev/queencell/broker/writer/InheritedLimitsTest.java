@@ -9,7 +9,10 @@ import dev.queencell.broker.writer.tenant.Tenants;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Whether a new term applies the stored limits, or those that its broker has seen before. */
+/**
+ * Tests whether a broker that becomes active applies the stored limits, or those that it has seen
+ * before.
+ */
 class InheritedLimitsTest {
   private static final UUID TENANT = new UUID(1, 1);
   private static final TenantLimits SEEN = TenantLimits.UNKNOWN.withPlan("free");

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A job that never ran, or ran in a batch beside a bad one, uses up no retry. */
+/** Tests that a job uses up no retry if it never ran, or only shared a batch with a failing job. */
 class InnocentJobsTest {
   private static final String ONE_TRY = "'retryLimit':0,'retryLimitCounts':'deliveries'";
 
@@ -187,7 +187,7 @@ class InnocentJobsTest {
     assertEquals(List.of("bad", "worse"), deadLetters());
   }
 
-  /** Queen MQ's libraries drop the rest of a batch after a failure, and don't tell the broker. */
+  /** Queen MQ's libraries drop the rest of a batch after a failure, and don't notify the broker. */
   @ParameterizedTest
   @CsvSource({"shared,1", "shared,3", "ordered,1", "ordered,3"})
   void jobsThatAreDroppedBehindAFailureComeAgainAtNoCost(String delivery, int dropped) {

@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 
-/** What holds for the writer's memory between any two passes. */
+/** Asserts the invariants of the writer's in-memory state between two iterations of its loop. */
 final class Invariants {
   private final Term term;
   private final WriterParts writer;

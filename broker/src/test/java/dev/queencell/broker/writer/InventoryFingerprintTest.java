@@ -12,7 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Different inventories have different fingerprints, also in the middle of a commit. */
+/**
+ * Tests that different inventories of a tenant's queues have different fingerprints, also during a
+ * commit.
+ */
 class InventoryFingerprintTest {
   private static final UUID TENANT = new UUID(1, 1);
 

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What becomes of works that the writer decides while the commit before is being written. */
+/**
+ * Tests the outcome of commands that the writer executes while the previous commit is being
+ * written.
+ */
 class JournalStageTest {
   private static final UUID TENANT = new UUID(7, 1);
 

@@ -15,7 +15,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The messages of a transaction count towards its tenant's turn, like those of a push. */
+/**
+ * Tests that a transaction's messages count towards its tenant's fair share of the writer, like
+ * those of a push.
+ */
 class LargeTransactionsTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
 

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A call on many large values that are not in memory is read in steps, and holds up nobody. */
+/**
+ * Tests that a request for many large uncached values reads them in steps, and blocks no other
+ * request.
+ */
 class LargeValuesTest {
   private static final int VALUE_BYTES = 64 * 1024;
 

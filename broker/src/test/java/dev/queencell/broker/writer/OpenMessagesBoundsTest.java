@@ -25,7 +25,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What one tenant's open messages may cost the writer: rows of one commit, reads and heap. */
+/**
+ * Tests the bounds on what one tenant's delivered but uncompleted messages cost: rows per commit,
+ * reads and heap.
+ */
 class OpenMessagesBoundsTest {
   private static final int MIB = 1 << 20;
 
@@ -147,7 +150,7 @@ class OpenMessagesBoundsTest {
     IntStream.range(0, 24).forEach(_ -> queue.push(payload));
     var got = popAll();
 
-    // Without lease ids, the messages of all pops are one work.
+    // Without lease ids, the messages of all pops are one command.
     var id = got.getFirst().handle().partitionId().toString();
     var items =
         got.stream()
@@ -164,7 +167,7 @@ class OpenMessagesBoundsTest {
     assertTrue(queue.ack(got.get(refused), DLQ).deadLettered());
   }
 
-  /** Each run of an answer is found by a walk from its segment's start. */
+  /** Each run of messages in a response is found by a walk from its segment's start. */
   @Test
   void scatteredMessagesOfALargeSegmentComeAgainWithoutAWalkForEach() {
     queue.push(numbers(2_000));

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How transactions, acknowledgements and changes of options meet open messages. */
+/**
+ * Tests how transactions, acknowledgements and option changes affect delivered but uncompleted
+ * messages.
+ */
 class OpenMessagesCallsTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue =

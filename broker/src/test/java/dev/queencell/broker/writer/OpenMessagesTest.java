@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What time, retention and the bounds do to open messages. */
+/** Tests how deadlines, retention and limits affect delivered but uncompleted messages. */
 class OpenMessagesTest {
   private static final String KEEPS_COMPLETED_BRIEFLY =
       "'leaseTime':3600,'retentionEnabled':true,'completedRetentionSeconds':60";

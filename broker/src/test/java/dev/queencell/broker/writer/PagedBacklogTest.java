@@ -32,7 +32,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A backlog takes a bounded part of memory, whatever it waits for, and is delivered exactly. */
+/**
+ * Tests that a backlog uses bounded memory, whatever delays it, and is delivered without loss or
+ * duplicates.
+ */
 class PagedBacklogTest {
   private static final UUID TENANT = new UUID(1, 1);
 

@@ -30,7 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Deferred jobs follow every change of their queue while their partitions are paged out. */
+/**
+ * Tests that every change of a queue also applies to delayed jobs whose partitions are paged out of
+ * memory.
+ */
 class PagedDeferredTest extends PagingFixture {
   private static final int JOBS = 24;
 

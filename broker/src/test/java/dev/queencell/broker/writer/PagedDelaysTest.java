@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A delayed message keeps its delay when its partition is paged out. */
+/** Tests that a delayed message keeps its delay when its partition is paged out of memory. */
 class PagedDelaysTest extends PagingFixture {
   private static final int MANY = 7_000;
 

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Work on many small partitions costs some reads for each page, and none for each partition. */
+/**
+ * Tests that operations on many small paged-out partitions need a few reads per page of partitions,
+ * not one per partition.
+ */
 class PagedReadsTest extends PagingFixture {
   @BeforeEach
   void skipInvariants() {

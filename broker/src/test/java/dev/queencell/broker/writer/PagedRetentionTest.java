@@ -19,7 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retention and purges reach finished partitions, also paged-out ones. */
+/**
+ * Tests that retention and purges cover fully consumed partitions, also those paged out of memory.
+ */
 class PagedRetentionTest extends PagingFixture {
   @Test
   void retentionWaitsForAReplayAndThenRemovesMessagesAndPartitions() {

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Seeks and subscriptions during unfinished replays move the same cursors with and without paging.
+ * Tests that seeks and subscriptions during an unfinished replay move the same cursors, whether or
+ * not partitions are paged out of memory.
  */
 class PagedSeeksTest {
   private static final UUID TENANT = new UUID(1, 1);
@@ -103,7 +104,7 @@ class PagedSeeksTest {
   }
 
   /**
-   * Draws calls, and returns their descriptions.
+   * Makes random calls, and returns their descriptions.
    *
    * @param times the targets of seeks, between the pushes
    */

@@ -17,7 +17,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A queue's totals equal the sum of its partitions, and are upper bounds during a recount. */
+/**
+ * Tests that a queue's totals equal the sum over its partitions, and are upper bounds during a
+ * recount.
+ */
 class PagedTotalsTest extends TotalsFixture {
   private static final List<String> GROUPS = List.of("billing", "audit", "search");
   private static final int HISTORIES = 6;

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Finished partitions leave memory, and what spans their queue never brings them all back. */
+/**
+ * Tests that fully consumed partitions are paged out of memory, and that no queue-wide operation
+ * loads them all again.
+ */
 class PagingTest extends PagingFixture {
   @Test
   void finishedPartitionsAreNotLoadedAndStillKnowTheirDuplicates() {

@@ -61,7 +61,7 @@ public enum PlantedFault {
     }
   },
 
-  /** Acknowledgements are answered when their commit is sent, not when it is durable. */
+  /** Acknowledgements are confirmed when their commit is sent, not when it is durable. */
   RESPONSE_BEFORE_COMMIT {
     @Override
     void beforeCommit(WriterParts writer) {
@@ -71,7 +71,8 @@ public enum PlantedFault {
   },
 
   /**
-   * Works that need no row, such as duplicates, are answered while the commit before is written.
+   * Commands that need no row, such as duplicates, are confirmed while the previous commit is
+   * written.
    */
   RESPONSE_WITHOUT_ROWS_LEAVES_EARLY {
     @Override

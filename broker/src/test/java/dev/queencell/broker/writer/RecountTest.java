@@ -16,7 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A change of a whole queue takes effect at once, and its totals are counted afterwards. */
+/**
+ * Tests that a queue-wide change takes effect at once, and that the queue's totals are recounted
+ * afterwards.
+ */
 class RecountTest extends TotalsFixture {
 
   private void readUntilDone(Future<?> change) {

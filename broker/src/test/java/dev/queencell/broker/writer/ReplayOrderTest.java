@@ -20,7 +20,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A replay begins finished partitions in the order of their creation, paged out or not. */
+/**
+ * Tests that a replay visits fully consumed partitions in creation order, whether or not they are
+ * paged out of memory.
+ */
 class ReplayOrderTest extends PagingFixture {
   private static final int SOME_ORDERS = 800;
 

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tenants leave memory and come back, under a ledger that holds about ten of them. */
+/** Tests unloading and reloading tenants, under a memory budget for about ten of them. */
 class ResidencyTest {
   private static final int PARTITIONS = 20;
   private static final long LEDGER_BYTES = 112_500;

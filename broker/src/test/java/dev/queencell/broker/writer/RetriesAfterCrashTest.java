@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What decides about a message's next delivery is in the rows, so it survives a kill. */
+/**
+ * Tests that the state that determines a message's next delivery is stored, and so survives a
+ * broker crash.
+ */
 class RetriesAfterCrashTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue = new SimulatedQueue(simulation, new UUID(1, 1), "jobs");

@@ -12,7 +12,10 @@ import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Time, threads and chance of a {@link Simulation}, all from one seed. */
+/**
+ * Provides the clock, thread scheduling and random numbers of a {@link Simulation}, all from one
+ * seed.
+ */
 final class SimulatedHost implements Host {
   /** 15 January 2027, on the full minute. */
   private static final long START_MICROS = 1_800_000_000_000_000L;

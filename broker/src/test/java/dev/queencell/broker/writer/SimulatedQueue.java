@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
-/** One queue of a tenant in a {@link Simulation}, read in queue mode. A payload is its text. */
+/**
+ * A test's handle on one queue in a {@link Simulation}, consumed by the default group. Payloads are
+ * plain texts.
+ */
 record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   static final MessageLimits ORDINARY = MessageLimits.ordinary(PlanHeaders.NO_LIMIT);
 

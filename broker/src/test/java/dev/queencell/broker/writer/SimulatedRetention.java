@@ -10,7 +10,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Does for the storage in memory what retention's thread does in SQL. The writer decides. */
+/**
+ * Runs retention on the simulation's in-memory storage, in place of the retention thread's SQL. The
+ * real writer still decides what is deleted.
+ */
 final class SimulatedRetention {
   private static final int PARTITIONS_MAX = 100;
 

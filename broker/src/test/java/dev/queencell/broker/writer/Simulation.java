@@ -31,15 +31,15 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * The real engine on the caller's thread, with its storage in memory and a clock that the test
- * moves. A seed decides all that is left to chance, so a run repeats exactly. The {@link
+ * Runs the real engine deterministically on the caller's thread, with in-memory storage and a clock
+ * that the test moves. All randomness comes from a seed, so a run repeats exactly. The {@link
  * Invariants} are checked after every pass of the writer, and an exception in the writer fails the
  * test.
  *
- * <p>A request is worked off before its call returns, so blocking calls work as in a broker. After
- * {@link #hold}, requests gather and the test takes each {@link #step} itself. What a broker reads
- * on a request's thread (lists of dead letters, a seek to an instant, browsing) needs PostgreSQL,
- * and is not simulated. Thread-safe.
+ * <p>A request is processed before its call returns, so blocking calls work as in a broker. After
+ * {@link #hold}, requests accumulate and the test takes each {@link #step} itself. Reads on a
+ * request's thread (lists of dead letters, a seek to an instant, browsing) need PostgreSQL, and are
+ * not simulated. Thread-safe.
  */
 public final class Simulation implements AutoCloseable {
   /** A long wait has thousands of alarms. After its first ones, the gate checks a sample. */
@@ -61,15 +61,15 @@ public final class Simulation implements AutoCloseable {
   public static final PagingSizes LARGE_SIZES =
       new PagingSizes(64, 1_000, true, 1_000, 1_000_000, 1_000, 256, 256, 1_000_000);
 
-  /** Hears of what no client sees. */
+  /** Receives the simulated broker's internal events, which clients can't observe. */
   public interface Listener {
-    /** A term has loaded, and has answered the requests whose commit was in doubt. */
+    /** A term has loaded, and has responded to the requests whose commit was in doubt. */
     default void termBegan() {}
 
     /** A tenant has been loaded. */
     default void tenantLoaded() {}
 
-    /** The broker is dead: none of its open requests will be answered. */
+    /** The broker is dead: none of its open requests will get a response. */
     default void killed() {}
 
     /** A commit has become durable, so long after it was decided. */
@@ -188,7 +188,7 @@ public final class Simulation implements AutoCloseable {
     }
   }
 
-  /** Sets what tells the writer whether the cell is full; without this it never is. */
+  /** Sets how the writer finds out whether the cell is full; without this it never is. */
   public synchronized void gaugeCpu(CpuGauge gauge) {
     host.cpu = gauge;
   }
@@ -251,7 +251,7 @@ public final class Simulation implements AutoCloseable {
     held = true;
   }
 
-  /** Works off what has gathered, and each later request at once. */
+  /** Processes the accumulated requests, and each later request at once. */
   public synchronized void release() {
     held = false;
     settle();

@@ -15,7 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** When the lease of a {@code span} queue is written, and what follows its expiry. */
+/**
+ * Tests when a {@code span} queue stores its lease on a range of messages, and what follows the
+ * lease's expiry.
+ */
 class SpanLeaseTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue =

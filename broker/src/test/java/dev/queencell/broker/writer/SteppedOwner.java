@@ -5,8 +5,8 @@ import dev.queencell.broker.owner.OwnerEngine;
 import java.sql.SQLException;
 
 /**
- * One broker process without threads: the caller begins and ends its terms, as {@code OwnerLoop}
- * does in a broker, and steps its writer.
+ * Simulates one broker process without threads. The caller starts and ends its terms as the active
+ * broker, as {@code OwnerLoop} does, and steps its writer.
  */
 final class SteppedOwner {
   final OwnerEngine engine;

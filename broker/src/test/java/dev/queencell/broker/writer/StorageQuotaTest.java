@@ -42,7 +42,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The storage quota refuses requests, and far beyond it also the broker's copies of messages. */
+/**
+ * Tests that the storage quota rejects requests and, when far exceeded, also the copies of messages
+ * that the broker makes itself.
+ */
 class StorageQuotaTest {
   private static final long GIB = 1L << 30;
   private static final long QUOTA = 2 * GIB;

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Each message of a batch gets one transaction, "acknowledge and push", in any order. */
+/**
+ * Tests transactions that each acknowledge one message of a batch and push an output, sent in any
+ * order.
+ */
 class TransactionOrderTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue in = new SimulatedQueue(simulation, UUID.randomUUID(), "in");

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every partition with a due message gets its turn, and a stuck group stops only itself. */
+/**
+ * Tests that no partition with a due message is starved, and that a stuck consumer group blocks no
+ * other.
+ */
 class TurnsTest {
   private static final UUID TENANT = new UUID(1, 1);
   private static final int ENTITIES = 120;

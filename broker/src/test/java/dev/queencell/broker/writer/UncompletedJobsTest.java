@@ -30,7 +30,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A job that no group has completed outlives both its segment and the group that held it. */
+/**
+ * Tests that a job that no group has completed survives the deletion of its segment and of the
+ * group that held it.
+ */
 class UncompletedJobsTest {
   private static final int DAY = 86_400;
   private static final String OLD = PopRequest.QUEUE_MODE;

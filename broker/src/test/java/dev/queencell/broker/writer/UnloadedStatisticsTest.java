@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The statistics that memory keeps of unloaded tenants are bounded. */
+/** Tests that the in-memory statistics of unloaded tenants are bounded. */
 class UnloadedStatisticsTest {
   private static final UUID LARGE = new UUID(1, 1);
   private static final UUID SMALL = new UUID(1, 2);

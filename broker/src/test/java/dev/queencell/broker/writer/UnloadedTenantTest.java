@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Cases of unloading that the random histories of {@code UnloadingTest} rarely or never reach. */
+/**
+ * Tests cases of unloading a tenant from memory that the random histories of {@code UnloadingTest}
+ * rarely or never reach.
+ */
 class UnloadedTenantTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final SimulatedQueue queue = new SimulatedQueue(simulation, new UUID(1, 1), "app.jobs");

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A group has no cursor on a partition before it needs one, and behaves as if it had. */
+/**
+ * Tests that a consumer group's cursor on a partition is created lazily, with no visible
+ * difference.
+ */
 class UnreadPartitionsTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
   private final UUID tenant = UUID.randomUUID();

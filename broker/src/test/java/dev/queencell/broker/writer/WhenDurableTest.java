@@ -13,8 +13,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@link JournalStage#whenDurable} between the end of a write on the journal's thread and the
- * moment at which the writer takes its outcome. The test runs that thread's task by hand.
+ * Tests {@link JournalStage#whenDurable} after a write has ended on the journal thread, but before
+ * the writer has processed its outcome. The test runs that thread's task itself.
  */
 class WhenDurableTest {
   private final SimulatedHost host = new SimulatedHost(1, () -> {});

@@ -44,7 +44,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.api.Test;
 
-/** The small parts that a writer is made of, without a database. */
+/** Unit tests of the writer's small helper classes, such as id generation, without a database. */
 class WriterPartsTest {
 
   @Test
@@ -229,7 +229,7 @@ class WriterPartsTest {
     Await.until("the writer waits", () -> writer.getState() == Thread.State.TIMED_WAITING);
     inbox.beginBurst();
     inbox.put(new Item(UUID.randomUUID(), "first"));
-    // Told too early it would be gone by now.
+    // Had the writer been woken too early, it would have ended by now.
     assertFalse(writer.join(Duration.ofMillis(100)));
     inbox.put(new Item(UUID.randomUUID(), "second"));
     inbox.endBurst();

@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Messages under wall clocks that are wrong for a time, judged by the time that has truly passed.
+ * Tests message timing while the wall clock is temporarily wrong, against the time that has really
+ * passed.
  */
 class WrongClockTest {
   private static final UUID TENANT = new UUID(5, 7);

@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Control groups in a temporary folder, with the rules of the kernel that the code depends on: a
- * new group is full of control files, "no limit" has its own spelling, memory with swap is never
- * below memory, a version 2 group offers what its parent hands down and hands nothing down while it
- * holds processes, and a group with processes or children can't be removed.
+ * Fakes cgroups in a temporary folder, with the kernel rules that the code depends on. A new group
+ * has its control files, "no limit" has its own spelling, and the limit of memory plus swap is
+ * never below that of memory. A version 2 group has the controllers that its parent enables, and
+ * can enable none while it has processes. A group with processes or children can't be removed.
  */
 final class FakeKernel extends Kernel {
   static final String NO_LIMIT_V1 = "9223372036854771712";

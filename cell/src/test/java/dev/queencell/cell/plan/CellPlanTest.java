@@ -19,7 +19,7 @@ class CellPlanTest {
   private static final long GIB = 1L << 30;
   private static final Budget.Host LARGE = new Budget.Host(256, 1024 * GIB);
 
-  /** Room for the page cache: without any, every read and every WAL write would stall. */
+  /** Memory for the page cache: without any, every read and every WAL write would stall. */
   private static final double PAGE_CACHE_SHARE_MIN = 0.10;
 
   @Provide

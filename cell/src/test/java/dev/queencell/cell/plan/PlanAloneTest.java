@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.Test;
 
-/** The budget of a service in a container of its own. */
+/** Tests the resource budget of a service that runs in a container of its own. */
 class PlanAloneTest {
   @Test
   void aServiceUsesMostOfItsContainerAndNeverAll() {

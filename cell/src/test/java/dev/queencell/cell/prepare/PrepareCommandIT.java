@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** A home as {@code vm-cell.sh up} leaves it to the command, with the real programs. */
+/**
+ * Tests the command that prepares a cell's home directory for {@code vm-cell.sh up}, with the real
+ * programs.
+ */
 class PrepareCommandIT {
   private Path home;
 

@@ -17,7 +17,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/** What needs no server. {@code tests/scripts/commands.bats} runs the commands on a cell. */
+/**
+ * Tests the parts of the queue command-line tool that need no server. {@code
+ * tests/scripts/commands.bats} runs the commands on a cell.
+ */
 class QueueMainTest {
   private final StringWriter err = new StringWriter();
 

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the status says of clocks and zone rules. */
+/** Tests what the status command reports about clocks and time zone rules. */
 class ClocksTest {
   @TempDir Path folder;
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A folder that reads like {@code /proc}. */
+/** A fake {@code /proc} file system in a folder. */
 final class FakeProc {
   private final Path root;
 

@@ -13,7 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 
-/** Takes requests over its link, and breaks it at a pop; over HTTP it answers. */
+/**
+ * A server that drops its multiplexed link when a pop arrives on it, but responds over plain HTTP.
+ */
 final class BreakingServer implements AutoCloseable {
   final CountDownLatch isLinked = new CountDownLatch(1);
   final List<String> overHttp = new CopyOnWriteArrayList<>();

@@ -11,8 +11,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * What comes of one call of an {@link AsyncClient}. One that holds asks for the next piece only by
- * hand.
+ * Collects the response to one call of an {@link AsyncClient}. In holding mode it requests the next
+ * chunk only when the test does.
  */
 public final class CollectedResponse implements ResponseReceiver {
   final CompletableFuture<byte[]> outcome = new CompletableFuture<>();

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Calls over a link between two real servers. */
+/** Tests requests over a link, a multiplexed connection between two real servers. */
 @Timeout(60)
 class LinkTest {
   private static final Charset ASCII = StandardCharsets.US_ASCII;

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Requests without a thread, driven byte by byte over sockets. */
+/** Tests routes that are served without a request thread, byte by byte over sockets. */
 @Timeout(60)
 class AsyncRoutesTest {
   private static final int PIPELINED = 500;

@@ -177,7 +177,7 @@ class ClientWatchTest {
     return new BufferedReader(new InputStreamReader(client.getInputStream(), ISO_8859_1));
   }
 
-  /** Reads one answer and returns its body. */
+  /** Reads one response and returns its body. */
   private static String readResponse(BufferedReader in) throws IOException {
     int length = 0;
     for (var line = in.readLine(); !line.isEmpty(); line = in.readLine()) {

@@ -13,7 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A socket that has something, which nobody reads yet. */
+/** Tests that the selector does not spin on a readable socket whose data is not wanted yet. */
 @Timeout(60)
 class SelectorInterestTest {
   /** More than is read with the head. */

@@ -20,7 +20,10 @@ import org.eclipse.jetty.util.BufferUtil;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The same bytes, cut and pipelined at random, get the same answers with and without Jetty. */
+/**
+ * Tests that the same request bytes, randomly split and pipelined, get the same responses with and
+ * without Jetty.
+ */
 @Timeout(120)
 class BothWaysTest {
   private static final int CONNECTIONS = 300;
@@ -61,7 +64,7 @@ class BothWaysTest {
           "A: " + "b".repeat(9_000) + "\r\n",
           "A: 1\r\na: 2\r\n");
 
-  /** Answers with what it has understood of a request. */
+  /** Responds with a description of the request as it was parsed. */
   private record Echo(boolean isDirect) implements AsyncRoutes<ConnectionExchange> {
     @Override
     public boolean begin(ConnectionExchange http) {
@@ -174,7 +177,7 @@ class BothWaysTest {
     return random.nextInt(6) > 0 ? usual : odd.get(random.nextInt(odd.size()));
   }
 
-  /** All answers on a connection. A reset fails the test, since it can cost a client its answer. */
+  /** All responses on a connection. A reset fails the test, since it can lose a response. */
   private static String responses(HttpServer server, byte[] bytes, Random random)
       throws IOException {
     try (var client = new Socket(InetAddress.getLoopbackAddress(), server.port())) {

@@ -280,7 +280,7 @@ class HttpServerTest {
       for (var socket : sockets) {
         try (socket) {
           socket.setSoTimeout(20_000);
-          // Who says nothing is not always told that the listener has gone.
+          // A client that sends nothing does not always notice that the listener has closed.
           socket
               .getOutputStream()
               .write("GET /x HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.UTF_8));

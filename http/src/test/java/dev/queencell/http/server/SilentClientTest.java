@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A client that stops sending its body, or stops reading its answer. */
+/** Tests the server with a client that stops sending its body, or stops reading its response. */
 @Timeout(60)
 class SilentClientTest {
   private static final long SILENCE_MS = 50;

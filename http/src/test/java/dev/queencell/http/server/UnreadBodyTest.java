@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Answers that are ready before the request's body has come. */
+/** Tests responses that are ready before the request's body has arrived. */
 @Timeout(60)
 class UnreadBodyTest {
   private static final String REFUSED = "{\"error\":\"no\",\"code\":\"no\"}";

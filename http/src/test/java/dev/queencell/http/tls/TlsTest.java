@@ -7,7 +7,7 @@ import java.time.Instant;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When the log asks for a new certificate. */
+/** Tests when the log warns that the TLS certificate needs renewal. */
 class TlsTest {
   @ParameterizedTest
   @CsvSource({"P6D, PT36H", "P44D, P11D", "P90D, P14D", "P3650D, P14D"})

@@ -21,7 +21,10 @@ class DeliveryTrackerTest {
 
   private static final int BATCH = 3;
 
-  /** What the counts mean, in sets and lists: slow, and plainly right. */
+  /**
+   * A slow but obviously correct reference implementation of the verifier's counts, with sets and
+   * lists.
+   */
   private static final class Reference {
     private record Id(int tenant, int partition, long sequence) {}
 
@@ -223,7 +226,7 @@ class DeliveryTrackerTest {
       partition.deliver(0, -1, 0);
     }
     for (long s = 1; s < thousands * 1000L; s += window) {
-      // Answers overlap within a window: they come back to front.
+      // Responses overlap within a window: they arrive in reverse order.
       partition.issue(window);
       for (long back = s + window - 1; back >= s; back--) {
         partition.accept(back);

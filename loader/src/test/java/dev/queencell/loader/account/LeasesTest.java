@@ -5,7 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each broken promise is found, and nothing that a slow network could explain is charged. */
+/**
+ * Tests that the load generator finds each violation of a lease, and reports none that network
+ * delay could explain.
+ */
 class LeasesTest {
   private static final long LEASE = 100;
   private static final long WINDOW = 1000;

@@ -36,7 +36,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Whole runs against one real broker; each run has a queue of its own. */
+/**
+ * Tests whole runs of the load generator's cloud mode against one real broker. Each run has its own
+ * queue.
+ */
 @Timeout(240)
 class CloudAgainstBrokerIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();

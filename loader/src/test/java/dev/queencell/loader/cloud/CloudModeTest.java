@@ -45,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Whole runs of {@code -mode cloud} against a real server that misbehaves to order. */
+/** Tests whole runs of {@code -mode cloud} against a test server with injected faults. */
 @Timeout(120)
 class CloudModeTest {
   private final FixtureServer server = new FixtureServer();
@@ -448,7 +448,7 @@ class CloudModeTest {
         () -> {
           if (first.getAndSet(false)) {
             interruption.raise();
-            // A slow answer is the subject here.
+            // A slow response is the subject here.
             new CompletableFuture<>().completeOnTimeout(true, 1, TimeUnit.SECONDS).join();
           }
         });

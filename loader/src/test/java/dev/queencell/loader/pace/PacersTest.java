@@ -10,7 +10,7 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 
 class PacersTest {
-  /** A clock that is always past everything: whatever is due is due now. */
+  /** A clock that is always past every deadline, so that nothing waits. */
   private static final class LateTicks extends Ticks {
     private final AtomicLong now = new AtomicLong(Long.MAX_VALUE / 2);
 

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Whole runs of {@code cm} against a real server, and their logs checked again. */
+/**
+ * Tests whole runs of the load generator's mode {@code cm} against a real server, and verifying
+ * their logs afterwards.
+ */
 @Timeout(120)
 class CmModeTest {
   private final FixtureServer server = new FixtureServer();

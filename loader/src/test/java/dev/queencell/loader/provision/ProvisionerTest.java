@@ -33,7 +33,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Provisioning against a real server that keeps tenants and keys as the state service does. */
+/**
+ * Tests how the load generator provisions tenants and API keys, against a fake tenant-state
+ * service.
+ */
 class ProvisionerTest {
   private final Set<String> tenants = ConcurrentHashMap.newKeySet();
   private final Map<String, String> tenantByHash = new ConcurrentHashMap<>();

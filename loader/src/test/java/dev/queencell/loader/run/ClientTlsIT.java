@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The loader's TLS against the JDK's server, with certificates from {@code openssl}. */
+/**
+ * Tests the load generator's TLS client against the JDK's server, with certificates from {@code
+ * openssl}.
+ */
 class ClientTlsIT {
   private static final String CERTIFICATES =
       """

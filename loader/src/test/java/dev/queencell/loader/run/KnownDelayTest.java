@@ -24,15 +24,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What the loader measures, against a server whose delays are known exactly: real requests over
- * real connections, and a clock that only the server's handler moves.
+ * Tests the load generator's latency measurements against a server with exactly known delays.
+ * Requests use real connections, and only the server's handler moves the clock.
  */
 @Timeout(60)
 class KnownDelayTest {
   private static final int EVENTS = 1_000;
   private static final long START = 1_000_000_000_000L;
 
-  /** Time stands still but for what the server spends. */
+  /** A clock that advances only by the server's simulated processing time. */
   private static final class ServersTicks extends Ticks {
     private final AtomicLong now = new AtomicLong(START);
 

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole runs of {@code order} against a real server that misbehaves to order. */
+/**
+ * Tests whole runs of the load generator's mode {@code order} against a test server with injected
+ * faults.
+ */
 @Timeout(60)
 class OrderModeTest {
   private final FixtureServer server = new FixtureServer();

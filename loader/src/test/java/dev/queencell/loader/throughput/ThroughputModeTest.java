@@ -24,7 +24,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whole runs of {@code max} and {@code openloop} against a real server. */
+/**
+ * Tests whole runs of the load generator's modes {@code max} and {@code openloop} against a real
+ * server.
+ */
 @Timeout(60)
 class ThroughputModeTest {
   private final FixtureServer server = new FixtureServer();

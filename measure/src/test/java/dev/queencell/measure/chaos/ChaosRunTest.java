@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The schedule and the exit status in virtual time, on cells that fail as no real one can be made
- * to. {@code tests/scripts/chaos.bats} has real runs.
+ * Tests a chaos run's fault schedule and exit status in virtual time, on fake cells that fail in
+ * ways that can't be provoked in a real one. {@code tests/scripts/chaos.bats} has real runs.
  */
 class ChaosRunTest {
   private static final List<String> FAULTS = List.of("kill-broker", "long-cut", "switchover");
@@ -28,7 +28,7 @@ class ChaosRunTest {
   @TempDir private Path out;
   private Cell cell = new Cell();
 
-  /** Has no standby. It is well and delivers so long after a fault as the test says. */
+  /** A fake cell without a standby, which recovers a configurable time after each fault. */
   private static final class Cell implements Stage {
     final List<String> said = new ArrayList<>();
     final List<String> begun = new ArrayList<>();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Real sockets: a server that sends back what it gets, seen through the relay. */
+/** Tests the TCP relay on real sockets, in front of an echo server. */
 @Timeout(60)
 class RelayTest {
   /** Long enough to see that nothing comes; what does come is never waited for this way. */

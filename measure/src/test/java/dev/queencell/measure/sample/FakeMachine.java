@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 
-/** A {@code /proc} that a test writes. */
+/** A fake {@code /proc} file system whose contents a test writes. */
 final class FakeMachine {
   private final Path proc;
 

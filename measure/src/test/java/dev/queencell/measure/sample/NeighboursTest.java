@@ -13,7 +13,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A machine of two CPUs, looked at twice, two seconds apart: 400 ticks of CPU time in all. */
+/**
+ * Tests the detection of other processes that disturb a benchmark. A fake machine of two CPUs is
+ * sampled twice, two seconds apart: 400 ticks of CPU time in all.
+ */
 class NeighboursTest {
   private static final long BROKER = 20;
   private static final long POINT = 100;

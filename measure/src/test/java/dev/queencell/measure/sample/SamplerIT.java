@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The sampler against a real PostgreSQL. */
+/** Tests the benchmark's resource sampler against a real PostgreSQL. */
 class SamplerIT {
   private static final String DATABASE = "queencell";
   private static final long DEADLINE_MS = 60_000;

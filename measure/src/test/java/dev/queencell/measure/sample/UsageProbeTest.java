@@ -22,7 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The cell is uncapped here, so that everything comes from a {@code /proc} that the test writes.
+ * Tests sampling a cell's resource usage. The cell has no cgroup limits, so every value comes from
+ * a fake {@code /proc}.
  */
 class UsageProbeTest {
   private static final String CAPPED_ENV =
@@ -342,7 +343,7 @@ class UsageProbeTest {
     groups.cpuMicros.put(name, cpuMicros);
   }
 
-  /** Groups of version 2 that know their CPU time and their processes. */
+  /** Fake version 2 cgroups that report their CPU time and their processes. */
   private static final class FakeGroups {
     private final Map<String, Long> cpuMicros = new HashMap<>();
     private final Map<String, List<Long>> pids = new HashMap<>();

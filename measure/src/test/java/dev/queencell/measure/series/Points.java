@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Summaries as runpt.sh leaves them. */
+/** Builds benchmark summaries like those that runpt.sh writes. */
 final class Points {
   private Points() {}
 

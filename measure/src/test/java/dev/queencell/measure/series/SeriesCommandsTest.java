@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** {@code compare} and {@code bench} as the scripts call them. */
+/** Tests the commands {@code compare} and {@code bench} as the scripts call them. */
 class SeriesCommandsTest {
   private final StringWriter out = new StringWriter();
   private final StringWriter err = new StringWriter();

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Checks of a run whose files the test writes as the loader, the sampler and the status do. */
+/**
+ * Tests the checks of a soak run, on generated files like those of the load generator, the sampler
+ * and the status command.
+ */
 class SoakCommandTest {
   private static final long MIB = 1024 * 1024;
   @TempDir private Path folder;

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Samples as a sampler would have written them, one a second, with a steady wall clock. */
+/** Builds resource samples as the sampler writes them, one a second, with a steady wall clock. */
 public final class Recorded {
   public static final long EPOCH_MS = 1_700_000_000_000L;
 

@@ -19,10 +19,10 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The files of a run on which everything went wrong at once, as a sampler wrote them: ten seconds,
- * steady from 2 s to 8 s, 100 messages a second. The sampler was silent from 3 s to 6 s; at 4 s the
- * wall clock was set back by a minute; the broker was killed and began again at 5 s, PostgreSQL
- * with all its counters at 6 s; at 9 s the sampler died in the middle of a line.
+ * Tests summarizing the sample files of a run with many faults at once. The run has ten seconds,
+ * steady from 2 s to 8 s, at 100 messages a second. The sampler stalled from 3 s to 6 s; at 4 s the
+ * wall clock was set back by a minute; the broker was killed and restarted at 5 s, PostgreSQL with
+ * all its counters at 6 s; at 9 s the sampler died in the middle of a line.
  */
 class RecordedFilesTest {
   private static final long EPOCH_MS = 1_700_000_000_000L;

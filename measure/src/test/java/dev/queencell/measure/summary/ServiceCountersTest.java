@@ -13,7 +13,7 @@ class ServiceCountersTest {
   private static final String POPS = "queencell_proxy_requests_seconds_count{class=\"pop\"}";
   private static final Window WINDOW = new Window(2_000, 6_000);
 
-  /** One line of the record; a test writes them in the order that suits it. */
+  /** One line of a sample file; a test may write the lines in any order. */
   private record Line(long atMs, String series, double value) {}
 
   private final List<Line> lines = new ArrayList<>();

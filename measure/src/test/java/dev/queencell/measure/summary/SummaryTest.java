@@ -16,8 +16,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A recorded run with known answers: 60 s, steady from 10 s to 50 s, 2,000 messages a second, the
- * cell on 0.5 cores of its one.
+ * Tests the summary of a benchmark run with known results: 60 s, steady from 10 s to 50 s, 2,000
+ * messages a second, the cell using 0.5 of its one core.
  */
 class SummaryTest {
   private static final List<String> PROMISED =

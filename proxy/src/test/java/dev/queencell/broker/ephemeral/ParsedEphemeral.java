@@ -5,7 +5,7 @@ import dev.queencell.broker.http.Fields;
 import dev.queencell.broker.store.Slice;
 import java.util.List;
 
-/** Opens the broker's parser of an ephemeral push to the proxy's tests. */
+/** Exposes the broker's parser of ephemeral pushes to the proxy's tests. */
 public final class ParsedEphemeral {
   private ParsedEphemeral() {}
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Opens the broker's parser of operations on keys to the proxy's tests.
+ * Exposes the broker's parser of key-value operations to the proxy's tests.
  *
  * @param writes the operations that may store a value
  */

@@ -8,7 +8,7 @@ import dev.queencell.broker.timers.ParsedTimers;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Opens the broker's parsers of pushes and transactions to the proxy's tests. */
+/** Exposes the broker's parsers of pushes and transactions to the proxy's tests. */
 public final class ParsedPushes {
   private ParsedPushes() {}
 

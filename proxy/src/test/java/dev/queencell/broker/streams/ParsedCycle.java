@@ -6,7 +6,7 @@ import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.UUID;
 
-/** Opens the broker's parser of a stream's cycle to the proxy's tests. */
+/** Exposes the broker's parser of stream cycle requests to the proxy's tests. */
 public final class ParsedCycle {
   private ParsedCycle() {}
 

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Opens the broker's parser of timers to the proxy's tests. */
+/** Exposes the broker's parser of timer requests to the proxy's tests. */
 public final class ParsedTimers {
   private ParsedTimers() {}
 

@@ -19,7 +19,9 @@ import java.util.function.Supplier;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Holds the proxy's count of a body to what the broker's parsers make of the same bytes. */
+/**
+ * Tests that the proxy counts the same items in a request body as the broker's parsers find there.
+ */
 class CountAgreementTest {
   private static final int SEEDS = 3_000;
 

@@ -179,7 +179,7 @@ class SnapshotTest {
     assertEquals(Set.of("young"), next.keys.names());
   }
 
-  /** Writes 2,000 keys, then the revocation of one; answers the file's size between the two. */
+  /** Writes 2,000 keys, then the revocation of one; returns the file's size between the two. */
   private long writeThenRevoke(Directory directory) throws Exception {
     var listing = new Listing();
     listing.add(ClusterView.of(Json.mapper().readTree(CLUSTER)));

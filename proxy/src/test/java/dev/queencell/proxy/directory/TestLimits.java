@@ -4,7 +4,10 @@ import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.Json;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Builds the limits of a plan as the tenant state words them; unnamed ones are unlimited. */
+/**
+ * Builds a plan's limits in the tenant-state service's format. Limits that are not set are
+ * unlimited.
+ */
 public final class TestLimits {
   private final ObjectNode json = Json.object();
 

@@ -13,7 +13,7 @@ class BrokerRefusalTest {
       value = {
         "503, no, overloaded, REFUSED",
         "503, unknown, database_unavailable, IN_DOUBT",
-        // Sent again it would be told the same, and its client would wait for that.
+        // A retry would get the same response, and only delay the client.
         "503, unknown, in_doubt, -",
         "503, -, loading, REFUSED",
         "503, -, busy, -",

@@ -34,11 +34,14 @@ import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.MissingNode;
 
-/** The same traffic with and without enforcement: the same decisions. */
+/**
+ * Tests that the rate limiter makes the same decisions in shadow mode, which only records them, as
+ * when it enforces them.
+ */
 class ShadowModeTest {
   private static final Inventory NOTHING = (_, _) -> Optional.of(MissingNode.getInstance());
 
-  /** Time that both worlds share. */
+  /** A manual clock that the enforcing and the shadow limiter share. */
   private static final class Clock implements LongSupplier {
     long nowNs = 1_000_000_000L;
 
@@ -48,7 +51,7 @@ class ShadowModeTest {
     }
   }
 
-  /** One proxy's limits, and the pops that wait in it. */
+  /** One proxy's rate limiter, and the pops that wait in it. */
   private static final class World implements AutoCloseable {
     final EdgeMetrics metrics = new EdgeMetrics();
     final CellUse cell;

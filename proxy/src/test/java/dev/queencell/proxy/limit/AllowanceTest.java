@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A cluster at its limits, on a clock that the test moves. */
+/**
+ * Tests that a cluster at its rate limits can still push, consume and be scraped, on a clock that
+ * the test moves.
+ */
 class AllowanceTest implements Allowance.Notes {
   private static final long MIB = 1 << 20;
   private static final ClusterView FREE =

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
-/** Time that passes when told to. */
+/** A clock that moves only when a test advances it. */
 final class ManualClock implements LongSupplier {
   private final AtomicLong nowNs = new AtomicLong(1_000_000_000_000L);
 

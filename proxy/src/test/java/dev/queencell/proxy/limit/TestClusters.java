@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 
-/** Clusters of which only the name and the limits matter. */
+/** Builds clusters for tests in which only the name and the limits matter. */
 final class TestClusters {
   private TestClusters() {}
 

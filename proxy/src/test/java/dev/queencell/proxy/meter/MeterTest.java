@@ -32,7 +32,7 @@ class MeterTest {
 
   @TempDir private Path folder;
 
-  /** Adds up what it is sent, once per batch, like the tenant state. */
+  /** A fake usage sink that adds up each batch once, like the tenant-state service. */
   private static final class Ledger implements UsageSink {
     final Map<UUID, UsageBatch> batches = new HashMap<>();
     final List<Outcome> responses = new ArrayList<>();
@@ -46,7 +46,7 @@ class MeterTest {
       if (!responses.isEmpty()) {
         var response = responses.removeFirst();
         if (response.equals(Outcome.UNAVAILABLE)) {
-          // It was added; only the answer got lost.
+          // It was added; only the response got lost.
           batches.put(batch.id(), batch);
         }
         return response;

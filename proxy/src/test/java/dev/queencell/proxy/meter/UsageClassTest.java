@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The tenant state, the console and the manual each list the proxy's usage classes. */
+/**
+ * Checks that the tenant-state service, the console and the manual each list the proxy's usage
+ * classes.
+ */
 class UsageClassTest {
   private static final String REFUSED = "refused_";
 

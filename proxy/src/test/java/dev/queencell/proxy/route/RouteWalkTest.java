@@ -13,13 +13,16 @@ import java.util.TreeMap;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every route of the table, in every odd spelling and under every other method. */
+/**
+ * Tests how the proxy classifies every route, in every unusual spelling of its path and under every
+ * other HTTP method.
+ */
 class RouteWalkTest {
   private static final List<String> METHODS =
       List.of(
           "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT", "get");
 
-  /** A path with its classes by method. */
+  /** A path, and its route class for each HTTP method. */
   record Walk(String path, NavigableMap<String, RouteClass> classes) {
     /** A name in every place for one. */
     String sample() {
@@ -61,7 +64,7 @@ class RouteWalkTest {
           .put(route.method(), route.routeClass());
     }
     for (var walk : byPath.entrySet()) {
-      // A name may be spelled like a route's word: the group "lagging" can be deleted.
+      // A name may equal a route's path segment: the group "lagging" can be deleted.
       byPath.forEach(
           (template, classes) -> {
             if (walk.getKey().matches(template.replaceAll("\\{\\w+}", "[^/]+"))) {

@@ -164,7 +164,7 @@ class OutageQueueTest {
 
   @Test
   void whoseTimeIsOverIsToldAndWhoLeftIsNot() {
-    // The room's monitor keeps its sweep away until the guest has left.
+    // Holding the queue's monitor blocks its sweep until the request has left.
     synchronized (outageQueue) {
       var left = enter("a", "gone", true, 1);
       assertTrue(left.leave());

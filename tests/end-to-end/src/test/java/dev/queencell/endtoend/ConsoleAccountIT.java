@@ -15,7 +15,9 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Usage, keys and members, as a cluster's own people see them. */
+/**
+ * Tests the web console's screens for usage, API keys and members, as a cluster's users see them.
+ */
 class ConsoleAccountIT extends ConsoleFixture {
   @Test
   void aViewerSeesHowNearTheQuotaIsAndNoScreenOfAdmins() {

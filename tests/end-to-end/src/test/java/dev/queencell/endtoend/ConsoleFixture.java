@@ -19,9 +19,10 @@ import org.junit.jupiter.api.extension.ExtensionContext.Namespace;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A person at the console. Each test has a new cluster in the shared cell, and fails when the
- * browser logs an error. Things are found by role and name, as a screen reader finds them. With
- * {@code -Dqueencell.pictures=true} pictures are left in {@code target/console/}.
+ * Base class for browser tests of the web console. Each test has a new cluster in the shared cell,
+ * and fails when the browser logs an error. Elements are found by role and name, as a screen reader
+ * finds them. With {@code -Dqueencell.pictures=true} screenshots are left in {@code
+ * target/console/}.
  */
 abstract class ConsoleFixture {
   static final String ADMIN = ConsoleCell.ADMIN;

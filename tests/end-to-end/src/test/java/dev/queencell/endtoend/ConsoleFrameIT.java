@@ -17,7 +17,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.junit.jupiter.api.Test;
 
-/** Serving the page, signing in, and what all screens share. */
+/** Tests serving the web console, signing in, and the elements that all screens share. */
 class ConsoleFrameIT extends ConsoleFixture {
   private static final String TOKEN_SECRET = "token-secret-of-a-test-that-nobody-else-uses";
 

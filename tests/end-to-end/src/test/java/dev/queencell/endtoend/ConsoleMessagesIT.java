@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Pushing and looking at messages, and their traces. */
+/** Tests pushing and viewing messages and their traces in the web console. */
 class ConsoleMessagesIT extends ConsoleFixture {
   @Test
   void aMessageShowsItsHeadersAndACopyKeepsThem() {

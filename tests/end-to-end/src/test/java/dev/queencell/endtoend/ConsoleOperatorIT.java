@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
-/** Cell, tenants and measured points, as an operator sees them. */
+/** Tests the web console's operator screens: the cell, its tenants and benchmark results. */
 class ConsoleOperatorIT extends ConsoleFixture {
   private static final String SWITCHES = "/cells/bench/broker/system/";
 

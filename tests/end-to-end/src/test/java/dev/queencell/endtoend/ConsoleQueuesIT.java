@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Overview, queues and groups. */
+/** Tests the web console's screens for the overview, queues and consumer groups. */
 class ConsoleQueuesIT extends ConsoleFixture {
   @Test
   void anAdminMakesAWorkQueueAndSeesWhatIsInFlightWaitingAndDelayed() {

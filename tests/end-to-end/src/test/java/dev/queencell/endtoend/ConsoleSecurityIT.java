@@ -16,7 +16,10 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A person with two tenants and a second factor, and the removal of an admin who saw a link. */
+/**
+ * Tests in the web console a user with two tenants and a second factor, and removing an admin who
+ * saw another user's account link.
+ */
 class ConsoleSecurityIT extends ConsoleFixture {
   private static final String PERSON = "uta@größe.example";
   private static final String MAILBOX = "uta@xn--gre-6ka8i.example";

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * A stranger joins, stays and leaves without the operator's shell: by mail, and by copied links.
+ * Tests that a new user can sign up, use and close an account without the operator's help, by mail
+ * and by copied links.
  */
 class ConsoleSelfServiceIT extends ConsoleFixture {
   private static final Pattern LINK = Pattern.compile("http://\\S+/console/link#\\w+");

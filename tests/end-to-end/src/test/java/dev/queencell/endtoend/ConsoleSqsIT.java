@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** SQS queues in the console, and the one SQS action that the proxy takes with a session. */
+/**
+ * Tests SQS queues in the web console, and the one SQS action that the proxy accepts with a session
+ * cookie.
+ */
 class ConsoleSqsIT extends ConsoleFixture {
   @Test
   void anAdminMakesSqsQueuesWhoseJobsRaiseNoAlarmOnTheirOrdinaryWay() {

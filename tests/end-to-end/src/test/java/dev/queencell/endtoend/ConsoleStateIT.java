@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Key-values, timers, ephemeral queues and streams. */
+/** Tests the web console's screens for key-values, timers, ephemeral queues and streams. */
 class ConsoleStateIT extends ConsoleFixture {
   @Test
   void theCommandOfEachEmptyScreenFillsIt() throws IOException, InterruptedException {

@@ -14,7 +14,7 @@ final class DrawnWorker {
   enum Habit {
     KEEPS_UP,
     THROTTLED,
-    /** Works off an old backlog. */
+    /** Drains an old backlog. */
     CATCHES_UP,
     /** The same with a partition for each message. */
     MANY_PARTITIONS,

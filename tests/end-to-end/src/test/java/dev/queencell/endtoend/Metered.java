@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import tools.jackson.databind.JsonNode;
 
-/** What the tenant state has of one tenant, in messages. */
+/** The message counts that the tenant-state service has recorded for one tenant. */
 record Metered(long pushed, long delivered) {
   /** Of the last hours; the totals are final when the proxy has stopped and its spool is empty. */
   static Metered of(CellProcesses cell, String clusterId) {
@@ -22,7 +22,7 @@ record Metered(long pushed, long delivered) {
     return new Metered(pushed, delivered);
   }
 
-  /** What the loader was told, from its record of a tenant. */
+  /** The counts that the loader got in responses, from its record of a tenant. */
   static Metered told(JsonNode counted) {
     return new Metered(
         counted.get("accepted").longValue(),

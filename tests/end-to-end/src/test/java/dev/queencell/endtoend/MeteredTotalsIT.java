@@ -17,20 +17,19 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The tenant state's totals beside the loader's own account, tenant by tenant, with kills of proxy
- * and tenant state in the middle of the run.
+ * Compares each tenant's metered totals with the load generator's own counts, while the proxy and
+ * the tenant-state service are killed during the run.
  *
- * <p>Nothing that a kill of the tenant state, or a stop of the proxy in order, can do makes a
- * difference: the totals are equal, message for message. A killed proxy takes the answers of the
- * requests that it had under way with it, and of these nobody outside can tell which were counted
- * before the kill and which were not. So there the totals are held to what can be told:
+ * <p>After a kill of the tenant-state service or a graceful stop of the proxy, the totals must be
+ * exactly equal. A killed proxy loses the responses to its requests in flight, and it is unknown
+ * which of those it had counted. So in that case the totals must lie within bounds:
  *
  * <ul>
- *   <li>what a client was told is counted: accepted ≤ pushed by the meter;
- *   <li>what the broker doesn't have is not: pushed by the meter ≤ stored, by the broker's own
- *       count, so that without an unanswered push that was stored both are equalities;
- *   <li>deliveries ≤ delivered by the meter ≤ deliveries + the batches of lost pops, since a pop
- *       that was lost leases messages which are delivered, and counted, once more.
+ *   <li>every confirmed push is counted: accepted ≤ metered pushes;
+ *   <li>nothing is counted that the broker lacks: metered pushes ≤ stored, by the broker's own
+ *       count, so both are equalities unless a push was stored without a response;
+ *   <li>deliveries ≤ metered deliveries ≤ deliveries + the batches of lost pops, since a lost pop
+ *       leases messages which are delivered, and counted, once more.
  * </ul>
  */
 class MeteredTotalsIT {

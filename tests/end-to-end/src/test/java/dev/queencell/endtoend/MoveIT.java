@@ -41,8 +41,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Clusters move between three cells. "left" and "right" know each other's encryption keys; "bench"
- * has none. One test adds a cell with a queue key.
+ * Tests moving clusters between three cells. "left" and "right" have each other's encryption keys;
+ * "bench" has none. One test adds a cell with a queue key.
  */
 class MoveIT {
   private static final Duration DEADLINE = Duration.ofMinutes(3);

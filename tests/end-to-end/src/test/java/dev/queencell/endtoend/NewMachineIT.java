@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A filled cache hides from all other tests that this module's class path lacks PostgreSQL. */
+/**
+ * Tests that this module can install PostgreSQL into an empty cache. In all other tests a filled
+ * cache would hide that the class path lacks PostgreSQL.
+ */
 class NewMachineIT {
   @Test
   void theseTestsInstallPostgresIntoAnEmptyCache(@TempDir Path cache) {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A service meets a database that a later release has migrated. */
+/** Tests starting a service on a database that a later release has migrated. */
 class NewerDatabaseIT {
   @RegisterExtension static final TestDatabase DATABASE = TestDatabase.empty();
   private static final Duration DEADLINE = Duration.ofMinutes(2);

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A proxy in front of a cell with two brokers. */
+/** Tests that a proxy finds the active one of a cell's two brokers. */
 class OwnerSearchIT {
   @Test
   void theProxyFollowsTheOwnerPastASilentAndADeadBroker(@TempDir Path folder) {

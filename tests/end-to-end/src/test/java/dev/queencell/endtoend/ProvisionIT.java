@@ -12,7 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Provisioning against a real cell: the same tenants, whatever became of their keys. */
+/**
+ * Tests that repeated provisioning on a real cell yields the same tenants, whatever happened to
+ * their API keys.
+ */
 class ProvisionIT {
   @RegisterExtension final SharedCell shared = new SharedCell(Map.of());
   @TempDir Path folder;

@@ -18,8 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * An outage of the tenant-state service that outlasts each of the proxy's timers: the lifetime of
- * its cached tenants, the retry backoff, the flush of usage to disk, and finally the grace period.
+ * Tests an outage of the tenant-state service that outlasts each of the proxy's timers: the
+ * lifetime of its cached tenants, the retry backoff, the flush of usage to disk, and finally the
+ * grace period.
  */
 @Breadth
 class StateOutageIT {

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two brokers on one database: one serves, one waits, and never do both write. Two tenants have the
- * same names; each finds its own.
+ * Tests two brokers on one database: one is active, one is the standby, and never do both write.
+ * Two tenants use the same names, and each must get only its own messages.
  */
 class TwoBrokersIT {
   private static final int MESSAGES = 200;

@@ -26,9 +26,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A year of tenants on a clock that skips. Half of them only wait, and half have a busy queue.
- * Usage goes through the tenant-state service, history through the journal's statement, and both
- * services' own housekeeping ages them. {@code -Dqueencell.year.tenants=200} is the full run.
+ * Tests table growth over a simulated year. Half of the tenants are idle, and half have a busy
+ * queue. Usage is written through the tenant-state service, history through the journal's
+ * statement, and both services' own housekeeping ages them. {@code -Dqueencell.year.tenants=200} is
+ * the full run.
  *
  * <p>A report covers a minute, an hour or six hours, whichever fills the tables that will hold it
  * at the year's end. A table counts with the largest size that it had in the year.

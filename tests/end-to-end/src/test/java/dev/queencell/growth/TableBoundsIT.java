@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Holds {@code docs/operators/bounds.md} to both schemas; {@code cell.bats} holds it to a home's
- * files.
+ * Checks that {@code docs/operators/bounds.md} matches the tables of both schemas; {@code
+ * cell.bats} checks it against the files in a cell's home.
  */
 class TableBoundsIT {
   @RegisterExtension static final TestDatabase DATABASE = Schemas.migrated();

@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Holds the manual's list of error codes to the sources of the services. */
+/** Checks that the manual's list of error codes matches the sources of the services. */
 class ErrorCodesTest {
   private static final String PAGE = "docs/developers/errors.md";
   private static final Pattern SERVICE_SOURCE =

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The libraries, top-level names and form of deployment that are requirements of the project. No
+ * Checks that the project keeps its required libraries, top-level names and form of deployment. No
  * refactoring or optimisation may replace them.
  */
 class FoundationsTest {

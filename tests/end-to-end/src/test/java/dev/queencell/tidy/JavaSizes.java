@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** How long Java methods are, as the compiler's own parser sees them. */
+/** Measures the length of Java methods with the compiler's own parser. */
 final class JavaSizes {
   static final int METHOD_LINES_MAX = 70;
 

@@ -23,9 +23,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Which module may know which, over the classes of all of them. The services meet by HTTP only;
- * what they have in common is {@code platform}, {@code http}, {@code api} and {@code console},
- * which know none of them.
+ * Checks the allowed dependencies between modules, over all their classes. The services communicate
+ * only by HTTP. They share {@code platform}, {@code http}, {@code api} and {@code console}, which
+ * depend on no service.
  */
 class ModuleDirectionsTest {
   private static final String ROOT = "dev.queencell.";

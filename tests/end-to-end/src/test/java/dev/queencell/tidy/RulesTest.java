@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** That each rule fails on what it is for, and lets pass what only looks like it. */
+/**
+ * Tests that each repository lint rule reports its violations, and accepts valid text that
+ * resembles them.
+ */
 class RulesTest {
   private static Tracked file(String path, String text) {
     return new Tracked(path, false, text);

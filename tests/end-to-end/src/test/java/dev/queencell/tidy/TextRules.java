@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** Rules about the text of a single file. Each returns what it found, a line each. */
+/** Lint rules for the text of a single file. Each returns its findings, one per line. */
 final class TextRules {
   private static final List<String> WITHOUT_TABS =
       List.of(".java", ".sh", ".bash", ".bats", ".sql", ".xml", ".md", ".json", ".properties");
@@ -35,6 +35,8 @@ final class TextRules {
       Pattern.compile("/\\w*(Util|Utils|Helper|Helpers|Manager|Impl)\\.java$");
 
   /**
+   * A text pattern that files must not contain.
+   *
    * @param clues in lower case; a file with none of them is spared the slow search for the pattern
    */
   private record Forbidden(String what, Pattern pattern, List<String> clues) {

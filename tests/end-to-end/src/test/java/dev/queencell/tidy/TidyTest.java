@@ -11,7 +11,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The rules over every tracked file. */
+/** Applies the repository's lint rules to every file that git tracks. */
 class TidyTest {
   /** Methods that may be longer than the limit, each with its reason. */
   private static final Map<String, String> LONGER_WITH_REASON =

@@ -12,7 +12,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Rules about how files belong together. Each returns what it found, a line each. */
+/**
+ * Lint rules for the relations between the repository's files. Each returns its findings, one per
+ * line.
+ */
 final class TreeRules {
   private static final Pattern PACKAGE_FOLDER =
       Pattern.compile("(.*/)?src/(main|test)/java/(dev/.*)/[^/]+\\.java");

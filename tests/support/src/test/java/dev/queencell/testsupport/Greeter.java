@@ -6,7 +6,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 
-/** A tiny service that answers with {@code $GREETING}. */
+/** A tiny service that responds with {@code $GREETING}. */
 final class Greeter {
   private Greeter() {}
 

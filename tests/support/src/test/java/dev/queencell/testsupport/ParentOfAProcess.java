@@ -2,7 +2,7 @@ package dev.queencell.testsupport;
 
 import java.util.concurrent.CountDownLatch;
 
-/** A program that starts another one and then only lives. */
+/** A program that starts a child process and then idles. */
 final class ParentOfAProcess {
   private ParentOfAProcess() {}
 

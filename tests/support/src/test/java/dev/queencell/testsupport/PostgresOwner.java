@@ -2,7 +2,10 @@ package dev.queencell.testsupport;
 
 import java.util.concurrent.CountDownLatch;
 
-/** A program that starts a server and then only lives: the orphan test kills it. */
+/**
+ * A program that starts a PostgreSQL server and then idles, until the test for orphaned servers
+ * kills it.
+ */
 final class PostgresOwner {
   private PostgresOwner() {}
 

@@ -13,7 +13,7 @@ class LeaseExpiryTest {
     return OptionsJson.apply(null, (ObjectNode) Json.mapper().readTree(changes), false);
   }
 
-  /** How many leases for a single message may end without a word before it is given up; or 50. */
+  /** How many leases of one message may expire unacknowledged before it is given up; or 50. */
   private static int leasesUntilGivenUp(String changes) {
     int retries = 0;
     int unanswered = 0;

@@ -14,7 +14,10 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The pace on a clock of the test's own, and the ends of a pause in the inbox. */
+/**
+ * Tests the writer's wait between group commits on a manual clock, and the events that end the wait
+ * early.
+ */
 class CommitPaceTest {
   private static final long MS = 1_000_000;
   private static final long COMMIT = MS / 4;
@@ -23,7 +26,7 @@ class CommitPaceTest {
   private CommitPace pace = new CommitPace(new PaceConfig(0.1, 4, 0, 0), 0);
   private long now;
 
-  /** Commits and waits as asked, while so many works come up to the end of each wait. */
+  /** Commits and waits as the pace demands, while so many commands arrive during each wait. */
   private long waitedFor(int commits, long commitNanos, int commands) {
     long sum = 0;
     for (int i = 0; i < commits; i++) {

@@ -10,7 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * The first start on data of a release without a timeline, when the wall clock is behind that data.
+ * Tests the first start on data of a release that stored no broker time, when the wall clock is
+ * behind the data's timestamps.
  */
 class BrokerTimeTest {
   private static final long DAY_MICROS = TimeUnit.DAYS.toMicros(1);

@@ -24,7 +24,10 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.EnableAsync;
 
-/** Which beans' listeners start, and which stop the application's start. */
+/**
+ * Tests which Spring beans' listener methods are started, and which make the application's startup
+ * fail.
+ */
 @Timeout(120)
 @QueenTest
 class ListenerBeansIT {

@@ -33,7 +33,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
-/** An application with the starter, tested as its authors would. */
+/** Tests a Spring Boot application that uses the starter, as the application's authors would. */
 @Timeout(120)
 @QueenTest
 @SpringJUnitConfig({QueenAutoConfiguration.class, StarterIT.Shop.class})

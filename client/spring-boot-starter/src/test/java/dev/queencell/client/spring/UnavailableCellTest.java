@@ -32,7 +32,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.MapPropertySource;
 
-/** An application whose cell refuses its first requests. */
+/** Tests a Spring application whose queue server rejects its first requests. */
 @Timeout(120)
 class UnavailableCellTest {
   static class Jobs {

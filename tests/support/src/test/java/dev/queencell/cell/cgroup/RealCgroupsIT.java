@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** On this machine's own kernel, where it lets us; the reason for a skip is printed. */
+/**
+ * Tests cgroup handling on this machine's real kernel. Without permission it is skipped, and prints
+ * the reason.
+ */
 class RealCgroupsIT {
   private static final long MIB = 1L << 20;
   private static final long DEADLINE_MS = 30_000;

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The programs that the plan is for take it as it is. */
+/**
+ * Tests that PostgreSQL and the JVM start with the settings that the cell's resource plan computes.
+ */
 class PlanIT {
   private static final Budget.Host HOST = new Budget.Host(64, 256L << 30);
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** The subcommands against a real server, each as the scripts call it. */
+/** Tests the PostgreSQL subcommands against a real server, each as the scripts call it. */
 class PgCommandsIT {
   private static PostgresServer server;
   private static Path passwordFile;

@@ -24,8 +24,8 @@ import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The command on a home whose parts are real: a PostgreSQL server for both databases, a web server
- * for the services' health, this JVM for their processes.
+ * Tests the status command with real components: a PostgreSQL server for both databases, a web
+ * server for the services' health, and this JVM for their processes.
  */
 class StatusCommandIT {
   private static final List<String> SERVICES = List.of("state", "broker", "proxy");
