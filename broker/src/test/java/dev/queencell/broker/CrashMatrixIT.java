@@ -304,7 +304,7 @@ class CrashMatrixIT {
     }
   }
 
-  /** Has all who write to these tables wait until it is closed. */
+  /** Blocks all writers of these tables until the result is closed. */
   private static Locks lock(Function<Commit, String> tables) throws SQLException {
     var sessions = new ArrayList<Connection>();
     for (var cell : CELLS) {

@@ -130,7 +130,9 @@ record CrashView(
     }
   }
 
-  /** What a group may be given from here on: all it has not committed, unless somebody has it. */
+  /**
+   * The messages deliverable to a group from here on: all that are neither committed nor leased.
+   */
   List<String> deliverable(String group) {
     for (var place : places) {
       if (place.group().equals(group)) {

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * response may or may not have happened, at any time from its request on. Recording is thread-safe.
  */
 final class PartitionHistory {
-  /** What a lease may live longer than asked for, when its owner reloads: it is read back late. */
+  /** How much longer than requested a lease may last after a reload, since it is read back late. */
   static final long LEASE_SLACK_NANOS = 3_000_000_000L;
 
   static final String UNKNOWN_ID = PushOutcome.UNKNOWN_ID.toString();
@@ -107,7 +107,7 @@ final class PartitionHistory {
     rolledBack.add(transactionId);
   }
 
-  /** How many of everything, for a reader who wonders whether the test did anything. */
+  /** Counts of all operations, to show that the test did something. */
   String summary() {
     return "%d pushes, %d pops, %d acknowledgements, %d renewals, %d rolled back"
         .formatted(pushes.size(), pops.size(), acks.size(), renewals.size(), rolledBack.size());
@@ -127,7 +127,9 @@ final class PartitionHistory {
     return found;
   }
 
-  /** What was accepted and never came to a group; for the end, when everything was drained. */
+  /**
+   * Accepted messages that never reached a group; valid at the end, when everything was drained.
+   */
   List<String> undelivered(String group) {
     Set<String> came = new HashSet<>();
     pops.stream()
@@ -216,7 +218,7 @@ final class PartitionHistory {
         : null;
   }
 
-  /** What a pop brings follows what the group has been given before. */
+  /** A pop's messages follow those that the group has received before. */
   private void nothingIsSkipped(List<String> found) {
     for (var ofCursor : popsByCursor().values()) {
       for (var pop : ofCursor) {
@@ -242,7 +244,7 @@ final class PartitionHistory {
     }
   }
 
-  /** While one consumer surely holds a partition, nobody else is given anything of it. */
+  /** While one consumer certainly holds a partition, no other receives its messages. */
   private void leasesExclude(List<String> found) {
     for (var ofCursor : popsByCursor().values()) {
       for (var holder : ofCursor) {

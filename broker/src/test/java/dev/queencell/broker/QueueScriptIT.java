@@ -113,7 +113,7 @@ class QueueScriptIT {
     assertEquals(200, tenant.post("ack", ack).status());
   }
 
-  /** What a command that succeeds prints, with one blank between the cells of a row. */
+  /** The output of a successful command, with one blank between the cells of a row. */
   private String queue(ApiClient tenant, String... words) throws InterruptedException {
     var server = List.of("--url=http://127.0.0.1:" + api.port(), "--tenant=" + tenant.tenant());
     var out = new StringWriter();

@@ -107,7 +107,7 @@ final class StateFixture implements AutoCloseable {
     return response.status() + " " + fields(response.json(), "error");
   }
 
-  /** Cuts all sessions, so that the engine forgets its memory. */
+  /** Cuts all sessions, so that the engine drops its in-memory state. */
   void reload() {
     long takeovers = engine.stats().takeovers();
     count(

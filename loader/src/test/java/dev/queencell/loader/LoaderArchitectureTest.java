@@ -20,7 +20,7 @@ class LoaderArchitectureTest {
   private static final List<String> MODES =
       List.of("cloud", "throughput", "pipeline", "app", "neighbours");
 
-  /** Who may use a layer, beside the modes where it says so. */
+  /** The allowed users of each layer, apart from the modes where that is stated. */
   private static final Map<String, List<String>> USERS =
       Map.of(
           "merge", List.of("main"),

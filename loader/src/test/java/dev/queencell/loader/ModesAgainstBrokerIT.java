@@ -77,7 +77,7 @@ class ModesAgainstBrokerIT {
     return launch.start();
   }
 
-  /** The same in this JVM, for tests that send no signal; returns what the run said. */
+  /** The same in this JVM, for tests that send no signal; returns the run's output. */
   private String run(int exitCode, String options) throws InterruptedException {
     var said = new ByteArrayOutputStream();
     var out = new PrintStream(said, true, StandardCharsets.UTF_8);

@@ -143,7 +143,7 @@ class ReportBrowserIT {
     return (String) page.evaluate("getComputedStyle(document.body).backgroundColor");
   }
 
-  /** Points at the middle of a figure and waits for what it says there. */
+  /** Hovers over the middle of a figure and waits for the text shown there. */
   private static void assertShows(Page page, String figure, String text) {
     var chart = page.locator("[data-figure='" + figure + "']");
     chart.scrollIntoViewIfNeeded();

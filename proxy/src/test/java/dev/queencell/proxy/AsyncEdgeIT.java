@@ -49,7 +49,7 @@ class AsyncEdgeIT extends EdgeFixture {
     remember();
   }
 
-  /** From now on neither the key nor the cluster has to be asked for. */
+  /** From now on both the key and the cluster are cached. */
   private void remember() {
     Await.until("a pop is answered", () -> call("GET", POP).send().status() == 204);
   }

@@ -390,7 +390,7 @@ class FamiliesIT extends EdgeFixture {
     done(riders("", YEARLY));
   }
 
-  /** Makes the tenant's schedule overdue, and has the broker forget its memory. */
+  /** Makes the tenant's schedule overdue, and has the broker drop its in-memory state. */
   private void backdateSchedule() throws SQLException {
     changeRows(
         """
@@ -401,7 +401,7 @@ class FamiliesIT extends EdgeFixture {
             .formatted(tenant.brokerTenantUuid()));
   }
 
-  /** Runs a statement, and has the broker forget its memory. */
+  /** Runs a statement, and has the broker drop its in-memory state. */
   private static void changeRows(String sql) throws SQLException {
     BROKER
         .database()

@@ -243,7 +243,7 @@ final class IsolationCases {
     return routes;
   }
 
-  /** What the broker says that it serves. */
+  /** The routes that the broker documents. */
   static SortedSet<String> documented() throws IOException {
     var routes = new TreeSet<String>();
     try (var in = IsolationCases.class.getResourceAsStream(DOCUMENT)) {

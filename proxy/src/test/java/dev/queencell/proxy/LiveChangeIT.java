@@ -236,7 +236,7 @@ class LiveChangeIT extends EdgeFixture {
     return new EdgeClient(proxy.port())
         .post("/auth/login")
         .host(tenant.host())
-        // The left one is what the client says, and may be another one each time.
+        // The left one is the client's claim, and may differ each time.
         .header("X-Forwarded-For", "198.51.100." + loginAttempts++ + ", 192.0.2.7")
         .header("Content-Type", "application/json")
         .body("{\"email\":\"%s\",\"password\":\"%s\"}".formatted(email, password))

@@ -54,7 +54,7 @@ class PlanLimitIT extends EdgeFixture {
     assertRefused(413, "payload_too_large", push(tenant, body));
     assertRefused(
         413, "payload_too_large", client.post("/api/v1/push").as(tenant).chunked(body).send());
-    // What is not looked at is the broker's to bound.
+    // The broker must bound what the proxy does not inspect.
     assertEquals(200, client.post("/api/v1/ack").as(tenant).body(body).send().status());
   }
 

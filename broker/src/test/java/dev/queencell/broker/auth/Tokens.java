@@ -103,7 +103,7 @@ public final class Tokens {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 
-  /** Tokens are asked for, with everything else by default. */
+  /** Requires tokens; all other settings are the defaults. */
   public static AuthConfig config(String algorithm, String secret, String pem, String jwksUrl) {
     var open = GatesFixture.OPEN;
     return new AuthConfig(

@@ -298,7 +298,7 @@ class ReplayJobsIT extends BrokerCase {
     return JOBS + "/" + response.json().get("job").stringValue();
   }
 
-  /** Starts a job that stands still after one letter. */
+  /** Starts a job that stalls after one dead letter. */
   private String startUntilFull(String toQueue) {
     client.configure(toQueue, "{\"maxSize\":1}");
     var job = start(order().put("toQueue", toQueue));

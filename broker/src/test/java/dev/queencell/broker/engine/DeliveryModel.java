@@ -100,7 +100,7 @@ final class DeliveryModel {
     return atMs + TOLERANCE_MS < message.heldUntilMs;
   }
 
-  /** A renewal that was asked for at an instant has succeeded. */
+  /** Records the success of a renewal that was requested at an instant. */
   void renewed(Got got, long atMs, long leaseMs) {
     var message = messages.get(got.offset());
     if (message.leaseId.equals(got.leaseId()) && isHeld(message, atMs)) {

@@ -216,7 +216,7 @@ final class EngineFixture implements AutoCloseable {
     return all;
   }
 
-  /** What was delivered, to whomever. */
+  /** The messages delivered to any consumer. */
   static List<Got> read(PopResult result) {
     var all = new ArrayList<Got>();
     for (var claim : result.claims()) {

@@ -30,7 +30,7 @@ class EngineGroupsIT {
 
   @BeforeAll
   static void open() {
-    // So small that what is old is read back from PostgreSQL.
+    // So small that older data is read back from PostgreSQL.
     cell = new EngineFixture(DATABASE, 100);
   }
 

@@ -57,7 +57,7 @@ final class MessageModel {
     messages.add(new Message(text, dueMs));
   }
 
-  /** What a pop must deliver; {@link #deliver} then hands it out. */
+  /** The messages that a pop must deliver; {@link #deliver} then hands them out. */
   List<Message> offer(int batch, boolean autoAck, Options options, long nowMs) {
     long available =
         options.concurrency() == 0 ? batch : Math.min(batch, options.concurrency() - leased());

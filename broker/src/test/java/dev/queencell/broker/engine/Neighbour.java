@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 public final class Neighbour {
   public static final UUID TENANT = UUID.fromString("99999999-9999-4999-8999-999999999999");
 
-  /** What its messages begin with, and nobody else's. */
+  /** The prefix of its messages, and of no other tenant's. */
   static final String MARK = "neighbour's ";
 
   private static final int MESSAGES = 3;

@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
 public final class PopRequests {
   private PopRequests() {}
 
-  /** A pop that says its width itself, does not conflate, and names no lease. */
+  /** A pop that sets its own width, does not conflate, and names no lease. */
   public static PopRequest plain(
       UUID tenant,
       String queue,

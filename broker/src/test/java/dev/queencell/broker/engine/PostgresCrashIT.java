@@ -98,7 +98,7 @@ class PostgresCrashIT {
             .config());
   }
 
-  /** What all messages of a tenant begin with. */
+  /** The prefix of all messages of a tenant. */
   private static String mark(UUID tenant) {
     return tenant.equals(NEIGHBOUR) ? "n" : "t";
   }

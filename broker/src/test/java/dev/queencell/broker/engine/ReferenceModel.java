@@ -17,7 +17,7 @@ final class ReferenceModel {
   int retryLimit = 3;
   boolean deadLetters = true;
 
-  /** What {@code retryLimitCounts} says; null while no limit has been set. */
+  /** The value of {@code retryLimitCounts}; null while no limit has been set. */
   String counts;
 
   /** One partition: all messages ever stored in it, and the position of the first retained one. */
@@ -65,7 +65,7 @@ final class ReferenceModel {
     return true;
   }
 
-  /** What a pop of this partition must deliver. */
+  /** The messages that a pop of this partition must deliver. */
   List<String> pop(String group, String partition, int batch, boolean autoAck) {
     var stored = partitions.get(partition);
     if (stored == null || !cursor(group, partition).lease.isEmpty()) {
@@ -281,7 +281,7 @@ final class ReferenceModel {
     }
   }
 
-  /** The options and one cursor, for whoever follows a history. */
+  /** Describes the options and one cursor, for debugging a history. */
   String describe(String group, String partition) {
     var stored = partitions.get(partition);
     var cursor = stored == null ? null : stored.cursors.get(group);

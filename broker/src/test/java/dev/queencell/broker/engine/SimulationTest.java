@@ -63,7 +63,7 @@ class SimulationTest {
     assertEquals("", failure(seed, delivery, PlantedFault.NONE));
   }
 
-  /** What is wrong in a history; empty when nothing is. */
+  /** The violations in a history; empty if there are none. */
   private static String failure(long seed, String delivery, PlantedFault fault) {
     try {
       RandomHistory.run(seed, delivery, fault);

@@ -41,7 +41,7 @@ class PopWaitingIT extends PopsOverHttp {
     client.push(queue, "q", "2");
     assertEquals(List.of("2"), texts(client.pop(queue, GROUP + "&batch=3&wait=true&timeout=500")));
     client.push(queue, "r", "3");
-    // Who does not wait is not held.
+    // A pop that does not wait is not held.
     assertEquals(List.of("3"), texts(client.pop(queue, GROUP + "&batch=3")));
   }
 

@@ -36,7 +36,7 @@ public enum PlantedFault {
     }
   },
 
-  /** A load forgets the leases that it has read, and so gives them again. */
+  /** A load drops the leases that it has read, and so grants them again. */
   LEASE_GIVEN_TWICE {
     @Override
     void afterLoad(Term term, UUID tenant) {
@@ -48,7 +48,7 @@ public enum PlantedFault {
     }
   },
 
-  /** A load forgets the recent deliveries that count towards {@code partitionRate}. */
+  /** A load drops the recent deliveries that count towards {@code partitionRate}. */
   RATE_FORGOTTEN {
     @Override
     void afterLoad(Term term, UUID tenant) {

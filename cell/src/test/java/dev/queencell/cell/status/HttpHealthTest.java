@@ -80,7 +80,7 @@ class HttpHealthTest {
         var health = new HttpHealth(Duration.ofMillis(200))) {
       var response = health.ask("http://127.0.0.1:%d/health".formatted(silent.getLocalPort()));
       assertFalse(response.isHealthy());
-      // On a slow machine the time is over before the connection stands.
+      // On a slow machine the timeout passes before the connection is established.
       assertTrue(
           response.detail().matches("no response \\(Http(Connect)?TimeoutException\\)"),
           response::detail);

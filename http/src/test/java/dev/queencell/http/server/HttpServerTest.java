@@ -170,7 +170,7 @@ class HttpServerTest {
     }
   }
 
-  /** What a server that stops says of a request that comes too late. */
+  /** A stopping server's response to a request that comes too late. */
   private static HttpResponse<String> tooLate(AsyncClient client) throws Exception {
     var entered = new CountDownLatch(1);
     var mayEnd = new CountDownLatch(1);

@@ -106,7 +106,7 @@ class RelayTest {
     }
   }
 
-  /** Bound and never listening: refuses whoever connects, and nobody else can take the port. */
+  /** Bound and never listening: refuses every connection, and keeps the port reserved. */
   @Test
   void aServerThatIsAwayIsAResetToTheClient() throws IOException {
     try (var away = new Socket()) {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class LookupCacheTest {
   private static final Directory.Times TIMES = new Directory.Times(30_000, 600_000, 2_000);
 
-  /** The service: what it holds, whether it is away, and who is held up inside a question. */
+  /** The fake service: its data, whether it is down, and the callers blocked in a lookup. */
   private final Map<String, String> truth = new ConcurrentHashMap<>();
 
   private final AtomicInteger questions = new AtomicInteger();

@@ -50,7 +50,7 @@ final class BrokerProcess implements AutoCloseable {
     }
   }
 
-  /** Pushes one text; true when the broker said that it is stored. */
+  /** Pushes one text; true when the broker confirmed that it is stored. */
   boolean push(Caller tenant, String partition, String text) {
     try {
       var payload = ('"' + text + '"').getBytes(StandardCharsets.UTF_8);

@@ -15,7 +15,7 @@ class ErrorCodesTest {
   private static final Pattern SERVICE_SOURCE =
       Pattern.compile("(api|broker|console|http|platform|proxy|state-db)/src/main/.*\\.java");
 
-  /** What the sources call a code, and no client gets as an error. */
+  /** Texts that the sources call a code, but no client gets as an error. */
   private static final Map<String, String> UNLISTED_WITH_REASON =
       Map.of(
           "free",

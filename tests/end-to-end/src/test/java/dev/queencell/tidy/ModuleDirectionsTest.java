@@ -45,7 +45,7 @@ class ModuleDirectionsTest {
           entry("loader", List.of("platform", "http", "api", "cell", "client")),
           entry("measure", List.of("cell")));
 
-  /** Files that know each other, directly or over others. */
+  /** Files that refer to each other, directly or through others. */
   private static final int CIRCLE_FILES_MAX = 12;
 
   private static final JavaClasses CLASSES =

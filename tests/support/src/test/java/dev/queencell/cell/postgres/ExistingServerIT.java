@@ -34,7 +34,7 @@ class ExistingServerIT {
 
   @Test
   void twoClientsOnOneSessionAreFound() throws Exception {
-    // What a pooler in transaction mode amounts to: both speak to one server process.
+    // Simulates a pooler in transaction mode: both use one server process.
     try (var shared = server.dataSource("postgres").getConnection();
         var own = server.dataSource("postgres").getConnection()) {
       assertFalse(ExistingServer.keepsItsSession(shared, shared));
