@@ -38,7 +38,7 @@ class BrokerApiTest {
   }
 
   @Test
-  void aPushIsAnsweredInOrderUnderBothSpellings() {
+  void aPushGetsItsResultsInOrderUnderBothSpellings() {
     var response =
         api.post(
             PUSH,
@@ -97,14 +97,14 @@ class BrokerApiTest {
     "ALL, false",
     ", true"
   })
-  void onlyAWordForNewMessagesSkipsWhatIsThere(String word, boolean fromNew) throws Exception {
+  void onlyAModeForNewMessagesSkipsWhatIsThere(String word, boolean fromNew) throws Exception {
     // Where none is sent, the setting counts, which is for new ones here.
     var mode = word == null ? "" : "&subscriptionMode=" + word;
     assertEquals(fromNew, popped("/api/v1/pop/queue/q?consumerGroup=g" + mode).fromNew());
   }
 
   @Test
-  void aHeadIsAnsweredAsAGetAndTakesNoMessage() {
+  void aHeadIsServedAsAGetAndTakesNoMessage() {
     for (var path : List.of("/health", "/api/v1/resources/queues/missing", "/api/v1/nosuch")) {
       var head = api.send("HEAD", path, null);
       var get = api.get(path);
@@ -246,7 +246,7 @@ class BrokerApiTest {
   }
 
   @Test
-  void acknowledgementsAreAnsweredAsArrays() throws Exception {
+  void acknowledgementsGetTheirResultsAsArrays() throws Exception {
     var single = api.post("ack", "{\"transactionId\":\"t\\\"\",\"partitionId\":\"p\"}");
     assertEquals(200, single.status());
     assertEquals(
@@ -308,7 +308,7 @@ class BrokerApiTest {
   }
 
   @Test
-  void aStandbyHasTheOwnerAnswer() throws Exception {
+  void aStandbyHasTheOwnerRespond() throws Exception {
     var standby = new FixtureEngine();
     standby.role = Role.STANDBY;
     standby.ownerUrl = "http://127.0.0.1:" + api.port();

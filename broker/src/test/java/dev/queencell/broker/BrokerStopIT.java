@@ -98,7 +98,7 @@ class BrokerStopIT {
   }
 
   @Test
-  void whatWasAnsweredBeforeAStopIsThereAfterIt() throws Exception {
+  void whatWasConfirmedBeforeAStopIsThereAfterIt() throws Exception {
     var responded = ConcurrentHashMap.<String>newKeySet();
     var neighbours = ConcurrentHashMap.<String>newKeySet();
     try (var broker = start()) {

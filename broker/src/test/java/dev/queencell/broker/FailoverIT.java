@@ -106,7 +106,7 @@ class FailoverIT {
 
   @Test
   @Breadth
-  void aCancelledWaitForTheStandbyIsNotAnsweredAsStored() {
+  void aCancelledWaitForTheStandbyIsNotConfirmedAsStored() {
     // A new partition takes an explicit transaction, a known one a single statement.
     for (var partition : List.of("p", "new")) {
       awaitReady(200);

@@ -81,7 +81,7 @@ class FetchIT {
   }
 
   @Test
-  void anEntryEndsBehindASegmentAndAFullAnswerBehindARecord() {
+  void anEntryEndsBehindASegmentAndAFullResponseBehindARecord() {
     wire.push("q", "p", "a", "b");
     wire.push("q", "p", "c");
     wire.push("q", "3", "x");

@@ -41,7 +41,7 @@ class FetchTakeOverIT {
   }
 
   @Test
-  void noMessageAppearsAtOrBelowASafeTimeThatWasTold() throws Exception {
+  void noMessageAppearsAtOrBelowASafeTimeThatWasReported() throws Exception {
     // The owner's clock runs a day ahead of the standby's.
     ApiFixture.engineOn(DATABASE).close();
     DATABASE.execute(

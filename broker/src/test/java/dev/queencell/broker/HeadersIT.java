@@ -157,7 +157,7 @@ class HeadersIT extends StateCase {
   }
 
   @Test
-  void headersBeyondTheBoundsRefuseNothingAndBothEndsAreTold() {
+  void headersBeyondTheBoundsRefuseNothingAndBothEndsAreReported() {
     var response =
         push(",'headers':{'big':'" + "x".repeat(5_000) + "','n':1,'o':{'a':2},'no':null}");
     assertEquals("queued", response.get("status").asString());

@@ -135,7 +135,7 @@ class KvIT extends StateCase {
   }
 
   @Test
-  void aLostWriteTellsWhyAndVersionsOnlyRise() {
+  void aLostWriteReportsWhyAndVersionsOnlyRise() {
     assertEquals("false null absent", write(put("k", "1", ",'expect':5")));
     long first = one(put("k", "1", ",'op':'putIfAbsent'")).get("version").longValue();
     assertEquals("false 1 exists", write(put("k", "2", ",'expect':0")));
@@ -205,7 +205,7 @@ class KvIT extends StateCase {
   }
 
   @Test
-  void anAnswerEndsAtItsBudgetAndCallsNoCutKeyMissing() {
+  void aResponseEndsAtItsBudgetAndCallsNoCutKeyMissing() {
     var keys = IntStream.range(100, 180).mapToObj(i -> "k" + i).toList();
     kv(
         keys.stream()

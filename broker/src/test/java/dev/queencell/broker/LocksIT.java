@@ -77,7 +77,7 @@ class LocksIT {
   }
 
   @Test
-  void anOwnerMayRepeatACallWhoseAnswerWasLost() {
+  void anOwnerMayRepeatACallWhoseResponseWasLost() {
     var mine = HOUR + ",'limit':2,'owner':'a'";
     var first = lock(client, "acquire", mine);
     var expiry = lock(client, "get", "").at("/holders/0/expiresAt").asString();

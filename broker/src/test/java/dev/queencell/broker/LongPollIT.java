@@ -92,7 +92,7 @@ class LongPollIT {
   }
 
   @AfterEach
-  void noAnswerKeepsItsShare() throws IOException {
+  void noResponseKeepsItsShare() throws IOException {
     standIn.popsAreTaken = false;
     for (var client : clients) {
       client.close();
@@ -184,7 +184,7 @@ class LongPollIT {
 
   @ParameterizedTest
   @MethodSource("pops")
-  void aResultIsAnsweredOnItsWayAndCancelsNothing(Case of) throws IOException {
+  void aResultIsSentOnItsTransportAndCancelsNothing(Case of) throws IOException {
     long threads = standInApi.requestsOnThreads();
     var served = hold(of, LONG_SECONDS);
     FixtureEngine.serve(served.pop, item(TEXT));

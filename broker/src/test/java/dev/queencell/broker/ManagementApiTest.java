@@ -150,7 +150,7 @@ class ManagementApiTest {
   }
 
   @Test
-  void healthTellsTheRole() {
+  void healthReportsTheRole() {
     var owner = api.get("/health");
     assertEquals(200, owner.status());
     assertEquals(
@@ -204,7 +204,7 @@ class ManagementApiTest {
   }
 
   @Test
-  void metricsTellOfTheDatabaseAndOfTheProcess() {
+  void metricsReportTheDatabaseAndTheProcess() {
     var json = api.get("/metrics").json();
     assertEquals(
         "{\"poolSize\":5,\"idleConnections\":2,\"waitingRequests\":0,\"version\":\"18.0\","
@@ -272,7 +272,7 @@ class ManagementApiTest {
   }
 
   @Test
-  void metricsTellOfDeadLettersAndOfWorksByTheirKind() {
+  void metricsReportDeadLettersAndCommandsByTheirKind() {
     var depths = new ArrayList<QueueDepth>();
     var tenant = new UUID(7, 7);
     for (int i = 0; i < QueueSeries.DEEPEST_MAX + 2; i++) {
@@ -312,7 +312,7 @@ class ManagementApiTest {
   }
 
   @Test
-  void aPreflightIsAnsweredAndAnOriginLetInOnlyWhereConfigured() {
+  void aPreflightIsServedAndAnOriginLetInOnlyWhereConfigured() {
     var preflight = api.send("OPTIONS", PUSH, null);
     assertEquals(204, preflight.status());
     assertNull(preflight.header("Access-Control-Allow-Origin"));

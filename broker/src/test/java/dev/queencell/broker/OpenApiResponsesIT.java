@@ -29,7 +29,7 @@ class OpenApiResponsesIT extends BrokerCase {
   }
 
   @Test
-  void answersAreAsTheyAreDocumented() {
+  void responsesAreAsTheyAreDocumented() {
     client = api.asNewTenant();
     neighbour = WireNeighbour.beside(api, "n.t.q", "p", PopRequest.QUEUE_MODE);
     client.configure("n.t.q", "{\"leaseTime\":60}");

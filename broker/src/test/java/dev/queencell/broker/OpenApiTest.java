@@ -44,7 +44,7 @@ class OpenApiTest {
   }
 
   @Test
-  void everyOperationTellsItsAnswersItsErrorsAndItsAccessLevel() {
+  void everyOperationDocumentsItsResponsesItsErrorsAndItsAccessLevel() {
     for (Map.Entry<String, JsonNode> path : openApi.document().get("paths").properties()) {
       for (Map.Entry<String, JsonNode> method : path.getValue().properties()) {
         var operation = method.getValue();
@@ -120,7 +120,7 @@ class OpenApiTest {
   }
 
   @Test
-  void unknownRoutesAnswerNoSuchRoute() {
+  void unknownRoutesReturnNoSuchRoute() {
     for (var call :
         List.of(
             "GET /api/v1/queues",

@@ -56,7 +56,7 @@ class PartitionHistoryTest {
   }
 
   @Test
-  void anOperationOfUnknownOutcomeExplainsEitherAnswer() {
+  void anOperationOfUnknownOutcomeExplainsEitherResponse() {
     push("t0", "queued", "m0", 0, 1);
     pop("a", 0, 0, 10, 11);
     history.add(new Ack("g", "p", "a", 0, null, true, 12, 13));

@@ -34,7 +34,7 @@ class RepeatedPushIT extends StateCase {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3600})
-  void aRepeatStoresNothingAndGetsTheFirstAnswer(int dedupSeconds) {
+  void aRepeatStoresNothingAndGetsTheFirstResponse(int dedupSeconds) {
     wire.configure("q", "{\"dedupWindowSeconds\":" + dedupSeconds + "}");
     var first = push(FIRST, PLAIN, WITH_ID, WITH_ID);
     assertEquals("queued queued duplicate", statuses(first));
@@ -80,7 +80,7 @@ class RepeatedPushIT extends StateCase {
   }
 
   @Test
-  void aRepeatedTransactionCommitsOnceAndGetsTheFirstAnswer() {
+  void aRepeatedTransactionCommitsOnceAndGetsTheFirstResponse() {
     wire.push("in", "p", "job");
     var job = wire.pop("in", "").getFirst().json();
     var ack =

@@ -162,7 +162,7 @@ class SharesIT {
   }
 
   @Test
-  void aTransactionHoldsNoMoreDeadLettersThanOneAnswerHasMessages() {
+  void aTransactionHoldsNoMoreDeadLettersThanOneResponseHasMessages() {
     var leased = new ArrayList<Message>();
     for (int i = 0; i < 8; i++) {
       var body = Json.object();
@@ -224,7 +224,7 @@ class SharesIT {
   }
 
   @Test
-  void unreadPagesHoldOnePieceAndNoSessionAndTellOfRowsThatWentMeanwhile() throws IOException {
+  void unreadPagesHoldOnePieceAndNoSessionAndReportRowsThatWentMeanwhile() throws IOException {
     // More than the kernel's buffers take.
     buryAndTrace(60);
     try (var letters = unread("dlq");

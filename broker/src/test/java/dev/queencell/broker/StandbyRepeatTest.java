@@ -46,7 +46,7 @@ class StandbyRepeatTest {
   }
 
   @Test
-  void acknowledgementsInAWaitingPopThatNoOwnerAnswersAreNotConfirmed() {
+  void acknowledgementsInAWaitingPopThatNoOwnerRespondsToAreNotConfirmed() {
     var engine = new FixtureEngine();
     engine.role = Role.STANDBY;
     var body =

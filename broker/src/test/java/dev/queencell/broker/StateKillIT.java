@@ -84,7 +84,7 @@ class StateKillIT {
   }
 
   @Test
-  void everyAnswerHoldsAfterTheKills() throws Exception {
+  void everyResponseHoldsAfterTheKills() throws Exception {
     call(neighbour, "kv", put("lock0", "-1", ""));
     var callers =
         IntStream.range(0, CALLERS)

@@ -133,7 +133,7 @@ class ClientAgainstBrokerIT {
   }
 
   @Test
-  void aBadTenantIsRefusedWithTheBrokersWords() {
+  void aBadTenantIsRefusedWithTheBrokersErrorText() {
     try (var transport = new QueenTransport(url)) {
       var refusal =
           assertThrows(

@@ -72,7 +72,7 @@ class ConnectionTest {
     "HTTP/1.0 200 OK|Content-Length: 3||[1], 2",
     "HTTP/1.1 200 OK||[1], 2"
   })
-  void aConnectionIsKeptWhenItsAnswerAllows(String response, int needed) throws IOException {
+  void aConnectionIsKeptWhenItsResponseAllows(String response, int needed) throws IOException {
     try (var listener = new ServerSocket(0, 0, LOOPBACK);
         var transport = new QueenTransport(url("http", listener))) {
       Thread.startVirtualThread(() -> serve(listener, response, needed > 1));

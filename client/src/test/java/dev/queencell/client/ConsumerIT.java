@@ -222,7 +222,7 @@ class ConsumerIT {
   }
 
   @Test
-  void aRefusedAckIsToldWithoutTheWaitOfItsPop() {
+  void aRefusedAckIsReportedWithoutTheWaitOfItsPop() {
     pushNumbers(1);
     var pop = PopRequest.fromQueue("q").waitUpTo(600_000);
     var acks = new AckBatch("other").add(queen.pop(pop).message(0), AckStatus.COMPLETED);
@@ -380,7 +380,7 @@ class ConsumerIT {
   }
 
   @Test
-  void aMessageTellsItsValueItsPlaceAndItsHeaders() throws Exception {
+  void aMessageHasItsValueItsPlaceAndItsHeaders() throws Exception {
     queen.configure("q", QueueOptions.UNCHANGED.namespace("shop"));
     var orders = Codec.json(Order.class);
     var order = new Order(7, Instant.parse("2030-01-02T03:04:05Z"));
@@ -405,7 +405,7 @@ class ConsumerIT {
   }
 
   @Test
-  void timersAndEphemeralMessagesTellTheirHeaders() {
+  void timersAndEphemeralMessagesKeepTheirHeaders() {
     var headers = Map.of("type", "paid");
     var payload = JsonBytes.ascii("1");
     queen.timers().apply(TimerOperation.schedule("q", "t", 3_600_000, payload).headers(headers));

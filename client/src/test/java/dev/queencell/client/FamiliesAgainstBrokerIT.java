@@ -116,7 +116,7 @@ class FamiliesAgainstBrokerIT {
   }
 
   @Test
-  void aScheduleTellsItsNextRunsAndKeepsThemWhenItIsSetAgain() {
+  void aScheduleReportsItsNextRunsAndKeepsThemWhenItIsSetAgain() {
     var timers = client.timers();
     var berlin = ZoneId.of("Europe/Berlin");
     var cron =

@@ -57,7 +57,7 @@ class LostLeaseTest {
 
   @ParameterizedTest
   @ValueSource(ints = {200, 403})
-  void aRefusedAckEndsTheWork(int status) throws InterruptedException {
+  void aRefusedAckEndsTheProcessing(int status) throws InterruptedException {
     var acks = new AtomicInteger();
     var secondBegun = new CountDownLatch(1);
     ScriptedServer.Script script =
@@ -83,7 +83,7 @@ class LostLeaseTest {
   @ParameterizedTest
   @CsvSource({"span,1,1", "span,2,4", "ordered,2,1", "ordered,4,4", "shared,3,1", "shared,4,4"})
   @RunsAlone
-  void aRenewalOfOnlyAPartEndsTheWork(String mode, int renewed, int expected)
+  void aRenewalOfOnlyAPartEndsTheProcessing(String mode, int renewed, int expected)
       throws InterruptedException {
     var renewals = new CountDownLatch(2);
     ScriptedServer.Script script =

@@ -55,7 +55,7 @@ class PopResultTest {
   }
 
   @Test
-  void anAnswerThatIsCutAnywhereIsABadAnswer() {
+  void aResponseThatIsCutAnywhereIsABadResponse() {
     var response = "{\"n\":1,\"messages\":[{\"id\":\"a long \\\"name\",\"data\":{\"a\":[1]}}]}";
     for (int length = 0; length < response.length(); length++) {
       var cut = response.substring(0, length).getBytes(StandardCharsets.UTF_8);

@@ -75,7 +75,7 @@ class QueenClientTest {
   }
 
   @Test
-  void anAnswerWithTooFewRowsIsABadAnswer() {
+  void aResponseWithTooFewRowsIsABadResponse() {
     try (var server = new ScriptedServer(_ -> Reply.json(201, "[]"));
         var transport = new QueenTransport(server.url())) {
       var batch = new PushBatch().add("q", "p", utf8("1"));
@@ -116,7 +116,7 @@ class QueenClientTest {
   }
 
   @Test
-  void aPoppedMessageIsReadFromTheAnswersBytesAndAckedWithItsOwnWords() {
+  void aPoppedMessageIsReadFromTheResponseBytesAndAckedWithItsOwnFields() {
     var ackRow =
         "[{\"index\":0,\"transactionId\":\"t\",\"success\":false,\"error\":\"invalid or expired"
             + " lease\",\"leaseReleased\":false,\"dlq\":false}]";

@@ -71,7 +71,7 @@ class RefusalCodesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"in_doubt", "not_committed", "queue_full", "spool_full", "database_refused"})
-  void aProducerOutlivesAPassingFailureInAnyWords(String code) throws Exception {
+  void aProducerOutlivesAPassingFailureWithAnyErrorText(String code) throws Exception {
     var pushes = new AtomicInteger();
     var failed = "{'status':'failed','error':'other words','code':'" + code + "'}";
     try (var server =
@@ -86,7 +86,7 @@ class RefusalCodesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"'error':'other words','code':'in_doubt'", "'error':'its commit is in doubt'"})
-  void aSendTellsThatItsOutcomeIsUnknown(String fields) {
+  void aSendReportsThatItsOutcomeIsUnknown(String fields) {
     try (var server = new ScriptedServer(_ -> reply(201, "[{'status':'failed'," + fields + "}]"));
         var transport = new QueenTransport(server.url())) {
       var client = transport.client(Caller.ANONYMOUS);
@@ -96,7 +96,7 @@ class RefusalCodesTest {
   }
 
   @Test
-  void anExpiredLeaseIsKnownInAnyWords() {
+  void anExpiredLeaseIsRecognizedWithAnyErrorText() {
     var row = "{'index':0,'success':false,'error':'other words','code':'lease_expired'}";
     var expired = new AckResult.Refused(0, AckResult.LEASE_EXPIRED);
     assertEquals(expired, AckResult.parse(json("[" + row + "]"), 1).refused().getFirst());

@@ -100,7 +100,7 @@ class TimedSendTest {
   }
 
   @Test
-  void aSendThatEndsEarlyTellsWhetherItsMessageMayBeStored() {
+  void aSendThatEndsEarlyReportsWhetherItsMessageMayBeStored() {
     var underWay = begin("under way");
     var waiting = begin("cancelled");
     var late =

@@ -82,7 +82,7 @@ class TransportFailureTest {
   }
 
   @Test
-  void aConnectionThatEndsBeforeTheAnswerIsReset() throws IOException {
+  void aConnectionThatEndsBeforeTheResponseIsReset() throws IOException {
     assertEquals(Failure.RESET, failureAgainst(Socket::close).failure());
   }
 
@@ -98,7 +98,7 @@ class TransportFailureTest {
   }
 
   @Test
-  void anAnswerThatStopsInTheMiddleIsReset() throws IOException {
+  void aResponseThatStopsInTheMiddleIsReset() throws IOException {
     var failure =
         failureAgainst(
             socket -> {
@@ -113,7 +113,7 @@ class TransportFailureTest {
   }
 
   @Test
-  void anAnswerThatIsNoHttpIsReset() throws IOException {
+  void aResponseThatIsNoHttpIsReset() throws IOException {
     var failure =
         failureAgainst(
             socket -> {
@@ -191,7 +191,7 @@ class TransportFailureTest {
   }
 
   @Test
-  void aDocumentThatIsNoJsonIsABadAnswer() throws Exception {
+  void aDocumentThatIsNoJsonIsABadResponse() throws Exception {
     try (var server = new ScriptedServer(_ -> ScriptedServer.Reply.json(200, "<html>"));
         var transport = new QueenTransport(server.url())) {
       var failure = assertThrows(QueenException.class, transport.client(Caller.ANONYMOUS)::queues);

@@ -50,7 +50,7 @@ class AccessIT extends EdgeFixture {
   }
 
   @Test
-  void theDefaultClusterAnswersUnknownHosts() {
+  void theDefaultClusterServesUnknownHosts() {
     var tenant = state.tenant("bench");
     restart(Map.of("QUEEN_PROXY_DEFAULT_CLUSTER", tenant.slug()));
     assertEquals(200, client.get("/health").host("nobody.x").key(tenant.key()).send().status());
@@ -323,7 +323,7 @@ class AccessIT extends EdgeFixture {
   }
 
   @Test
-  void healthTellsHowTheProxyIsSetUp() {
+  void healthReportsHowTheProxyIsSetUp() {
     var health = client.get("/healthz").host("anything").send();
     assertEquals(
         "{\"enforce\":true,\"shared_hosts\":0,\"status\":\"ok\",\"tenant_header\":true}",

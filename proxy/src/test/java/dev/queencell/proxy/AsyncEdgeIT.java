@@ -120,7 +120,7 @@ class AsyncEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void anAnswerOfAnySizeComesThroughByteForByte() {
+  void aResponseOfAnySizeComesThroughByteForByte() {
     for (int bytes : new int[] {0, 1, 1000, 65_536, 65_537, 3_000_000}) {
       var body = new byte[bytes];
       new Random(bytes).nextBytes(body);
@@ -182,7 +182,7 @@ class AsyncEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void aClientThatLeavesAmidAnAnswerTakesTheCallWithIt() throws Exception {
+  void aClientThatLeavesAmidAResponseTakesTheCallWithIt() throws Exception {
     var cut = new CountDownLatch(1);
     var pops = new CountDownLatch(2);
     bench.broker.respondWith(
@@ -255,7 +255,7 @@ class AsyncEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void onlyAReadIsSentOnceMoreWhenItsConnectionEndsWithoutAnAnswer() throws Exception {
+  void onlyAReadIsSentOnceMoreWhenItsConnectionEndsWithoutAResponse() throws Exception {
     try (var flaky = new FlakyBroker()) {
       state.useBroker(flaky.port());
       Await.until("it is asked", () -> call("GET", POP).send().status() == 200);
@@ -270,7 +270,7 @@ class AsyncEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void anAnswerThatBreaksOffNeverLooksComplete() throws Exception {
+  void aResponseThatBreaksOffNeverLooksComplete() throws Exception {
     for (var response :
         List.of(
             "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\npartial",
@@ -298,7 +298,7 @@ class AsyncEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void anAnswerThatEndsWithItsConnectionComesThrough() throws Exception {
+  void aResponseThatEndsWithItsConnectionComesThrough() throws Exception {
     try (var scripted = new ScriptedBroker("HTTP/1.0 200 OK\r\n\r\nall of it")) {
       use(scripted);
       var got = taken(true, call("GET", POP));

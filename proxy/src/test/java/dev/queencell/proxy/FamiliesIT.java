@@ -281,7 +281,7 @@ class FamiliesIT extends EdgeFixture {
   }
 
   @Test
-  void aBlockedTenantIsToldWhatHoldsTheSpaceAndAStrangerIsNot() {
+  void aBlockedTenantSeesWhatHoldsTheSpaceAndAStrangerDoesNot() {
     done(pushTo("orders", "p"));
     done(pushTo("mails", "p"));
     done(riders(PUT, SCHEDULE));

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ForwardingIT extends ForwardingFixture {
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 1000, 65_536, 65_537, 3_000_000})
-  void anAnswerOfAnySizeComesThroughByteForByte(int bytes) {
+  void aResponseOfAnySizeComesThroughByteForByte(int bytes) {
     var body = randomBytes(bytes);
     for (boolean announced : new boolean[] {true, false}) {
       broker.respondWith(
@@ -181,7 +181,7 @@ class ForwardingIT extends ForwardingFixture {
   }
 
   @Test
-  void aClientThatLeavesAmidAnAnswerTakesTheCallWithIt() throws Exception {
+  void aClientThatLeavesAmidAResponseTakesTheCallWithIt() throws Exception {
     var failed = new AtomicInteger();
     broker.respondWith(
         (ctx, seen) -> {

@@ -123,7 +123,7 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void aClientThatLeavesAmidAnAnswerIsNotBilledForTheMessagesOfTheRest() throws Exception {
+  void aClientThatLeavesAmidAResponseIsNotBilledForTheMessagesOfTheRest() throws Exception {
     var lost = new CompletableFuture<Void>();
     try (var socket = call("GET", POP + "parked").open()) {
       var pop = broker.parked.take();
@@ -140,7 +140,7 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void aRefusalThatLastsIsToldWithoutTheAddressOfTheOwner() {
+  void aRefusalThatLastsIsReportedWithoutTheAddressOfTheOwner() {
     var refused = call("GET", POP + "refused").send();
     assertEquals(503, refused.status());
     assertEquals("loading", refused.code());
@@ -186,7 +186,7 @@ class LinkedEdgeIT extends EdgeFixture {
 
   @ParameterizedTest
   @ValueSource(ints = {15, 70_000, 1_000_000})
-  void aLeaseWhoseAnswerCrossesTheEndOfItsClientIsGivenBackAlsoWithoutAWait(int responseBytes)
+  void aLeaseWhoseResponseCrossesTheEndOfItsClientIsGivenBackAlsoWithoutAWait(int responseBytes)
       throws Exception {
     try (var socket = call("GET", POP + "parked").open()) {
       var first = broker.parked.take();
@@ -208,7 +208,7 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void aLargeAnswerCrossesPieceByPieceWhileOthersAreServed() throws Exception {
+  void aLargeResponseCrossesPieceByPieceWhileOthersAreServed() throws Exception {
     try (var socket = call("GET", POP + "large").open()) {
       var in = socket.getInputStream();
       Await.until("it has begun", () -> inUse() == 1);
@@ -221,7 +221,7 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void aClientThatLeavesAmidALargeAnswerTakesTheRestWithIt() throws Exception {
+  void aClientThatLeavesAmidALargeResponseTakesTheRestWithIt() throws Exception {
     try (var socket = call("GET", POP + "large").open()) {
       assertTrue(socket.getInputStream().read() > 0);
     }
@@ -297,7 +297,7 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void anAcknowledgementIsCarriedOutAfterItsClientWasToldToGoOn() throws Exception {
+  void anAcknowledgementIsCarriedOutAfterItsClientWasAllowedToGoOn() throws Exception {
     int port = broker.port();
     broker.close();
     var ack = call("POST", "/api/v1/ack").body("{\"leaseId\":\"l\"}").send();
@@ -364,7 +364,7 @@ class LinkedEdgeIT extends EdgeFixture {
   }
 
   @Test
-  void aBrokerThatStaysSilentTimesOutAndIsToldThatNobodyWaits() throws Exception {
+  void aBrokerThatStaysSilentTimesOutAndIsNotifiedThatNobodyWaits() throws Exception {
     start(Map.of("QUEEN_PROXY_UPSTREAM_TIMEOUT_MS", "300"));
     var silent = call("POST", "/api/v1/push").body("{\"items\":[\"held\"]}").send();
     assertEquals(504, silent.status());

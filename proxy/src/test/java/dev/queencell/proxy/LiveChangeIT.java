@@ -308,8 +308,7 @@ class LiveChangeIT extends EdgeFixture {
   }
 
   @Test
-  void aReadWhoseConnectionEndedWithoutAWordIsSentOnceMoreAndAPushWithoutAnIdIsNot()
-      throws Exception {
+  void aReadWhoseConnectionEndedSilentlyIsSentOnceMoreAndAPushWithoutAnIdIsNot() throws Exception {
     try (var flaky = new FlakyBroker()) {
       state.useBroker(flaky.port());
       Await.until("the new address is known", () -> call("GET", "/health").send().status() == 200);

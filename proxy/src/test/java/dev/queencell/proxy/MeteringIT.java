@@ -163,7 +163,7 @@ class MeteringIT {
   }
 
   @Test
-  void aLongAnswerIsCountedWhileItStreams() {
+  void aLongResponseIsCountedWhileItStreams() {
     port = bench.proxy(QUICK).port();
     var message = "{\"data\":\"" + "x".repeat(1000) + "\"}";
     bench.broker.respondWith(
@@ -229,7 +229,7 @@ class MeteringIT {
   }
 
   @Test
-  void aKillAmidPushesLosesNoneThatAClientWasTold() throws Exception {
+  void aKillAmidPushesLosesNoneThatWasConfirmed() throws Exception {
     var ledger = new Ledger();
     bench.broker.respondWith(ledger::respond);
     var told = new AtomicLong();

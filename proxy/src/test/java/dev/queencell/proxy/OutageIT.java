@@ -56,7 +56,7 @@ class OutageIT extends ForwardingFixture {
   }
 
   @Test
-  void anAnswerThatBreaksOffNeverLooksComplete() throws Exception {
+  void aResponseThatBreaksOffNeverLooksComplete() throws Exception {
     for (var head :
         List.of(
             "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\npartial",
@@ -76,7 +76,7 @@ class OutageIT extends ForwardingFixture {
   }
 
   @Test
-  void aShortAnswerThatBreaksOffIsABadGateway() throws Exception {
+  void aShortResponseThatBreaksOffIsABadGateway() throws Exception {
     try (var raw = new ScriptedBroker("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npartial")) {
       state.useBroker(raw.port());
       Await.until(

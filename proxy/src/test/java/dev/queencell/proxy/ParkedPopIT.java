@@ -47,7 +47,7 @@ class ParkedPopIT extends ForwardingFixture {
   }
 
   @Test
-  void theFiftyFirstParkedPopOnFreeWaitsAndALeaverMakesRoom() throws Exception {
+  void theFiftyFirstParkedPopOnFreeWaitsAndALeaverFreesASlot() throws Exception {
     var free = state.tenant("free");
     state.overrides(free, "{\"max_req_per_sec\": null}");
     var parked = new ArrayList<Socket>();

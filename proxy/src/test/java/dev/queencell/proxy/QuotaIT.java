@@ -62,7 +62,7 @@ class QuotaIT extends EdgeFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void theBrokerIsToldTheStorageQuotaAndItsRefusalIsCounted(boolean enforce) {
+  void theBrokerIsSentTheStorageQuotaAndItsRefusalIsCounted(boolean enforce) {
     tenant = state.tenant("bench");
     state.overrides(tenant, "{\"max_retained_bytes\": 1000}");
     bench.broker.respondWith(
@@ -136,7 +136,7 @@ class QuotaIT extends EdgeFixture {
   }
 
   @Test
-  void everyAnswerTellsTheRateThatAppliesAndWhatIsLeft() {
+  void everyResponseReportsTheRateThatAppliesAndWhatIsLeft() {
     tenant = state.tenant("bench");
     state.overrides(
         tenant, "{\"max_req_per_sec\":1,\"req_burst\":3,\"max_msgs_per_sec\":1,\"msgs_burst\":2}");

@@ -76,7 +76,7 @@ class ReverseProxyIT extends EdgeFixture {
   }
 
   @Test
-  void aReverseProxyMayTellThePortInAnotherHeaderOrHearsWhatDiffers() {
+  void aReverseProxyMaySendThePortInAnotherHeaderOrTheMismatchIsReported() {
     var origin = "http://q.example:8080";
     for (var told :
         Map.of("X-Forwarded-Host", "q.example:8080", "X-Forwarded-Port", "8080").entrySet()) {

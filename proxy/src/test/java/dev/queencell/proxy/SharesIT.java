@@ -147,7 +147,7 @@ class SharesIT extends EdgeFixture {
   }
 
   @Test
-  void theBrokerIsToldTheBatchAndTheGroupsThatThePlanAllows() {
+  void theBrokerIsSentTheBatchAndTheGroupsThatThePlanAllows() {
     state.overrides(tenant, "{\"max_msgs_per_sec\": 1, \"msgs_burst\": 7, \"max_groups\": 3}");
 
     call("GET", "/api/v1/pop/queue/q?batch=5000&autoAck=true")

@@ -79,7 +79,7 @@ class SqsSignatureIT extends EdgeFixture {
   }
 
   @Test
-  void theBrokerGetsTheBodyAndTheSignaturesFactsAndNoWordOfTheClientAboutThem() {
+  void theBrokerGetsTheBodyAndTheSignaturesFactsAndNoClaimOfTheClientAboutThem() {
     var response =
         json("SendMessage", "{'MessageBody':'é'}")
             .scope("eu-south-2", "sqs")
@@ -307,14 +307,14 @@ class SqsSignatureIT extends EdgeFixture {
   }
 
   @Test
-  void theBrokerIsToldTheActionWhoseScopeWasChecked() {
+  void theBrokerIsSentTheActionWhoseScopeWasChecked() {
     var reader = Pair.of(client, state.key(tenant, "read"));
     assertServed(form(LIST + "&Action=PurgeQueue").send(client, reader));
     assertEquals(List.of("ListQueues"), bench.broker.last().header("x-queen-sqs-action"));
   }
 
   @Test
-  void onlyALiveKeyIsToldItsPair() {
+  void onlyALiveKeyGetsItsPair() {
     assertEquals(pair, Pair.of(client, tenant.key()));
     state.revoke(tenant);
     assertRefused(401, "unauthorized", call("POST", "/api/v1/sqs/credentials").send());
@@ -391,7 +391,7 @@ class SqsSignatureIT extends EdgeFixture {
   }
 
   @Test
-  void aBrokersRefusalInOtherWordsBecomesAnErrorOfSqsButNeverForAReceive() {
+  void aBrokersRefusalInAnotherFormatBecomesAnErrorOfSqsButNeverForAReceive() {
     bench.broker.respondWith((ctx, _) -> RecordingBroker.json(ctx, 429, "{\"error\":\"busy\"}"));
     var send = json("SendMessage", "{}").send(client, pair);
     assertError(SERVICE_UNAVAILABLE, send);
@@ -400,7 +400,7 @@ class SqsSignatureIT extends EdgeFixture {
   }
 
   @Test
-  void aCallWhoseAnswerWasLostIsRepeatedOnlyWhereThatIsHarmless() {
+  void aCallWhoseResponseWasLostIsRepeatedOnlyWhereThatIsHarmless() {
     start(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "20000"));
     assertEquals(1, triesAfterABreak("SendMessage", 503).size());
     health = "{\"findsRepeatedPushes\":true}";

@@ -144,7 +144,7 @@ class TlsIT extends EdgeFixture {
   }
 
   @Test
-  void filesOfAnyEditorAreTakenAndTheCertificatesEndIsToldAtTheAdminAddress() throws Exception {
+  void filesOfAnyEditorAreTakenAndTheCertificatesEndIsReportedAtTheAdminAddress() throws Exception {
     var certificate = (X509Certificate) issue(EC);
     var cert = folder.resolve("cert.pem");
     var key = folder.resolve("key.pem");

@@ -74,7 +74,7 @@ class AccountsIT extends FrontFixture {
   }
 
   @Test
-  void signUpKeepsToTheOperatorsRulesAndTellsNoAddress() throws Exception {
+  void signUpKeepsToTheOperatorsRulesAndRevealsNoAddress() throws Exception {
     assertEquals(403, signUp("new@new.test", "").status());
     var code =
         state.client().put("/api/cp/sign-up", "{\"mode\": \"code\", \"per_day\": 1}").text("code");

@@ -35,7 +35,7 @@ class CellsIT {
   }
 
   @Test
-  void aNewClusterGoesToTheCellOfItsClassWithTheMostRoom() {
+  void aNewClusterGoesToTheCellOfItsClassWithTheMostFreeCapacity() {
     post("/cells", "{'slug':'bench','base_url':'@1','capacity':1}");
     post("/cells", "{'slug':'large','base_url':'@2','capacity':2}");
     post("/cells", "{'slug':'own','base_url':'@3','class':'dedicated'}");
@@ -48,7 +48,7 @@ class CellsIT {
   }
 
   @Test
-  void storedBytesAndRecentTrafficTakeRoomButFillNoCell() throws Exception {
+  void storedBytesAndRecentTrafficTakeCapacityButFillNoCell() throws Exception {
     post("/cells", "{'slug':'bench','base_url':'@1','capacity':10}");
     post("/cells", "{'slug':'small','base_url':'@2','capacity':3}");
     assertEquals("bench", create("hoarder", "free").text("cell"));

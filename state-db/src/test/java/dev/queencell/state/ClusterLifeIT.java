@@ -115,7 +115,7 @@ class ClusterLifeIT {
   }
 
   @Test
-  void aBrokerThatDoesNotAnswerIsUnavailable() throws Exception {
+  void aBrokerThatDoesNotRespondIsUnavailable() throws Exception {
     status = 500;
     assertEquals(503, client.get("/api/cp/clusters/acme/queues").status());
     broker.stop(0);

@@ -31,7 +31,7 @@ class EdgeViewIT extends ControlPlaneFixture {
   }
 
   @Test
-  void aCellThatMovesTellsTheEdgeToForgetEverything() throws Exception {
+  void aCellThatMovesMakesTheEdgeForgetEverything() throws Exception {
     var start = client.edge("/api/edge/changes").body();
     var moved =
         client.post(
@@ -59,7 +59,7 @@ class EdgeViewIT extends ControlPlaneFixture {
   }
 
   @Test
-  void aWaitingFollowerIsToldAtOnce() throws Exception {
+  void aWaitingFollowerIsNotifiedAtOnce() throws Exception {
     var start = client.edge("/api/edge/changes").body();
     assertTrue(start.get("reset").booleanValue());
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -60,7 +60,7 @@ class SessionsIT extends FrontFixture {
   @ParameterizedTest
   @ValueSource(
       strings = {"{", "[]", "{\"email\": 5, \"password\": \"p\"}", "{\"email\": \"a@b.c\"}"})
-  void aLoginThatCantBeReadIsRefusedInTheWordsOfTheEdge(String body) throws Exception {
+  void aLoginThatCantBeReadIsRefusedInTheErrorFormatOfTheEdge(String body) throws Exception {
     var response = front("POST", "/auth/login", body, "Content-Type", "application/json");
     assertEquals(400, response.status());
     assertEquals("invalid_request", response.json().get("code").stringValue());
@@ -216,7 +216,7 @@ class SessionsIT extends FrontFixture {
   }
 
   @Test
-  void aPageThatIsNotThereDoesNotTellHowItWasAskedFor() throws Exception {
+  void aPageThatIsNotThereDoesNotRevealHowItWasAskedFor() throws Exception {
     for (var path : List.of("/auth/google", "/auth/nonsense", "/api/console/nonsense")) {
       var response = front("GET", path, null);
       assertEquals(404, response.status(), path);

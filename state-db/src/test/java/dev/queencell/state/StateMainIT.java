@@ -36,7 +36,7 @@ class StateMainIT {
   }
 
   @Test
-  void itStartsShowsNoSecretAndStopsWhenTold() {
+  void itStartsShowsNoSecretAndStopsOnRequest() {
     try (var process = launch(Integer.toString(DATABASE.port())).start()) {
       var url = process.awaitReady();
       try (var client = new StateClient(url.getPort())) {

@@ -68,7 +68,7 @@ class StorageRecountIT {
   }
 
   @Test
-  void proxiesAreToldUntilTheFirstMeasurement() throws Exception {
+  void proxiesAreNotifiedUntilTheFirstMeasurement() throws Exception {
     var cluster = upgraded("waiting", 10L);
     var path = "/api/edge/clusters/by-id/" + cluster;
     assertTrue(state.edge("GET", path, null).body().path("awaits_recount").asBoolean(false));

@@ -229,7 +229,7 @@ class TenantCommandIT {
   }
 
   @Test
-  void mistakesAreNamedAndToldFromRefusals() {
+  void mistakesAreNamedAndDistinguishedFromRefusals() {
     for (var wrong :
         List.of(
             List.of("nonsense"),

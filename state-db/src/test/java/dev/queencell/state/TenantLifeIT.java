@@ -262,7 +262,7 @@ class TenantLifeIT {
   }
 
   @Test
-  void theAuditTrailTellsATenantsLifeNewestFirst() {
+  void theAuditTrailReportsATenantsLifeNewestFirst() {
     state.tenant("acme");
     state.tenant("other");
     client.put("/api/cp/tenants/acme/status", "{\"status\": \"grace\"}");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class SqsWireTest {
   @Test
-  void callsOfSqsAreToldFromTheConsoleAndTheNativeApi() {
+  void callsOfSqsAreDistinguishedFromTheConsoleAndTheNativeApi() {
     assertTrue(SqsProtocol.claims("POST", "/", null));
     assertTrue(SqsProtocol.claims("GET", "/", "Version=1&Action=ListQueues"));
     assertTrue(SqsProtocol.claims("GET", "/000000000000/jobs.fifo", null));

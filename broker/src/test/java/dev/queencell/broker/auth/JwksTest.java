@@ -197,7 +197,7 @@ class JwksTest {
 
   @Test
   @Timeout(60)
-  void aPublisherThatStopsInsideItsAnswerIsGivenUp() {
+  void aPublisherThatStopsInsideItsResponseIsGivenUp() {
     publisher.createContext(
         "/stalls",
         exchange -> {

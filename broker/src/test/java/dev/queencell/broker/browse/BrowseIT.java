@@ -50,7 +50,7 @@ class BrowseIT {
   }
 
   @Test
-  void aPageIsNewestFirstOverAllPartitionsAndTellsEverything() {
+  void aPageIsNewestFirstOverAllPartitionsAndHasEveryField() {
     for (int i = 0; i < 6; i++) {
       client.push("a.b.q", i % 2 == 0 ? "even" : "odd", "m" + i);
     }

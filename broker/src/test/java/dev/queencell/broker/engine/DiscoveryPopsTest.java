@@ -71,7 +71,7 @@ class DiscoveryPopsTest {
   }
 
   @Test
-  void aPopIsAnsweredThoughTheQueueThatIsReadForItIsMovedAway() throws Exception {
+  void aPopGetsAResponseThoughTheQueueThatIsReadForItIsMovedAway() throws Exception {
     cell.push("leaves.x", "p", "x".repeat(50));
     cell.push("fills", "p", "y".repeat(CACHE_BYTES));
     long before = cell.engine.stats().coldReads();

@@ -56,7 +56,7 @@ class EngineRestartIT {
   }
 
   @Test
-  void aDurablePushIsAnsweredWhenTheTermEndsBeforeItsOriginalIsRead() throws Exception {
+  void aDurablePushGetsAResponseWhenTheTermEndsBeforeItsOriginalIsRead() throws Exception {
     cell.pushWithId("original", "p", "old", "1");
     cell.restart();
     // Reads the window, so that the next read is the one of the original's id.

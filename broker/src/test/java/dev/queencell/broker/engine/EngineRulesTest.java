@@ -96,7 +96,7 @@ class EngineRulesTest {
   }
 
   @Test
-  void whoAsksByTheSameLeaseIdAgainGetsWhatWasLeasedForALostAnswer() throws Exception {
+  void aRetryWithTheSameLeaseIdGetsWhatWasLeasedForALostResponse() throws Exception {
     cell.push("lost", "p", "a", "b");
     var request = PopRequests.namingItsLease(TENANT, "lost", PopRequest.QUEUE_MODE, 0);
     cell.engine.pop(request).result().get(10, TimeUnit.SECONDS);
@@ -170,7 +170,7 @@ class EngineRulesTest {
   }
 
   @Test
-  void lateAndUnknownAcknowledgementsAreToldApart() throws Exception {
+  void lateAndUnknownAcknowledgementsAreDistinguished() throws Exception {
     cell.push("late", "p", "1", "2", "3");
     var got = cell.pop("late", 3);
     assertTrue(cell.ack(got.get(1), AckStatus.COMPLETED).success());

@@ -77,7 +77,7 @@ class OverloadTest {
   }
 
   @Test
-  void aSlowConsumerSlowsNoProducerWhileTheCellHasRoom() {
+  void aSlowConsumerSlowsNoProducerWhileTheCellHasCapacity() {
     try (var cell = new BusyCell(HOLD_MS)) {
       var tenant = cell.tenant().consumes(500).offers(TOP / 2);
       cell.run(6);
@@ -162,7 +162,7 @@ class OverloadTest {
   }
 
   @Test
-  void theEndOfATermLetsEveryHeldAnswerGo() {
+  void theEndOfATermLetsEveryHeldResponseGo() {
     try (var cell = new BusyCell(HOLD_MS)) {
       cell.tenant().consumes(0).offers(2.2 * TOP);
       cell.run(3);

@@ -49,7 +49,7 @@ class PostgresCrashIT {
   private final AtomicBoolean consuming = new AtomicBoolean(true);
 
   @Test
-  void whatWasAnsweredSurvivesTheCrashOfPostgres() throws Exception {
+  void whatWasConfirmedSurvivesTheCrashOfPostgres() throws Exception {
     try (var postgres = PostgresServer.durable();
         var engine = open(postgres)) {
       Await.until("the engine owns", () -> engine.role() == Engine.Role.OWNER);

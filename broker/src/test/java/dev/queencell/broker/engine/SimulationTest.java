@@ -28,7 +28,7 @@ class SimulationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"span", "shared", "ordered"})
-  void aSeedRepeatsEveryAnswerWithItsIdsAndItsTime(String delivery) {
+  void aSeedRepeatsEveryResponseWithItsIdsAndItsTime(String delivery) {
     Seeds.run(
         delivery + " twice",
         5,

@@ -245,7 +245,7 @@ class GroupsIT extends BrokerCase {
   }
 
   @Test
-  void aSeekToNowhereIsRefusedInTheWordsOfQueenMq() {
+  void aSeekToNowhereIsRefusedWithTheErrorTextOfQueenMq() {
     client.push(queue, "p", "1");
     var vague = seek("g", "", "{}");
     assertEquals(400, vague.status());
@@ -292,7 +292,7 @@ class GroupsIT extends BrokerCase {
   }
 
   @Test
-  void aParkedPopOfADeletedGroupIsAnswered() throws Exception {
+  void aParkedPopOfADeletedGroupGetsAResponse() throws Exception {
     client.push(queue, "p", "1");
     ackAll(client, client.pop(queue, ALL));
     var waiting =

@@ -254,7 +254,7 @@ class AnalyticsIT {
   }
 
   @Test
-  void livenessTellsWhenPartitionsWereWrittenTo() {
+  void livenessReportsWhenPartitionsWereWrittenTo() {
     work(client);
     client.configure("empty", "{}");
     neighbour.push("n.t.q", "p", "1");
@@ -303,7 +303,7 @@ class AnalyticsIT {
   }
 
   @Test
-  void statusPagesTellOfFlowAndOfQueues() {
+  void statusPagesReportFlowAndQueues() {
     work(client);
     client.push("z", "p", "1");
     client.ack(client.pop("z", "batch=1").getFirst(), "dlq");
@@ -340,7 +340,7 @@ class AnalyticsIT {
   }
 
   @Test
-  void theCellTellsOfItselfAndOfPostgres() {
+  void theCellReportsOnItselfAndOnPostgres() {
     work(client);
     api.post("stats/refresh", "");
     var system = api.get(ANALYTICS + "system-metrics").json();

@@ -89,7 +89,7 @@ class HistoryTiersIT {
   }
 
   @Test
-  void minutesBecomeHoursAndDaysAndTheAnswersKeepTheirSums() {
+  void minutesBecomeHoursAndDaysAndTheResponsesKeepTheirSums() {
     for (int daysAgo : new int[] {3, 200, 600}) {
       addMinutes(client, today.minus(daysAgo, DAYS), 150);
       addMinutes(neighbour, today.minus(daysAgo, DAYS), 7);
@@ -116,7 +116,7 @@ class HistoryTiersIT {
   }
 
   @Test
-  void aSpanWithinAnOldHourIsAnsweredAsTheWholeHour() {
+  void aSpanWithinAnOldHourReturnsTheWholeHour() {
     var hour = today.minus(3, DAYS).plus(1, HOURS);
     addMinutes(client, hour.minus(1, HOURS), 180);
     ageAllMinutes();

@@ -20,7 +20,7 @@ class BodyBudgetTest {
   private static final int BUDGET_BYTES = 64 * 1024;
 
   @Test
-  void aBodyWaitsUntilThereIsRoomForIt() throws Exception {
+  void aBodyWaitsUntilThereIsCapacityForIt() throws Exception {
     try (var api =
             new ApiFixture(new FixtureEngine(), false, 2 * BUDGET_BYTES, BUDGET_BYTES, null);
         var slow = connect(api);
@@ -58,7 +58,7 @@ class BodyBudgetTest {
   }
 
   @Test
-  void aSlowUploadOfTheLargestBodyLeavesRoomForAnotherTenant() throws Exception {
+  void aSlowUploadOfTheLargestBodyLeavesCapacityForAnotherTenant() throws Exception {
     int budgetBytes = 16 * BUDGET_BYTES;
     try (var api = new ApiFixture(new FixtureEngine(), true, budgetBytes, budgetBytes, null);
         var slow = connect(api)) {

@@ -253,7 +253,7 @@ abstract class StorageContract extends StorageFixture {
   }
 
   @Test
-  void oneRowTellsWhetherACommitInDoubtHappened() throws SQLException {
+  void oneRowShowsWhetherACommitInDoubtHappened() throws SQLException {
     var entry = entry(EntryKey.Kind.KV, "k", "1");
     List<Consumer<Commit>> kinds =
         List.of(

@@ -79,7 +79,7 @@ class AutopilotIT {
   }
 
   @Test
-  void whatWasNotSentIsChosenAndToldAndNothingElse() {
+  void whatWasNotSentIsChosenAndReportedAndNothingElse() {
     var all = pop(tenant, "g&autopilot=true&wait=true");
     assertEquals(6, all.get("messages").size());
     assertEquals(
@@ -99,7 +99,7 @@ class AutopilotIT {
   }
 
   @Test
-  void whereItDoesNotApplyItIsAsIfAbsent() {
+  void whereItDoesNotApplyItIsAsIfOff() {
     var pinned = "/api/v1/pop/queue/pilot.q/partition/a" + NEW_GROUP + "k&autopilot=true";
     assertFalse(api.as(tenant).get(pinned).json().has("autopilot"));
     var discovery = "/api/v1/pop" + NEW_GROUP + "l&namespace=pilot&autopilot=true";
@@ -116,7 +116,7 @@ class AutopilotIT {
   }
 
   @Test
-  void inTheShadowPopsAreAsIfItWereAbsentAndWhatItWouldHaveChosenIsCounted() {
+  void inTheShadowPopsAreAsIfItWereOffAndWhatItWouldHaveChosenIsCounted() {
     serve(Mode.SHADOW);
     var applied = engine.metering().autopilot(true);
     var shadow = engine.metering().autopilot(false);

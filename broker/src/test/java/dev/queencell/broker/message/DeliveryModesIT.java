@@ -234,7 +234,7 @@ class DeliveryModesIT extends SkippingBrokerCase {
   }
 
   @Test
-  void anOffsetTellsMessagesWithOneTransactionIdApart() {
+  void anOffsetDistinguishesMessagesWithOneTransactionId() {
     queue("shared", ",\"dedupWindowSeconds\":0", "same");
     client.push("q", "p", "same");
     var both = pop(2);

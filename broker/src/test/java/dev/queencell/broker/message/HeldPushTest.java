@@ -22,7 +22,7 @@ class HeldPushTest {
   /** The larger body takes a thread. Either takes more than a third of the budget. */
   @ParameterizedTest
   @ValueSource(ints = {200_000, 400_000})
-  void aHeldPushKeepsNoBudgetAndGetsTheSameAnswerLater(int payloadBytes) {
+  void aHeldPushKeepsNoBudgetAndGetsTheSameResponseLater(int payloadBytes) {
     var engine = new FixtureEngine();
     var holds = engine.shares().pushHolds;
     holds.slow(TENANT, "slowed", 1, Long.MAX_VALUE / 2, 0);

@@ -56,7 +56,7 @@ class PopResponseTest {
   }
 
   @Test
-  void anAnswerHasTheKeysOfQueenMq() {
+  void aResponseHasTheKeysOfQueenMq() {
     var frames = new Frames.Writer(64);
     frames.add(ID, null, null, null, Slice.utf8("1"), 0, null);
     frames.add(

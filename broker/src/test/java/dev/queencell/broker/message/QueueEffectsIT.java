@@ -64,7 +64,7 @@ class QueueEffectsIT extends PopsOverHttp {
   }
 
   @Test
-  void aFullQueueWithBackPressureAnswersTooManyRequests() {
+  void aFullQueueWithBackPressureRespondsWithTooManyRequests() {
     var configured = client.configure(queue, "{\"maxSize\":1,\"backPressure\":true}");
     assertTrue(configured.get("options").get("backPressure").booleanValue());
     client.push(queue, "p", "1");

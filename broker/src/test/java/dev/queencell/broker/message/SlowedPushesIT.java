@@ -26,7 +26,8 @@ class SlowedPushesIT extends PopsOverHttp {
   /** A push with a query takes a thread. */
   @ParameterizedTest
   @ValueSource(strings = {"", "?again=false"})
-  void pushesBeyondTheTenantsRoomWaitUnreadAndAreAllStoredInTheEnd(String query) throws Exception {
+  void pushesBeyondTheTenantsCapacityWaitUnreadAndAreAllStoredInTheEnd(String query)
+      throws Exception {
     var holds = engine.shares().pushHolds;
     var flooded = queue + query.length();
     // Slowed as of a far future, so that no time passes for the held pushes.

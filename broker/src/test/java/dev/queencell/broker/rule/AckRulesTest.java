@@ -110,7 +110,7 @@ class AckRulesTest {
     "FAILED,        , DONE,         DONE,           TOO_LATE,    UNKNOWN, BEYOND_LEASE",
     "DLQ,           , DONE,         BEHIND_FAILURE, TOO_LATE,    UNKNOWN, BEYOND_LEASE",
   })
-  void anAcknowledgementIsAnsweredByWhatBecomesOfItsMessage(
+  void anAcknowledgementReportsWhatBecomesOfItsMessage(
       AckStatus status,
       Verdict inFront,
       Verdict atIt,

@@ -102,7 +102,7 @@ class PermitsTest {
   }
 
   @Test
-  void aRequestWithoutATurnIsToldToComeAgainAndLeavesTheLine() {
+  void aRequestWithoutATurnGetsRetryAdviceAndLeavesTheLine() {
     var turns = new Permits(1, 1, pace);
     ask(turns, heavy);
     assertEquals(429, assertThrows(HttpProblem.class, () -> turns.take(quiet, 1)).status());

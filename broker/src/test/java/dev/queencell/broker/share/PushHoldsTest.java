@@ -22,7 +22,7 @@ class PushHoldsTest {
   private final PushHolds holds = new PushHolds(() -> 1 << 20);
 
   @Test
-  void answersLeaveAtTheRateOldestFirst() {
+  void responsesLeaveAtTheRateOldestFirst() {
     holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
     var turns = hold(10, 100, 0);
 
@@ -35,7 +35,7 @@ class PushHoldsTest {
   }
 
   @Test
-  void aPushWaitsUnreadUntilAnotherIsAnsweredAndWithItsHoldForThreeHoldsAtMost() {
+  void aPushWaitsUnreadUntilAnotherHasItsResponseAndWithItsHoldForThreeHoldsAtMost() {
     holds.slow(TENANT, "q", 1_000, HOLD_NANOS_MAX, nanoTime);
     var places = Stream.generate(() -> holds.unread.enter(TENANT, 8 << 20)).limit(3).toList();
     assertNull(holds.unread.enter(new UUID(2, 2), 8 << 20));
@@ -71,7 +71,7 @@ class PushHoldsTest {
   }
 
   @Test
-  void noAnswerIsHeldBeyondTheLongestHold() {
+  void noResponseIsHeldBeyondTheLongestHold() {
     holds.slow(TENANT, "q", 50, HOLD_NANOS_MAX, nanoTime);
     var turns = hold(20, 1_000, 0);
 
@@ -82,7 +82,7 @@ class PushHoldsTest {
   }
 
   @Test
-  void theOldestAnswersLeaveWhenTheHeapIsTaken() {
+  void theOldestResponsesLeaveWhenTheHeapIsTaken() {
     holds.slow(TENANT, "q", 50, HOLD_NANOS_MAX, nanoTime);
     var turns = hold(5, 1, 300_000);
 

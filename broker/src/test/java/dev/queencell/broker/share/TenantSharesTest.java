@@ -19,7 +19,7 @@ class TenantSharesTest {
   private final UUID quiet = UUID.randomUUID();
 
   @Test
-  void oneTenantGetsHalfAndLeavesRoomForTheNext() {
+  void oneTenantGetsHalfAndLeavesCapacityForTheNext() {
     for (int i = 0; i < 8; i++) {
       shares.take(heavy, MIB, MIB);
     }
@@ -29,7 +29,7 @@ class TenantSharesTest {
   }
 
   @Test
-  void aTenantThatHoldsNothingGetsASmallAnswerUntilTheBudgetIsOverdrawnByHalf() {
+  void aTenantThatHoldsNothingGetsASmallResponseUntilTheBudgetIsOverdrawnByHalf() {
     var share = shares.open(heavy);
     share.resize(20 * MIB);
     assertEquals(TenantShares.SMALL_BYTES, shares.allowance(quiet));
@@ -46,7 +46,7 @@ class TenantSharesTest {
   }
 
   @Test
-  void aTenantThatWaitsHoldsUpNobodyAndIsServedWhenItsRoomComesBack() {
+  void aTenantThatWaitsHoldsUpNobodyAndIsServedWhenItsCapacityComesBack() {
     var first = shares.take(heavy, 8 * MIB, 8 * MIB);
     var second = CompletableFuture.supplyAsync(() -> shares.await(heavy, MIB, MIB, PATIENCE_MS));
     Await.until("the second request waits", () -> shares.waiting() == 1);

@@ -230,7 +230,7 @@ class SpoolIT {
   }
 
   @Test
-  void theIdsThatWereAnsweredAreTheIdsThatAreDelivered() {
+  void theIdsThatWereReturnedAreTheIdsThatAreDelivered() {
     crash();
     var body = "{\"items\":[{\"queue\":\"q\",\"payload\":\"nameless\"}]}";
     var row = ann.post("push", body).json().get(0);

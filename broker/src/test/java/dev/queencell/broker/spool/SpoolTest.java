@@ -248,7 +248,7 @@ class SpoolTest {
   }
 
   @Test
-  void aDiskThatRefusesIsToldAndUsedAgainWhenItRecovers() throws IOException {
+  void aDiskThatRefusesIsReportedAndUsedAgainWhenItRecovers() throws IOException {
     try (var spool = open(PayloadCipher.NONE, 1)) {
       assertTrue(append(spool, "a"));
       var away = directory.resolveSibling(directory.getFileName() + "-away");

@@ -110,7 +110,7 @@ class SqsFifoIT extends SqsCase {
   }
 
   @Test
-  void aMessageTellsItsGroupIdAndNumberAndIsADuplicateAlsoAfterItsDelete() {
+  void aMessageHasItsGroupIdAndNumberAndIsADuplicateAlsoAfterItsDelete() {
     var sent = sqs.sendInGroup(FIFO, "..", "d");
     var message = sqs.receive(FIFO, LONG).getFirst();
     assertEquals(

@@ -74,7 +74,7 @@ class SqsReceiveIT extends SqsCase {
   }
 
   @Test
-  void anAnswerTooLargeForTheSelectorIsTheSame() {
+  void aResponseTooLargeForTheSelectorIsTheSame() {
     var body = "x".repeat((int) SelectorExchange.BODY_BYTES_MAX + 1);
     var sent = sqs.send(Q, body, "");
     var message = sqs.receive(Q, LONG).getFirst();
@@ -104,7 +104,7 @@ class SqsReceiveIT extends SqsCase {
   }
 
   @Test
-  void systemAttributesTellSenderTraceTimesAndCount() {
+  void systemAttributesReportSenderTraceTimesAndCount() {
     var sender = sqs.with(SqsHeaders.SENDER, "QK1").with(SqsHeaders.TRACE_ID, "Root=1-a");
     sender.send(Q, "m", "'MessageGroupId':'g'");
     cell.pass(100);
@@ -308,7 +308,7 @@ class SqsReceiveIT extends SqsCase {
   }
 
   @Test
-  void aProxysSecondTryGetsTheMessagesOfALostAnswer() {
+  void aProxysSecondTryGetsTheMessagesOfALostResponse() {
     sqs.send(Q, "m", "");
     var proxy = sqs.with("x-queen-lease", UUID.randomUUID());
     assertEquals(List.of("m"), proxy.bodies(Q, LONG));
@@ -341,7 +341,7 @@ class SqsReceiveIT extends SqsCase {
   }
 
   @Test
-  void aStandbyHasTheOwnerAnswerInItsName() {
+  void aStandbyHasTheOwnerRespondInItsName() {
     var engine = new FixtureEngine();
     engine.role = Engine.Role.STANDBY;
     engine.ownerUrl = "http://127.0.0.1:" + cell.api.port();

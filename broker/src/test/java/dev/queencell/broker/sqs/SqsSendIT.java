@@ -50,7 +50,7 @@ class SqsSendIT extends SqsCase {
   }
 
   @Test
-  void aSendToASlowedQueueIsDeliveredAtOnceAndAnsweredAtItsTurn() {
+  void aSendToASlowedQueueIsDeliveredAtOnceAndConfirmedAtItsTurn() {
     var holds = cell.engine.shares().pushHolds;
     // Slowed as of a far future, so that no time passes for the held send.
     holds.slow(sqs.tenant(), Q, 1, 1, System.nanoTime() + Long.MAX_VALUE / 4);
@@ -101,7 +101,7 @@ class SqsSendIT extends SqsCase {
   }
 
   @Test
-  void aSendAnswersTheDigestsThatSdksCheck() {
+  void aSendReturnsTheDigestsThatSdksCheck() {
     var value = "{'DataType':'String','StringValue':'x'}";
     var sent = sqs.send(Q, "hello", "'MessageAttributes':{'kind':" + value + "}");
     assertEquals(

@@ -127,7 +127,7 @@ class MaintenanceIT {
   }
 
   @Test
-  void thePageTellsAllThatIsSpooled() {
+  void thePageReportsAllThatIsSpooled() {
     pause(PUSH, true);
     ann.push("q", "p", "a", "b");
     var page = api.get(PUSH).json();
@@ -153,7 +153,7 @@ class MaintenanceIT {
   }
 
   @Test
-  void pausedPopsAreAnsweredWithNothingAtOnceAlsoThoseThatWait() throws Exception {
+  void pausedPopsReturnNothingAtOnceAlsoThoseThatWait() throws Exception {
     CompletableFuture<ApiResponse> parked =
         CompletableFuture.supplyAsync(() -> ann.get("pop/queue/idle?wait=true&timeout=100000"));
     Await.until("the pop is parked", () -> engine.stats().parkedConsumers() == 1);

@@ -108,7 +108,7 @@ class MetricsIT {
   }
 
   @Test
-  void commitsTellWhatTheyCarriedAndTheWriterWhatItTookUp() {
+  void commitsReportWhatTheyCarriedAndTheWriterWhatItTookUp() {
     double pushes = value("queen_batch_requests_total{op=\"push\"}");
     double admitted = value("queen_admission_admitted_total{lane=\"push\"}");
     client.push("work", "p", "1", "2", "3");

@@ -167,7 +167,7 @@ class AckTargetTest {
   }
 
   @Test
-  void theOffsetTellsMessagesWithOneIdApart() {
+  void theOffsetDistinguishesMessagesWithOneId() {
     queue.configure("'delivery':'shared'");
     pushWithOneId("runs on", "finished");
     queue.ack(queue.pop(2).getLast(), COMPLETED);

@@ -159,7 +159,7 @@ class DeferredMessagesTest {
   }
 
   @Test
-  void aPopThatTheBoundLeavesEmptyIsToldSo() {
+  void aPopThatTheBoundLeavesEmptyReportsThat() {
     queue.push("a", "b", "c", "d", "e");
     var request = PopRequest.ofMessages(queue.tenant(), "q", 4, 0, null, Caller.UNKNOWN, FOUR);
     var held = queue.pop(4, null, FOUR);

@@ -182,7 +182,7 @@ class FullMemoryTest {
   }
 
   @Test
-  void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsRoomForItsPartition() {
+  void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsCapacityForItsPartition() {
     var dead = new SimulatedQueue(simulation, tenant, "dead").configure("'delivery':'shared'");
     var redrive = new MessageLimits.Redrive("dead", 1, one -> item("dead", one.partition()));
     var terms = new MessageLimits(NO_LIMIT, 0, false, redrive);
@@ -249,7 +249,7 @@ class FullMemoryTest {
   }
 
   @Test
-  void theLargestHoldersAreRefusedFirstAndANewcomerFindsRoom() {
+  void theLargestHoldersAreRefusedFirstAndANewcomerFindsCapacity() {
     int first = fill(capped(1));
     int second = fill(capped(2));
     int third = fill(capped(3));
@@ -276,7 +276,7 @@ class FullMemoryTest {
   }
 
   @Test
-  void aPushThatWaitsForRoomIsAnsweredWhenItsTermEnds() {
+  void aPushThatWaitsForCapacityGetsAResponseWhenItsTermEnds() {
     fill(tenant);
     simulation.hold();
     var response = simulation.engine().startPush(tenant, List.of(item("new", "p")));

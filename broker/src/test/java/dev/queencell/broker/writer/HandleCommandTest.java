@@ -177,7 +177,7 @@ class HandleCommandTest {
   }
 
   @Test
-  void aRepeatCountsInTheMemoryForAnswersAndIsLeftOutWithoutRoom() {
+  void aRepeatCountsInTheMemoryForResponsesAndIsLeftOutWhenThatIsFull() {
     int payloadBytes = 100_000;
     ordered.push("a".repeat(payloadBytes), "b".repeat(payloadBytes));
     var leaseId = UUID.randomUUID();

@@ -58,7 +58,7 @@ class JournalStageTest {
   }
 
   @Test
-  void theNextCommitIsAnsweredOnlyWhenItIsDurableItself() {
+  void theNextCommitIsConfirmedOnlyWhenItIsDurableItself() {
     var second = push("second");
 
     simulation.stepWriter();

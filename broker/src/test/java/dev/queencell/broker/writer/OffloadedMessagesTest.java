@@ -126,7 +126,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void shelvedJobsLeaveThePlanToOthersAndAreDeliveredAtItsBound() {
+  void offloadedJobsLeaveThePlanToOthersAndAreDeliveredAtItsBound() {
     var two = MessageLimits.ordinary(2);
     leave("a", "b");
     var other = new SimulatedQueue(simulation, queue.tenant(), "other");
@@ -159,7 +159,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void lateAcknowledgementsHandlesAndAPersonReachShelvedJobs() {
+  void lateAcknowledgementsHandlesAndAPersonReachOffloadedJobs() {
     var got = leave("by id", "by handle", "hidden", "by hand", "refused");
     var sqs = new SqsCalls(simulation.engine().calls());
     var named = new SqsQueue(queue.tenant(), 0, "q", 0, null);
@@ -178,7 +178,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void aRedriveMovesShelvedMessagesAndThePopGoesOn() {
+  void aRedriveMovesOffloadedMessagesAndThePopGoesOn() {
     var dead = new SimulatedQueue(simulation, queue.tenant(), "dead").configure("");
     var moved = new PushItem("dead", "p", null, null, Slice.utf8("moved"), null, 0, null);
     var redrive = new MessageLimits.Redrive("dead", 1, _ -> moved);
@@ -192,7 +192,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void aPopStepsOverShelvedJobsThatHaveOutlivedTheirTtl() {
+  void aPopStepsOverOffloadedJobsThatHaveOutlivedTheirTtl() {
     queue.configure("'ttl':12").push(numbers(100));
     queue.ack(queue.pop(100), RETRY);
     simulation.passBeyond(UNTIL_OFFLOADED);
@@ -202,7 +202,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void shelvedJobsKeepTheirSegmentsUntilTheyAreStragglersAndGoByAge() {
+  void offloadedJobsKeepTheirSegmentsUntilTheyAreStragglersAndGoByAge() {
     queue.configure(FREES_SEGMENTS + ",'retentionSeconds':600");
     leave(numbers(70));
     simulation.passBeyond(280);
@@ -220,7 +220,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void retentionByAgeAndAPurgeTakeShelvedJobsWithTheirSegments() {
+  void retentionByAgeAndAPurgeTakeOffloadedJobsWithTheirSegments() {
     queue.configure("'retentionEnabled':true,'retentionSeconds':60");
     leave("a", "b");
     simulation.passBeyond(60);
@@ -254,7 +254,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void aSeekBackKeepsOlderShelvedJobsAndRepeatsTheOthers() {
+  void aSeekBackKeepsOlderOffloadedJobsAndRepeatsTheOthers() {
     leave("a", "b", "c");
     seek(1, new Seek(0, true));
 
@@ -263,7 +263,7 @@ class OffloadedMessagesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aSeekByTimeTellsShelvedJobsWithoutSegmentsApart(boolean back) {
+  void aSeekByTimeDistinguishesOffloadedJobsWithoutSegments(boolean back) {
     queue.configure(FREES_SEGMENTS).push("old");
     simulation.passBeyond(1);
     long sinceMicros = simulation.engine().calls().term().nowMicros();
@@ -278,7 +278,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void aSeekByTimeSkipsAJobThatIsShelvedWhileTheSeekIsUnderWay() {
+  void aSeekByTimeSkipsAJobThatIsOffloadedWhileTheSeekIsUnderWay() {
     queue.configure(FREES_SEGMENTS).push("old");
     simulation.passBeyond(1);
     long sinceMicros = simulation.engine().calls().term().nowMicros();
@@ -295,7 +295,7 @@ class OffloadedMessagesTest {
   }
 
   @Test
-  void lateCallsHideNoShelvedJobWhileTheMemoryIsOverdrawnAndStillCompleteJobs() {
+  void lateCallsHideNoOffloadedJobWhileTheMemoryIsOverdrawnAndStillCompleteJobs() {
     simulation.restartWithLedger(250_000);
     var left = new LinkedHashMap<Received, String>();
     for (int i = 0; i < 20; i++) {

@@ -234,7 +234,7 @@ class PagedDelaysTest extends PagingFixture {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aReplayOfMoreJobsThanMemoryHoldsBlocksNothingAndLeavesRoomForPushes(boolean crashes) {
+  void aReplayOfMoreJobsThanMemoryHoldsBlocksNothingAndLeavesCapacityForPushes(boolean crashes) {
     skipMoreJobsThanMemoryHolds();
     simulation.seek(all("billing"), 0);
     var early = drainByLongPolls("billing");

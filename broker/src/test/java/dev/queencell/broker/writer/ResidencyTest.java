@@ -140,7 +140,7 @@ class ResidencyTest {
   }
 
   @Test
-  void theDeadLettersOfAnAbsentTenantsOtherQueuesStayTheTenants() {
+  void theDeadLettersOfAnUnloadedTenantsOtherQueuesStayTheTenants() {
     var deep = filled(1, "'deadLetterQueue':true");
     deep.ack(deep.pop(1), AckStatus.DLQ);
     deep.ack(deep.pop(1), AckStatus.DLQ);
@@ -158,7 +158,7 @@ class ResidencyTest {
   }
 
   @Test
-  void theFiguresOfAnAbsentTenantStayThroughARestartWhichDoesNotLoadIt() {
+  void theFiguresOfAnUnloadedTenantStayThroughARestartWhichDoesNotLoadIt() {
     var queue = filled(1, "'deadLetterQueue':true");
     queue.ack(queue.pop(1), AckStatus.DLQ);
     simulation.clock().advance(Duration.ofDays(2).toNanos());
@@ -190,7 +190,7 @@ class ResidencyTest {
   }
 
   @Test
-  void retentionLoadsAnAbsentTenantWhenItsMessagesExpire() {
+  void retentionLoadsAnUnloadedTenantWhenItsMessagesExpire() {
     var queue = drained(1, "'retentionEnabled':true,'retentionSeconds':86400");
     simulation.pass(SILENCE);
     simulation.restart();
@@ -234,7 +234,7 @@ class ResidencyTest {
   }
 
   @Test
-  void aSmallTenantIsLoadedAlthoughBusyTenantsFillMemoryAndTheLargestMakesRoom() {
+  void aSmallTenantIsLoadedAlthoughBusyTenantsFillMemoryAndTheLargestIsUnloaded() {
     var late = drained(100, "");
     simulation.unload(late.tenant());
     var queues =
@@ -464,7 +464,7 @@ class ResidencyTest {
   }
 
   @Test
-  void silentTenantsMakeRoomForALargerOneThatComesBack() {
+  void idleTenantsAreUnloadedForALargerOneThatComesBack() {
     var large = wide(100, 10 * PARTITIONS, "p");
     simulation.unload(large.tenant());
     var silent = IntStream.range(0, 5).mapToObj(tenant -> drained(tenant, "")).toList();

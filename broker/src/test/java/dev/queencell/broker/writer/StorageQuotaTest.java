@@ -202,7 +202,7 @@ class StorageQuotaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"span", "shared"})
-  void aMessageWhoseLastLeaseExpiresComesAgainUntilThereIsRoom(String delivery) {
+  void aMessageWhoseLastLeaseExpiresComesAgainUntilThereIsCapacity(String delivery) {
     queue.configure("'delivery':'%s','leaseTime':10".formatted(delivery));
     queue.configure("'retryLimit':0,'retryLimitCounts':'deliveries'").push("a");
     store(GIB + QUOTA);
@@ -229,7 +229,7 @@ class StorageQuotaTest {
   }
 
   @Test
-  void whatAnAbsentTenantStoresCountsWhileItIsAwayAndWhenItComesBack() {
+  void whatAnUnloadedTenantStoresCountsWhileItIsAwayAndWhenItComesBack() {
     limit(16 << 20);
     var text = "x".repeat(100_000);
     queue.push(text, text);
@@ -245,7 +245,7 @@ class StorageQuotaTest {
   }
 
   @Test
-  void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsRoom() {
+  void aMessageStaysOutOfItsDeadLetterQueueUntilThereIsCapacity() {
     var dead = new SimulatedQueue(simulation, queue.tenant(), "dead").configure("");
     var redrive =
         new MessageLimits.Redrive(
@@ -263,7 +263,7 @@ class StorageQuotaTest {
   }
 
   @Test
-  void aPersonMakesNoDeadLetterUntilThereIsRoom() {
+  void aPersonMakesNoDeadLetterUntilThereIsCapacity() {
     var calls = simulation.engine().calls();
     queue.push("a");
     pop();

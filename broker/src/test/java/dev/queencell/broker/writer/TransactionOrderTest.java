@@ -119,7 +119,7 @@ class TransactionOrderTest {
   }
 
   @Test
-  void afterARestartTheBrokerSaysThatItCantTell() {
+  void afterARestartTheBrokerReportsThatItDoesNotKnow() {
     in.push("a", "b", "c");
     var got = in.pop(3);
     commit(got.get(1));

@@ -213,7 +213,7 @@ class WriterPartsTest {
   }
 
   @Test
-  void theWriterIsToldOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
+  void theWriterIsNotifiedOfABurstAtItsEndAndTakesAllOfIt() throws InterruptedException {
     var inbox = new Inbox(Host.system().clock(), new CommandMeters(), _ -> true);
     var taken = new ArrayList<Command>();
     var writer =

@@ -103,7 +103,7 @@ class CgroupsV2Test {
   }
 
   @Test
-  void aContainerWhoseTopHoldsProcessesCanNotBeUsedAndTheReasonIsTold() throws IOException {
+  void aContainerWhoseTopHoldsProcessesCanNotBeUsedAndTheReasonIsReported() throws IOException {
     var kernel = new FakeKernel(root, false);
     var mounts = kernel.mountV2("cpu memory", true);
     Files.writeString(root.resolve("v2/cgroup.procs"), "1\n");

@@ -37,7 +37,7 @@ class CellPlanTest {
   }
 
   @Property
-  void thePartsFitUnderTheCapWithRoomForThePageCache(@ForAll("budgets") Budget budget) {
+  void thePartsFitUnderTheCapWithMemoryLeftForThePageCache(@ForAll("budgets") Budget budget) {
     var plan = CellPlan.of(budget);
     assertTrue(
         plan.pageCacheBytes() >= PAGE_CACHE_SHARE_MIN * budget.memoryBytes(),
@@ -70,7 +70,7 @@ class CellPlanTest {
   }
 
   @Property
-  void everyServiceIsToldItsCpusAndACollectorThatFits(@ForAll("budgets") Budget budget) {
+  void everyServiceIsGivenItsCpusAndACollectorThatFits(@ForAll("budgets") Budget budget) {
     for (var jvm : CellPlan.of(budget).jvms()) {
       var flags = jvm.flags().stream().map(flag -> flag.name() + flag.value()).toList();
       int processors = (int) Math.ceil(budget.cpus());

@@ -80,7 +80,7 @@ class PrepareCommandIT {
   }
 
   @Test
-  void anExistingServerThatDoesNotAnswerIsNamedBeforeADatabaseIsMade() throws Exception {
+  void anExistingServerThatDoesNotRespondIsNamedBeforeADatabaseIsMade() throws Exception {
     settings("PG_MODE=external", "PG_HOST=127.0.0.1", "CELL_CPUS=1", "CELL_MEM=1");
     assertTrue(prepare(1).contains("127.0.0.1:5466 can't hold the messages: "));
     assertFalse(Files.exists(home.resolve("statepg")));

@@ -100,7 +100,7 @@ class HttpHealthTest {
   }
 
   @Test
-  void aCertificatesEndIsToldAndAnExpiredOneIsNotWell() throws IOException {
+  void aCertificatesEndIsReportedAndAnExpiredOneIsNotWell() throws IOException {
     assertEquals(
         Health.well("certificate valid until 2999-01-01T00:00:00Z"),
         responded(200, "{\"certificateNotAfter\":\"2999-01-01T00:00:00Z\"}"));

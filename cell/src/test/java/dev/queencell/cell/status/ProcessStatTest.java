@@ -57,7 +57,7 @@ class ProcessStatTest {
   }
 
   @Test
-  void aZombieStillTellsItsTimeWhateverItsName() throws IOException {
+  void aZombieStillReportsItsTimeWhateverItsName() throws IOException {
     proc.process(7, "a\nb", 'Z', 1, 42);
     assertEquals(150_000, ProcessStat.readAlsoZombie(root, 7).orElseThrow().cpuMicros());
   }

@@ -90,7 +90,7 @@ class StatusOutputTest {
   }
 
   @Test
-  void throttlingAndMemoryAreToldForTheWholeCell() {
+  void throttlingAndMemoryAreReportedForTheWholeCell() {
     var text = StatusText.of(cell(caps(CAPPED), broker(RUNNING, Health.well(""))));
     assertTrue(text.contains("capped by cgroup: 1.5 CPUs and 2 GiB for everything"), text);
     assertTrue(
@@ -124,7 +124,7 @@ class StatusOutputTest {
   }
 
   @Test
-  void thePortsOfTheProcessesAndOfTheProxysAdministrationAreTold() {
+  void thePortsOfTheProcessesAndOfTheProxysAdministrationAreReported() {
     var status = cell(caps(CAPPED), broker(RUNNING, Health.well("")));
     assertEquals(6632, StatusJson.of(status).at("/ports/broker").asInt());
     assertEquals(6712, StatusJson.of(status).at("/ports/proxyAdmin").asInt());
@@ -166,7 +166,7 @@ class StatusOutputTest {
   }
 
   @Test
-  void theExitCodeTellsWellFromUnwellFromDown() {
+  void theExitCodeDistinguishesWellFromUnwellFromDown() {
     var well = broker(RUNNING, Health.well(""));
     var unwell = broker(RUNNING, Health.unwell("answered 503"));
     var down = broker(UnitRun.down(UnitRun.State.DOWN, 0, ""), Health.unwell("down"));
@@ -179,7 +179,7 @@ class StatusOutputTest {
   }
 
   @Test
-  void aUnitThatWaitsTellsHowLongAndHowItEnded() {
+  void aUnitThatWaitsReportsHowLongAndHowItEnded() {
     var run = UnitRun.restarting(5, 3200, "status 137 after 0 s");
     var why = "restarting after a wait of 3.2 s; it ended with status 137 after 0 s";
     assertEquals(why, StatusReader.why(run));
@@ -198,7 +198,7 @@ class StatusOutputTest {
   }
 
   @Test
-  void theAgesInADatabaseAreToldAndOldOnesAreMarked() {
+  void theAgesInADatabaseAreReportedAndOldOnesAreMarked() {
     var ages =
         new Ages(3_725, 144_000, "process 7 of ann (psql)", 60, 5 << 20, "copy", 900, 75, "");
     var status = cell(caps(CAPPED), broker(RUNNING, Health.well("").with(ages, null)));
@@ -218,7 +218,7 @@ class StatusOutputTest {
   }
 
   @Test
-  void plansThatPromiseMoreThanTheDiskHasAreTold() {
+  void plansThatPromiseMoreThanTheDiskHasAreReported() {
     var status = cell(caps(CAPPED), broker(RUNNING, Health.well("")));
     var text = StatusText.of(status);
     assertTrue(

@@ -86,7 +86,7 @@ class SystemdUnitsTest {
   }
 
   @Test
-  void theWaitThatTheKitRecordsIsTold(@TempDir Path folder) throws IOException {
+  void theWaitThatTheKitRecordsIsReported(@TempDir Path folder) throws IOException {
     Files.createDirectory(folder.resolve("run"));
     Files.writeString(folder.resolve("run/broker.wait"), "3200\n");
     var home =

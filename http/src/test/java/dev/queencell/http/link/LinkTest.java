@@ -168,7 +168,7 @@ class LinkTest {
   }
 
   @Test
-  void manyCallsAtOnceEachGetTheirOwnAnswerOverOneConnection() throws Exception {
+  void manyCallsAtOnceEachGetTheirOwnResponseOverOneConnection() throws Exception {
     int before = linked.get();
     var responses = new ArrayList<CollectedResponse>();
     for (int i = 0; i < CALLS; i++) {
@@ -198,7 +198,7 @@ class LinkTest {
   }
 
   @Test
-  void anAnswerMayComeInAnyOrder() throws Exception {
+  void aResponseMayComeInAnyOrder() throws Exception {
     var first = call("GET", "/held", "", "");
     var second = call("GET", "/query?second", "", "");
     assertEquals("second", second.text());
@@ -214,7 +214,7 @@ class LinkTest {
   }
 
   @Test
-  void refusalsAndEmptyAnswersKeepTheirStatusAndFields() throws Exception {
+  void refusalsAndEmptyResponsesKeepTheirStatusAndFields() throws Exception {
     var nothing = call("GET", "/nothing", "", "");
     assertEquals("", nothing.text());
     assertEquals(204, nothing.status);
@@ -236,7 +236,7 @@ class LinkTest {
   }
 
   @Test
-  void aSlowReaderOfALargeAnswerHoldsOnePieceAndNobodyElse() throws Exception {
+  void aSlowReaderOfALargeResponseHoldsOnePieceAndNobodyElse() throws Exception {
     var slow = call("GET", "/large", "", "", TIMEOUT_MS, true);
     assertEquals(LinkEnd.LARGE_CHUNK_BYTES_MAX, slow.pieces.take());
     assertEquals("meanwhile", call("GET", "/query?meanwhile", "", "").text());
@@ -250,7 +250,7 @@ class LinkTest {
   }
 
   @Test
-  void largePiecesEndWhenTheirRoomIsUnwrittenAndReturnWhenItIsWritten() throws Exception {
+  void largePiecesEndWhileUnwrittenBytesFillTheirCreditAndReturnAfterwards() throws Exception {
     var selector = client.selectorClient(null).selector;
     selector.addUnwritten(LinkClient.CREDIT_BYTES);
     var crowded = call("GET", "/large", "", "");
@@ -277,7 +277,7 @@ class LinkTest {
   }
 
   @Test
-  void aWatchThatBeginsAfterTheCancellationIsToldAtOnceAndAnEndedOneNever() throws Exception {
+  void aWatchThatBeginsAfterTheCancellationIsNotifiedAtOnceAndAnEndedOneNever() throws Exception {
     var parked = call("GET", "/held", "", "");
     var exchange = held.take();
     var callback = new AtomicInteger();
@@ -322,7 +322,7 @@ class LinkTest {
   }
 
   @Test
-  void aServerThatStopsAnswersWhatItWasAskedAndIsAskedNothingMore() throws Exception {
+  void aServerThatStopsFinishesItsRequestsAndIsSentNoMore() throws Exception {
     int port = server.port();
     server.close();
     server = server(port, TIMEOUT_MS);
@@ -477,7 +477,7 @@ class LinkTest {
   }
 
   @Test
-  void aWatchedAnswerThatNobodyReadsFailsOverTheLinkAndOverHttp() throws Exception {
+  void aWatchedResponseThatNobodyReadsFailsOverTheLinkAndOverHttp() throws Exception {
     call("GET", "/watched?50", "", "", TIMEOUT_MS, true);
     over.acquire();
     assertEquals(1, lost.get());
@@ -489,7 +489,7 @@ class LinkTest {
   }
 
   @Test
-  void aWatchedAnswerThatIsReadEndsWithoutAFailure() throws Exception {
+  void aWatchedResponseThatIsReadEndsWithoutAFailure() throws Exception {
     assertEquals(16 << 20, call("GET", "/watched?60000", "", "").text().length());
     over.acquire();
     assertEquals(0, lost.get());

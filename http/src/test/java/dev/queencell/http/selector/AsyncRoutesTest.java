@@ -121,7 +121,7 @@ class AsyncRoutesTest {
   }
 
   @Test
-  void whatIsBegunIsAnsweredLaterFromAnotherThread() throws Exception {
+  void whatIsBegunGetsItsResponseLaterFromAnotherThread() throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("GET /later?a HTTP/1.1\r\nHost: x\r\n\r\n");
       respond(begun.take(), "late");
@@ -142,7 +142,7 @@ class AsyncRoutesTest {
   }
 
   @Test
-  void requestsThatComeInOnePieceAreAnsweredInTheirOrder() throws Exception {
+  void requestsThatComeInOnePieceAreServedInTheirOrder() throws Exception {
     for (var path : new String[] {"/soon", "/now"}) {
       try (var client = new RawClient(server.port())) {
         var all = new StringBuilder();
@@ -160,7 +160,7 @@ class AsyncRoutesTest {
   }
 
   @Test
-  void aRequestThatComesBeforeTheAnswerToTheLastOneIsTakenAfterIt() throws Exception {
+  void aRequestThatComesBeforeTheResponseToTheLastOneIsTakenAfterIt() throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("GET /later?0 HTTP/1.1\r\nHost: x\r\n\r\n");
       for (int i = 0; i < 20; i++) {
@@ -178,7 +178,7 @@ class AsyncRoutesTest {
   }
 
   @Test
-  void answersThatAreGivenTogetherAllComeThoughOneFails() throws Exception {
+  void responsesThatAreGivenTogetherAllComeThoughOneFails() throws Exception {
     try (var one = new RawClient(server.port());
         var other = new RawClient(server.port())) {
       one.send("GET /later?1 HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -200,7 +200,7 @@ class AsyncRoutesTest {
   }
 
   @Test
-  void aLongAnswerToASlowReaderComesWholeAndTheConnectionGoesOn() throws Exception {
+  void aLongResponseToASlowReaderComesWholeAndTheConnectionGoesOn() throws Exception {
     try (var client = new RawClient(server.port())) {
       for (int i = 0; i < 3; i++) {
         client.send("GET /later HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -308,7 +308,7 @@ class AsyncRoutesTest {
   }
 
   @Test
-  void whatIsUnderWayIsAnsweredBeforeTheServerStops() throws Exception {
+  void whatIsUnderWayIsServedBeforeTheServerStops() throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("GET /later?a HTTP/1.1\r\nHost: x\r\n\r\n");
       var exchange = begun.take();
@@ -320,7 +320,7 @@ class AsyncRoutesTest {
   }
 
   @Test
-  void whileTheServerStopsNewRequestsAreRefusedAndThoseThatTheRoutesHaveAreAnswered()
+  void whileTheServerStopsNewRequestsAreRefusedAndThoseThatTheRoutesHaveAreServed()
       throws Exception {
     try (var early = new RawClient(server.port());
         var late = new RawClient(server.port())) {

@@ -71,7 +71,7 @@ class ClientWatchTest {
   }
 
   @Test
-  void aClientThatStaysGetsItsAnswerAndMayAskAgain() throws Exception {
+  void aClientThatStaysGetsItsResponseAndMayAskAgain() throws Exception {
     try (var client = connect()) {
       var in = reader(client);
       for (int i = 0; i < 5; i++) {
@@ -87,7 +87,7 @@ class ClientWatchTest {
   }
 
   @Test
-  void requestsSentEarlyAreAnsweredInOrderHoweverManyTheyAre() throws Exception {
+  void requestsSentEarlyAreServedInOrderHoweverManyTheyAre() throws Exception {
     // 300 requests of about 60 bytes: more than the stash holds, so that some stay in the socket.
     try (var client = connect()) {
       var in = reader(client);

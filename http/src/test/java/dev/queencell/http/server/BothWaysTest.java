@@ -97,7 +97,7 @@ class BothWaysTest {
   }
 
   @Test
-  void bothWaysGiveTheSameAnswers() throws Exception {
+  void bothWaysGiveTheSameResponses() throws Exception {
     long seed = Long.getLong("seed", 1);
     var random = new Random(seed);
     try (var direct = start(true);

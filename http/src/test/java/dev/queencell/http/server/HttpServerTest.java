@@ -201,7 +201,7 @@ class HttpServerTest {
   }
 
   @Test
-  void onlyThoseWhoAskForOthersAreToldWhatBecameOfARequest() throws Exception {
+  void onlyForwardersLearnWhatBecameOfARequest() throws Exception {
     var ofBroker = tooLate(null);
     assertEquals(503, ofBroker.statusCode());
     assertEquals("no", ofBroker.headers().firstValue(HttpProblem.DONE_HEADER).orElseThrow());
@@ -211,7 +211,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aRefusalHasOneShapeAndAFaultTellsNothing() throws Exception {
+  void aRefusalHasOneShapeAndAFaultRevealsNothing() throws Exception {
     try (var server = start(100)) {
       var refusal = send(to(server, "/busy"));
       assertEquals(429, refusal.statusCode());
@@ -305,7 +305,7 @@ class HttpServerTest {
   }
 
   @Test
-  void whoeverAsksBeforeTheServerHasStartedIsAnsweredByIt() throws Exception {
+  void aRequestSentBeforeTheServerHasStartedIsServedByIt() throws Exception {
     var socket = Listener.bind("127.0.0.1", 0);
     int port = ((InetSocketAddress) socket.getLocalAddress()).getPort();
     try (var early = new RawClient(port)) {

@@ -70,7 +70,7 @@ class SilentClientTest {
   }
 
   @Test
-  void aStreamedBodyThatStandsStillIsAnswered408() throws Exception {
+  void aStreamedBodyThatStandsStillGets408() throws Exception {
     client.send(HALF_A_BODY);
     var exchange = begun.take();
     var body = exchange.body();
@@ -105,7 +105,7 @@ class SilentClientTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"answer", "last answer", "abandon"})
-  void aReaderIsToldWhenItsRequestEndsBeforeTheBody(String end) throws Exception {
+  void aReaderIsNotifiedWhenItsRequestEndsBeforeTheBody(String end) throws Exception {
     client.send(HALF_A_BODY);
     var exchange = begun.take();
     var isWhole = new CompletableFuture<Boolean>();
@@ -127,7 +127,7 @@ class SilentClientTest {
   }
 
   @Test
-  void bytesOfAClientDoNotProlongItsStalledAnswer() throws Exception {
+  void bytesOfAClientDoNotProlongItsStalledResponse() throws Exception {
     client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
     var exchange = begun.take();
     var cut = new CountDownLatch(1);
@@ -146,7 +146,7 @@ class SilentClientTest {
   }
 
   @Test
-  void anAnswerThatIsNotReadIsCut() throws Exception {
+  void aResponseThatIsNotReadIsCut() throws Exception {
     client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
     var exchange = begun.take();
     exchange.shortenIdleTimeout(SILENCE_MS);

@@ -98,7 +98,7 @@ class UnreadBodyTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/route", "/unread", "/empty", "/none", "/async"})
-  void aBodyThatNeverComesCostsTheConnectionButNotTheAnswer(String path) throws Exception {
+  void aBodyThatNeverComesCostsTheConnectionButNotTheResponse(String path) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n");
       assertTrue(client.line().startsWith("HTTP/1.1 "));
@@ -129,7 +129,7 @@ class UnreadBodyTest {
         "POST /route HTTP/1.1\r\nExpect: 100-continue",
         "POST /async HTTP/1.1\r\nConnection: close"
       })
-  void aClientThatSendsOnBehindTheLastAnswerIsNotReset(String start) throws Exception {
+  void aClientThatSendsOnBehindTheLastResponseIsNotReset(String start) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send(start + "\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n");
       assertTrue(client.line().startsWith("HTTP/1.1 4"));
@@ -143,7 +143,7 @@ class UnreadBodyTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/route", "/async"})
-  void bytesBehindTheLastAnswerAreNotReadForEver(String path) throws Exception {
+  void bytesBehindTheLastResponseAreNotReadForEver(String path) throws Exception {
     try (var client = new RawClient(server.port())) {
       client.send("POST " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
       assertEquals(REFUSED, client.body());

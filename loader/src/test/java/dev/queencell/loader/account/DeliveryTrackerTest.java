@@ -240,7 +240,7 @@ class DeliveryTrackerTest {
   }
 
   @Test
-  void aPartitionThatWasNeverUsedTakesNoRoom() {
+  void aPartitionThatWasNeverUsedTakesNoMemory() {
     var tracker = new DeliveryTracker(1, 1_000_000, true);
     tracker.issue(0, 999_999, 1);
     tracker.accept(0, 999_999, 0);

@@ -42,7 +42,7 @@ class LeasesTest {
   }
 
   @Test
-  void aDeliveryAfterTheAckIsFoundUnlessItIsALateAnswerOfAnEarlierLease() {
+  void aDeliveryAfterTheAckIsFoundUnlessItIsALateResponseOfAnEarlierLease() {
     var lease = take(0, 200, 201);
     lease.release();
     lease.completed();

@@ -178,7 +178,7 @@ class CloudModeTest {
   }
 
   @Test
-  void aBrokerIsAskedForItsBuildAndToldTheTenantByItsHeader() throws Exception {
+  void aBrokerIsAskedForItsBuildAndSentTheTenantInAHeader() throws Exception {
     var record = run("-target broker -rate 50");
 
     assertEquals("PASS", record.path("verdict").asString(), this::report);
@@ -442,7 +442,7 @@ class CloudModeTest {
   }
 
   @Test
-  void anInterruptedRunIsJudgedAfterItsLastPushHasBeenAnswered() throws Exception {
+  void anInterruptedRunIsJudgedAfterItsLastPushHasItsResponse() throws Exception {
     var first = new AtomicBoolean(true);
     server.onPush(
         () -> {

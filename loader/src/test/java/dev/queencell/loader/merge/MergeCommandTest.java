@@ -98,7 +98,7 @@ class MergeCommandTest {
   }
 
   @Test
-  void whatCannotBeMergedIsSaidInWords() throws Exception {
+  void whatCannotBeMergedIsExplained() throws Exception {
     var a = record("a", 10);
     assertEquals(1, merge(a, a));
     assertEquals(1, merge(directory.resolve("none.json")));

@@ -171,7 +171,7 @@ class CmModeTest {
   }
 
   @Test
-  void logsThatAreNotThereOrNoLogsAreSaidInWords() throws Exception {
+  void logsThatAreNotThereOrNoLogsAreExplained() throws Exception {
     var run = verify();
     assertEquals(1, run.exit());
     assertTrue(run.said().contains("no such file or directory"), run::said);

@@ -13,7 +13,7 @@ class PushThreadsTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 100, 10_000})
-  void everyPushOfAFloodBeginsOnceThoughNoneIsAnsweredAndTheLoadHasStopped(int batch) {
+  void everyPushOfAFloodBeginsOnceThoughNoneGetsAResponseAndTheLoadHasStopped(int batch) {
     var threads = new PushThreads(batch);
     var responses = new Semaphore(0);
     var begun = new AtomicInteger();

@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WarmUpTest {
   @ParameterizedTest
   @ValueSource(strings = {"-send=false", "-send=true"})
-  void theClientUnderstandsEveryAnswerOfTheWarmUp(String option) throws Exception {
+  void theClientUnderstandsEveryResponseOfTheWarmUp(String option) throws Exception {
     var counters = WarmUp.run(CloudMode.OPTIONS.parse(option), 30);
     assertEquals(Map.of(), counters.errors());
     assertTrue(counters.total.get(Counter.ACCEPTED) > 0);

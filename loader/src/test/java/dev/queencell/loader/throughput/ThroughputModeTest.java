@@ -128,7 +128,7 @@ class ThroughputModeTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void maxPushesAgainAsSoonAsItIsAnswered() throws Exception {
+  void maxPushesAgainAsSoonAsItGetsAResponse() throws Exception {
     server.responseDelay(50);
     long beganNanos = System.nanoTime();
     var run = max("-duration 4");
@@ -171,7 +171,7 @@ class ThroughputModeTest {
   }
 
   @Test
-  void aBrokerThatIsNotThereIsSaidInWordsWithoutTheNamesOfClasses() throws Exception {
+  void aBrokerThatIsNotThereIsReportedWithoutTheNamesOfClasses() throws Exception {
     server.close();
     var run = openLoop("");
     assertEquals(1, run.exit());
@@ -212,7 +212,7 @@ class ThroughputModeTest {
   }
 
   @Test
-  void largePushesBeyondThePlatformThreadsLeaveWithoutWaitingForAnAnswer() throws Exception {
+  void largePushesBeyondThePlatformThreadsLeaveWithoutWaitingForAResponse() throws Exception {
     var allUnderWay = new CountDownLatch(140);
     server.onPush(
         () -> {

@@ -274,7 +274,7 @@ class ChaosRunTest {
   }
 
   @Test
-  void pushesThatWereAnsweredAndNotFoundAreNamedWithTheirTimes() {
+  void pushesThatWereConfirmedAndNotFoundAreNamedWithTheirTimes() {
     var confirmed = List.of(1000L, 2000L, 3000L, 4000L, 5000L);
     assertEquals(
         "FAIL: 5 answered, 3 missing, 1 double; lost 2 sent from 2.0 s to 3.0 s;"

@@ -83,7 +83,7 @@ class LadderFigureTest {
   }
 
   @Test
-  void twoLaddersOfOneTargetAreToldApart() {
+  void twoLaddersOfOneTargetAreDistinguished() {
     var figure =
         LadderFigure.of(
             List.of(

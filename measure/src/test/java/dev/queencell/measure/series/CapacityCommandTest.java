@@ -70,7 +70,7 @@ class CapacityCommandTest {
   }
 
   @Test
-  void aDiskThatFillsWithinAYearGivesTheAnswerAndAllAdvice() throws IOException {
+  void aDiskThatFillsWithinAYearGivesTheForecastAndAllAdvice() throws IOException {
     disk = List.of("--disk=25");
     var shown = climb("free", Points.late(400, 900));
     assertTrue(

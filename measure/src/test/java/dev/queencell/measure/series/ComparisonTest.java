@@ -64,7 +64,7 @@ class ComparisonTest {
   }
 
   @Test
-  void theCostOfTheProxyIsToldOnlyWhereOneSideGoesThroughIt() {
+  void theCostOfTheProxyIsReportedOnlyWhereOneSideGoesThroughIt() {
     var text = CompareText.render(3, List.of(Comparison.of(500, "proxy", "broker", DRIFTING)));
     assertTrue(
         text.contains(

@@ -144,7 +144,7 @@ class LadderTest {
   }
 
   @Test
-  void aSaturatedLoaderIsTold() {
+  void aSaturatedLoaderIsReported() {
     measured(500, Points.passing(500));
     measured(1000, Points.falling(1000, 0.5).put("loaderSaturated", true));
     assertEquals(

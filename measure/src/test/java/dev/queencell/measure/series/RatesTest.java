@@ -37,7 +37,7 @@ class RatesTest {
   }
 
   @Test
-  void whatIsNoLadderIsRefusedInWords() {
+  void whatIsNoLadderIsRefusedWithAReason() {
     refused("--from 10 --to 5 is not a valid range", () -> Rates.byFactor(10, 5, 2));
     refused("--from 0 --to 5 is not a valid range", () -> Rates.byStep(0, 5, 1));
     refused("--factor is 1.0", () -> Rates.byFactor(1, 5, 1));

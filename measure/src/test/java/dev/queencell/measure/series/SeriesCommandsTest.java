@@ -92,7 +92,7 @@ class SeriesCommandsTest {
   }
 
   @Test
-  void aShapeWithoutAPointThatCountsIsToldByTheStatus() throws IOException {
+  void aShapeWithoutAPointThatCountsIsReportedByTheStatus() throws IOException {
     beginBench();
     Points.write(folder, "s1-500-1", Points.passing(500));
     assertEquals(3, run(new BenchCommand(), "show"));

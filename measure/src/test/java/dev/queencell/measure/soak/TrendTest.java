@@ -51,7 +51,7 @@ class TrendTest {
     "state, false",
     "statepg, false"
   })
-  void recordedSeriesHaveTheirKnownAnswers(String column, boolean grows) throws IOException {
+  void recordedSeriesHaveTheirKnownResults(String column, boolean grows) throws IOException {
     assertEquals(grows, Trend.of(recorded(column), MEMORY).isPresent());
   }
 

@@ -376,7 +376,7 @@ class SummaryTest {
   }
 
   @Test
-  void aMachineThatBecameBusyDuringTheRunIsToldBesideVerdictAndLatencies() {
+  void aMachineThatBecameBusyDuringTheRunIsReportedBesideVerdictAndLatencies() {
     var summary = (ObjectNode) summary(record(), usage(), database());
     summary.putObject("neighbours").put("quiet", true).put("limitCpus", 0.2);
     assertFalse(PointTable.render(Point.of("r1", summary)).contains("BUSY"));

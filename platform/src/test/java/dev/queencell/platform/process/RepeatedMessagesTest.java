@@ -44,7 +44,7 @@ class RepeatedMessagesTest {
   }
 
   @Test
-  void aComplaintThatRepeatsBecomesRarerAndTellsWhatWasLeftOut() {
+  void aComplaintThatRepeatsBecomesRarerAndReportsWhatWasLeftOut() {
     complainFor(30);
     var texts = shown.stream().map(ILoggingEvent::getFormattedMessage).toList();
     assertEquals(

@@ -71,7 +71,7 @@ class BodyMemoryTest {
   }
 
   @Test
-  void ofOneThatIsTooLongNoMoreIsReadThanTellsIt() throws Exception {
+  void ofOneThatIsTooLongOnlyEnoughIsReadToDetectIt() throws Exception {
     try (var share = memory.share("a")) {
       var in = new ByteArrayInputStream(bytes(100_000));
       assertEquals(50_001, memory.read(in, -1, 50_000, share).length);
@@ -179,7 +179,7 @@ class BodyMemoryTest {
   }
 
   @Test
-  void aTenantThatHoldsAllItMayLeavesRoomForAnother() throws Exception {
+  void aTenantThatHoldsAllItMayLeavesCapacityForAnother() throws Exception {
     try (var stalled = memory.share("heavy");
         var more = memory.share("heavy");
         var quiet = memory.share("quiet")) {

@@ -37,7 +37,7 @@ class DeliveryCountTest {
   }
 
   @Property
-  void anyAnswerInAnyPiecesIsCountedLikeItsTree(
+  void anyResponseInAnyPiecesIsCountedLikeItsTree(
       @ForAll @Size(max = 20) List<String> payloads,
       @ForAll @IntRange(min = 1, max = 64) int piece) {
     var response = Json.object().put("success", true).put("queue", "q\"messages\":[1]");

@@ -84,7 +84,7 @@ class ResponseCountTest {
   }
 
   @Property
-  void anyPushAnswerInAnyPiecesIsCountedLikeItsTree(
+  void anyPushResponseInAnyPiecesIsCountedLikeItsTree(
       @ForAll @From("statuses") List<String> statuses,
       @ForAll String transactionId,
       @ForAll @IntRange(min = 1, max = 64) int piece) {

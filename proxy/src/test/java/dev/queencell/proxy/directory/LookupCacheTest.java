@@ -33,7 +33,7 @@ class LookupCacheTest {
   private final LookupCache<String> remembered = new LookupCache<>(TIMES, 100, nowNs::get, outage);
 
   @Test
-  void anAnswerIsGoodForItsTimeToLive() {
+  void aResponseIsGoodForItsTimeToLive() {
     truth.put("k", "1");
     assertEquals(Optional.of("1"), get("k"));
     truth.put("k", "2");
@@ -67,7 +67,7 @@ class LookupCacheTest {
   }
 
   @Test
-  void whileTheServiceIsAwayTheOldAnswerStandsInForItsGrace() {
+  void whileTheServiceIsAwayTheOldResponseStandsInForItsGrace() {
     truth.put("k", "1");
     get("k");
     away = true;
@@ -176,7 +176,7 @@ class LookupCacheTest {
   }
 
   @Test
-  void anAnswerThatWasForgottenWhileUnderWayIsNotKept() throws Exception {
+  void aResponseThatWasForgottenWhileUnderWayIsNotKept() throws Exception {
     truth.put("k", "old");
     hold = new CountDownLatch(1);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -191,7 +191,7 @@ class LookupCacheTest {
   }
 
   @Test
-  void forgettingAnotherKeyLeavesAnAnswerUnderWayAlone() throws Exception {
+  void forgettingAnotherKeyLeavesAResponseUnderWayAlone() throws Exception {
     truth.put("k", "1");
     hold = new CountDownLatch(1);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -232,7 +232,7 @@ class LookupCacheTest {
   }
 
   @Test
-  void forgettingByValueAlsoOutrunsAnAnswerUnderWay() throws Exception {
+  void forgettingByValueAlsoOutrunsAResponseUnderWay() throws Exception {
     truth.putAll(Map.of("known", "old", "asked", "old", "other", "kept"));
     get("known");
     get("other");

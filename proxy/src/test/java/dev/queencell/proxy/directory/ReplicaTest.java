@@ -50,7 +50,7 @@ class ReplicaTest {
   }
 
   @Test
-  void withoutTheFeedTheGraceCountsFromItsLastAnswer() {
+  void withoutTheFeedTheGraceCountsFromItsLastResponse() {
     pass(TimeUnit.DAYS.toMillis(1));
     freshness.confirmed();
     freshness.lost();
@@ -93,7 +93,7 @@ class ReplicaTest {
   }
 
   @Test
-  void anAnswerThatARevocationHasOutrunIsNotKept() {
+  void aResponseThatARevocationHasOutrunIsNotKept() {
     var _ = replica.ask("new");
     replica.put("new", null, freshness.stamp(0));
     questions.getFirst().complete(ONE);

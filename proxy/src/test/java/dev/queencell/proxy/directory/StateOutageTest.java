@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class StateOutageTest {
   @Test
-  void anUnansweredQuestionCountsUntilAnAnswerOrUntilItIsOld() {
+  void aPendingRequestCountsUntilAResponseOrUntilItIsOld() {
     var nanos = new AtomicLong();
     var outage = new StateOutage(nanos::get, 2_000);
     assertFalse(outage.isRecent());

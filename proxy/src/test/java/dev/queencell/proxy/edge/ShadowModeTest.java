@@ -155,7 +155,7 @@ class ShadowModeTest {
   }
 
   @Test
-  void theOperatorsWordGoesBeforeTheSettingAndCanBeTakenBack() {
+  void theOperatorsChoiceOverridesTheSettingAndCanBeTakenBack() {
     var enforcement = new Enforcement(false);
     enforcement.decided(Optional.of(true));
     assertTrue(enforcement.isOn());

@@ -165,7 +165,7 @@ class AllowanceTest implements Allowance.Notes {
   }
 
   @Test
-  void messagesThatNoWaitAdmitsAreNotToldToRetry() {
+  void messagesThatNoWaitAdmitsGetNoRetryAdvice() {
     for (int burst : List.of(0, 100)) {
       var cluster =
           TestClusters.of(
@@ -179,7 +179,7 @@ class AllowanceTest implements Allowance.Notes {
   }
 
   @Test
-  void aPushIsNotToldToRetryAtARequestBurstOfZero() {
+  void aPushGetsNoRetryAdviceAtARequestBurstOfZero() {
     var cluster =
         TestClusters.of(
             "closed", TestLimits.like(FREE.limits()).with(PlanLimit.REQ_BURST, 0).build());

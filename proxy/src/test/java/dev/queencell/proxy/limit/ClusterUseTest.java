@@ -65,7 +65,7 @@ class ClusterUseTest {
   }
 
   @Test
-  void theHeadersTellThePolicyAndWhatIsLeft() {
+  void theHeadersReportThePolicyAndWhatIsLeft() {
     var use = cell.of(cluster("a", limits(5, 20, UNLIMITED, UNLIMITED)));
     assertEquals("\"requests\";q=10;w=2, \"messages\";q=40;w=2", use.ratePolicy());
     assertEquals("\"requests\";r=10;t=0, \"messages\";r=40;t=0", use.rateLeft());

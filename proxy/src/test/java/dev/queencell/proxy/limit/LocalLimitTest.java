@@ -59,7 +59,7 @@ class LocalLimitTest {
   }
 
   @Test
-  void whatIsMoreThanTheBurstIsToldTheDeficitToo() {
+  void whatIsMoreThanTheBurstGetsTheDeficitToo() {
     var limit = new LocalLimit(new Limit.Rate(200, 800), clock);
     assertEquals(1, limit.take(1000), "200 missing at 200 per second");
     assertEquals(6, limit.take(2000));

@@ -130,7 +130,7 @@ class MeterTest {
   }
 
   @Test
-  void aLostAnswerCountsOnce() {
+  void aLostResponseCountsOnce() {
     var ledger = new Ledger();
     ledger.responses.add(UsageSink.Outcome.UNAVAILABLE);
     ledger.responses.add(UsageSink.Outcome.UNAVAILABLE);

@@ -100,7 +100,7 @@ class OutageQueueTest {
   }
 
   @Test
-  void whoNeedsNoOwnerGoesAsSoonAsTheBrokerAnswers() {
+  void aRequestThatNeedsNoOwnerGoesAsSoonAsTheBrokerResponds() {
     enter("a", "pop", true, 20_000);
     enter("a", "push behind it", false, 20_000);
     enter("b", "push", false, 20_000);
@@ -163,7 +163,7 @@ class OutageQueueTest {
   }
 
   @Test
-  void whoseTimeIsOverIsToldAndWhoLeftIsNot() {
+  void aRequestThatTimesOutIsNotifiedAndOneThatLeftIsNot() {
     // Holding the queue's monitor blocks its sweep until the request has left.
     synchronized (outageQueue) {
       var left = enter("a", "gone", true, 1);
@@ -177,7 +177,7 @@ class OutageQueueTest {
   }
 
   @Test
-  void oneTenantLeavesRoomForTheOthers() {
+  void oneTenantLeavesCapacityForTheOthers() {
     for (int i = 0; i < 5; i++) {
       assertNotNull(enter("a", "in", true, 20_000));
     }
@@ -186,7 +186,7 @@ class OutageQueueTest {
   }
 
   @Test
-  void aRequestThatIsLargerThanTheRoomWaitsAndLeavesRoomForTheOthers() {
+  void aRequestThatIsLargerThanTheCapacityWaitsAndLeavesCapacityForTheOthers() {
     var large = enter("a", "large", true, 20_000, 3 * BYTES_MAX);
     assertNotNull(large);
     var small = enter("b", "small", true, 20_000);
@@ -197,7 +197,7 @@ class OutageQueueTest {
   }
 
   @Test
-  void theRoomHasABoundAndAClosedOneTakesNobody() {
+  void theQueueHasABoundAndAClosedOneTakesNobody() {
     for (var tenant : List.of("a", "a", "a", "a", "a", "b", "b", "c", "d", "f")) {
       assertNotNull(enter(tenant, "in", true, 20_000));
     }

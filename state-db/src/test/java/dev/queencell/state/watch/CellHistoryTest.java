@@ -17,7 +17,7 @@ class CellHistoryTest {
   @TempDir Path mount;
 
   @Test
-  void versionTwoTellsUseAgainstTheCaps() throws IOException {
+  void versionTwoReportsUseAgainstTheCaps() throws IOException {
     write("cell/cgroup.controllers", "cpu memory");
     write("cell/cpu.max", "150000 100000");
     write("cell/memory.max", "4096");
@@ -33,7 +33,7 @@ class CellHistoryTest {
   }
 
   @Test
-  void versionOneTellsTheSame() throws IOException {
+  void versionOneReportsTheSame() throws IOException {
     write("cpu/cell/cpu.cfs_quota_us", "150000");
     write("cpu/cell/cpu.cfs_period_us", "100000");
     write("memory/cell/memory.limit_in_bytes", "4096");

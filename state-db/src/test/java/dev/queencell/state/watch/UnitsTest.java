@@ -13,7 +13,7 @@ class UnitsTest {
   @TempDir Path home;
 
   @Test
-  void theSupervisorsRecordsTellRunningWaitingAndForeignProcesses()
+  void theSupervisorsRecordsDistinguishRunningWaitingAndForeignProcesses()
       throws IOException, InterruptedException {
     var run = Files.createDirectory(home.resolve("run"));
     Files.writeString(run.resolve("broker.restarts"), "2\n");

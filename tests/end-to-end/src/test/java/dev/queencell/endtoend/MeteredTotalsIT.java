@@ -81,7 +81,7 @@ class MeteredTotalsIT {
 
   @Test
   @Breadth
-  void aKilledProxyLeavesOnlyItsUnansweredRequestsInDoubt() throws Exception {
+  void aKilledProxyLeavesOnlyItsRequestsInFlightInDoubt() throws Exception {
     var tenants = start();
     run = load("kills");
     flow();

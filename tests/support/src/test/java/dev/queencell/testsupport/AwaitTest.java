@@ -16,7 +16,7 @@ class AwaitTest {
   }
 
   @Test
-  void aDeadlineTellsWhatWasAwaitedAndSeenLast() {
+  void aDeadlineReportsWhatWasAwaitedAndSeenLast() {
     var failure =
         assertThrows(
             AssertionError.class,

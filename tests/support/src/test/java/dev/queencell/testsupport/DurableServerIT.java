@@ -91,7 +91,7 @@ class DurableServerIT {
   }
 
   @Test
-  void aPausedServerAnswersOnlyAfterItGoesOn() throws Exception {
+  void aPausedServerRespondsOnlyAfterItGoesOn() throws Exception {
     try (var open = connect()) {
       open.setNetworkTimeout(Runnable::run, 0);
       server.pause();

@@ -26,7 +26,7 @@ class JavaProcessIT {
   }
 
   @Test
-  void aFrozenProcessAnswersNothingUntilItGoesOn() throws Exception {
+  void aFrozenProcessDoesNotRespondUntilItGoesOn() throws Exception {
     try (var greeter = JavaProcess.ofClass(GREETER).env("GREETING", "x").start()) {
       var url = greeter.awaitReady();
       greeter.pause();

@@ -14,7 +14,7 @@ class LoggedErrorsTest {
   private final LoggedErrors errors = LoggedErrors.failTheTest();
 
   @Test
-  void anErrorFailsTheTestAndIsTold() {
+  void anErrorFailsTheTestAndIsReported() {
     errors.beforeEach(null);
     LOG.error("segment {} is damaged", 7, new IllegalStateException("bad checksum"));
     var failure = assertThrows(AssertionError.class, () -> errors.afterEach(null));

@@ -85,7 +85,7 @@ class CommitPaceTest {
   }
 
   @Test
-  void aClientThatAwaitsEachAnswerKeepsItsRateAndPacingReturnsWithCompany() {
+  void aClientThatAwaitsEachResponseKeepsItsRateAndPacingReturnsWithCompany() {
     assertTrue(waitedFor(10_000, COMMIT, 1) < now / 20);
     waitedFor(2_000, COMMIT, 5);
     assertEquals(9 * COMMIT, waitedFor(1, COMMIT, 5));

@@ -106,7 +106,7 @@ class TailCacheTest {
   }
 
   @Test
-  void pushesThatWaitUnreadTakeTheirRoomFromItAndLeaveAnEighth() {
+  void pushesThatWaitUnreadTakeTheirCapacityFromItAndLeaveAnEighth() {
     unreadPushes.set(4);
     addSome();
     assertEquals(39_000, cache.bytes());

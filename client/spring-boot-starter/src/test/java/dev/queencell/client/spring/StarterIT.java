@@ -161,7 +161,7 @@ class StarterIT {
   }
 
   @Test
-  void healthIsUpWhileTheBrokerAnswers() {
+  void healthIsUpWhileTheBrokerResponds() {
     var health = application.getBean(HealthIndicator.class).health();
     assertEquals("UP {listeners=2}", health.getStatus() + " " + health.getDetails());
     try (var transport =

@@ -96,7 +96,7 @@ class PgCommandsIT {
   }
 
   @Test
-  void sqlStopsAtTheFirstErrorAndTellsIt() {
+  void sqlStopsAtTheFirstErrorAndReportsIt() {
     var run = sql("postgres", "SELECT 1; SELECT wrong; SELECT 3");
     assertEquals(1, run.exitCode);
     assertTrue(run.err.contains("column \"wrong\" does not exist"), run.err);

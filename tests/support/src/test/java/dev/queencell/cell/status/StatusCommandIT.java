@@ -140,7 +140,7 @@ class StatusCommandIT {
   }
 
   @Test
-  void aSlowAnswerDoesNotRaiseTheShareOfCpu() throws IOException {
+  void aSlowResponseDoesNotRaiseTheShareOfCpu() throws IOException {
     var oneThread = new ProcessBuilder("/bin/sh", "-c", "while kill -0 $PPID; do :; done").start();
     try (var silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
       Files.createDirectory(home.resolve("run"));
