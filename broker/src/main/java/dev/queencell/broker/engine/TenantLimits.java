@@ -24,7 +24,7 @@ public final class TenantLimits {
   private static final String PLAN = "plan";
 
   /** A stock plan's storage quota, and the partitions per queue that it includes for free. */
-  private record StockPlan(String code, long retainedBytesMax, int partitions) {}
+  private record StockPlan(String name, long retainedBytesMax, int partitions) {}
 
   /** Smallest first. */
   private static final List<StockPlan> STOCK_PLANS =
@@ -143,7 +143,7 @@ public final class TenantLimits {
     int included = 0;
     long smallerPlanBytes = -1;
     for (var stock : STOCK_PLANS) {
-      if (get(PlanLimit.MAX_RETAINED_BYTES) > smallerPlanBytes || stock.code.equals(plan)) {
+      if (get(PlanLimit.MAX_RETAINED_BYTES) > smallerPlanBytes || stock.name.equals(plan)) {
         included = stock.partitions;
       }
       smallerPlanBytes = stock.retainedBytesMax;
