@@ -96,6 +96,8 @@
     <jqwik.version>1.9.3</jqwik.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
+    <pitest.version>1.30.2</pitest.version>
+    <pitest-junit5.version>1.2.3</pitest-junit5.version>
     <logback.version>1.6.6</logback.version>
     <micrometer.version>1.17.2</micrometer.version>
     <picocli.version>4.7.7</picocli.version>
@@ -780,6 +782,22 @@
           <groupId>com.google.errorprone</groupId>
           <artifactId>error_prone_core</artifactId>
           <version>${errorprone.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <!-- tests/mutants.sh takes PIT from here. -->
+    <profile>
+      <id>mutants</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-command-line</artifactId>
+          <version>${pitest.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>org.pitest</groupId>
+          <artifactId>pitest-junit5-plugin</artifactId>
+          <version>${pitest-junit5.version}</version>
         </dependency>
       </dependencies>
     </profile>
