@@ -96,6 +96,17 @@ class AckRulesTest {
     assertArrayEquals(new long[] {5, 9}, AckRules.pair(2, messages, 4));
     assertArrayEquals(new long[] {AckRules.BELOW_CURSOR, 5, 9}, AckRules.pair(3, messages, 4));
     assertArrayEquals(new long[] {3, 5, 9, 9}, AckRules.pair(4, messages, 2));
+    assertArrayEquals(new long[] {AckRules.BELOW_CURSOR, 5, 9}, AckRules.pair(3, messages, 3));
+  }
+
+  @Test
+  void failuresAreForgottenWithTheWholeBatchOrWithWhatIsCompletedBeforeAGiveBack() {
+    var failedTwice = before(2, 3, true, false);
+    assertEquals(2, decide(failedTwice, 13, AckStatus.COMPLETED).retries());
+    assertEquals(0, decide(failedTwice, 14, AckStatus.COMPLETED).retries());
+    assertEquals(2, decide(failedTwice, 10, AckStatus.GIVE_BACK).retries());
+    assertEquals(
+        0, decide(failedTwice, 10, AckStatus.COMPLETED, 11, AckStatus.GIVE_BACK).retries());
   }
 
   /**

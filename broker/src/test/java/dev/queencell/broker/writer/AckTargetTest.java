@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.engine.AckStatus.COMPLETED;
+import static dev.queencell.broker.engine.AckStatus.DLQ;
 import static dev.queencell.broker.engine.AckStatus.RETRY;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -155,6 +156,40 @@ class AckTargetTest {
         AckOutcome.UNRESOLVABLE, ack(beyond.apply(held.leaseId().toString())).getFirst().error());
     assertEquals(Transactions.Reason.ACK_REJECTED, transact(beyond.apply(null), held.leaseId()));
     assertEquals(2, queue.view().pending());
+  }
+
+  @Test
+  void aJobInBackoffIsFoundInItsRowByItsOffsetAndAnUnknownIdIsNot() {
+    queue.configure("'delivery':'shared','retryDelay':60000").push("job");
+    var job = queue.pop(1).getFirst();
+    queue.ack(job, RETRY);
+    var partitionId = job.handle().partitionId().toString();
+    var unknown =
+        new AckItem(Slice.utf8("?"), partitionId, COMPLETED, null, null, false, NO_OFFSET);
+
+    assertEquals(AckOutcome.UNRESOLVABLE, ack(unknown).getFirst().error());
+    assertTrue(ack(item(job, COMPLETED, null, 0)).getFirst().success());
+    assertEquals(0, queue.view().pending());
+  }
+
+  @Test
+  void theOffsetOfAMessageThatNobodyHasReceivedDoesNotCompleteIt() {
+    queue.configure("'delivery':'shared'");
+    pushWithOneId("held", "new");
+    var held = queue.pop(1).getFirst();
+
+    assertEquals(AckOutcome.UNRESOLVABLE, ack(item(held, COMPLETED, 1)).getFirst().error());
+    assertEquals(List.of("new"), texts(queue.pop(2)));
+  }
+
+  @Test
+  void anOutcomeSaysWhetherItsMessageIsADeadLetterAndItsLeaseHasEnded() {
+    queue.configure("'delivery':'shared'").push("bad", "good");
+    var got = queue.pop(2);
+
+    assertEquals(new AckOutcome(true, null, false, true, false), queue.ack(got.getFirst(), DLQ));
+    assertEquals(
+        new AckOutcome(true, null, true, false, false), queue.ack(got.getLast(), COMPLETED));
   }
 
   @Test

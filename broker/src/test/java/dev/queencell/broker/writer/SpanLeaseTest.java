@@ -1,11 +1,15 @@
 package dev.queencell.broker.writer;
 
+import static dev.queencell.broker.engine.AckStatus.COMPLETED;
+import static dev.queencell.broker.engine.AckStatus.FAILED;
 import static dev.queencell.broker.writer.SimulatedQueue.ORDINARY;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.EngineResults;
+import dev.queencell.broker.engine.PopRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -17,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests when a {@code span} queue stores its lease on a range of messages, and what follows the
- * lease's expiry.
+ * lease's expiry or a failure.
  */
 class SpanLeaseTest {
   private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
@@ -56,12 +60,38 @@ class SpanLeaseTest {
     assertEquals(List.of("job"), texts(waiting.getNow(List.of())));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void withRetriesPerMessageAJobInheritsNoFailureFromTheOneBeforeIt(boolean perMessage) {
+    queue.configure("'retryLimit':1,'retryLimitCounts':'failures'").push("recovers", "fails once");
+    queue.ack(queue.pop(2).getFirst(), FAILED);
+    var got = queue.pop(2);
+    var last = SimulatedQueue.item(got.getLast(), FAILED);
+    var items =
+        List.of(
+            SimulatedQueue.item(got.getFirst(), COMPLETED),
+            new AckItem(
+                last.transactionId(),
+                last.partitionId(),
+                FAILED,
+                last.leaseId(),
+                null,
+                perMessage,
+                -1));
+
+    EngineResults.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items));
+
+    assertEquals(perMessage ? List.of("fails once") : List.of(), texts(queue.pop(2)));
+  }
+
   @Test
   void aYoungRelaxedLeaseSurvivesAnOrderlyRestartInItsRow() {
     queue.configure("'leaseDurability':'relaxed'").push("job");
     queue.pop(1);
 
     simulation.restart();
+    // Loading the tenant uses up the state that the stop has saved beside the rows.
+    assertEquals(List.of(), queue.pop(1));
     simulation.kill();
     simulation.restart();
 

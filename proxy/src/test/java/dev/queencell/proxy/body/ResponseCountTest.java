@@ -83,6 +83,22 @@ class ResponseCountTest {
             "{\"push_results\":[{\"status\":\"queued\"}],\"success\":false}"));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "DLQ_REPLAY_JOB | {'total':70,'moved':3,'job':{'total':5}} | 70",
+        "TIMERS_BATCH | {'results':[{'status':'scheduled','cron':'x'},{'status':'scheduled'}]} | 1",
+        "TIMERS_BATCH | {'results':[{'status':'scheduled'},{'status':'absent','cron':'x'}]} | 1",
+        "STREAMS_CYCLE | {'push_results':[{'status':'queued','count':5},{'status':'queued'}]} | 6",
+        "STREAMS_CYCLE | {'push_results':[{'status':'failed','count':5}]} | 0",
+        "STREAMS_CYCLE | {'push_results':[{'status':'queued','offset':5}],'count':5} | 1",
+      })
+  void aCountInAResponseIsBilledAndAScheduleIsNot(Operation what, String response, long expected) {
+    assertEquals(expected, member(what, response.replace('\'', '"')));
+  }
+
   @Property
   void anyPushResponseInAnyPiecesIsCountedLikeItsTree(
       @ForAll @From("statuses") List<String> statuses,

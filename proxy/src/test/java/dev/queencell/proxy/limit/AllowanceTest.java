@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -219,6 +220,72 @@ class AllowanceTest implements Allowance.Notes {
   }
 
   @Test
+  void theBytesThatAPausedRequestHasReservedComeBackWhenItResumes() {
+    request().moved(5 * MIB);
+    cell.of(FREE).noteLargeResponse(MIB);
+    var paused = request();
+    double pauseMs = (double) paused.bytesPauseMs();
+
+    paused.resume();
+
+    assertEquals(pauseMs, (double) request().bytesPauseMs(), 1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10, 500, true,",
+    "11, 500, true, ITEMS",
+    "10, 501, true, SIZE",
+    "100, 500, false,",
+    "101, 500, false, ITEMS"
+  })
+  void aPushMayBeExactlyAsLargeAsThePlanSays(
+      int messages, int largestBytes, boolean isBatch, Denial.Reason reason) throws Throwable {
+    var limits =
+        TestLimits.like(FREE.limits())
+            .with(PlanLimit.MAX_BATCH_ITEMS, 10)
+            .with(PlanLimit.MAX_PAYLOAD_BYTES, 500);
+    var request = request(TestClusters.of("small", limits.build()));
+    Executable check = () -> request.checkSizes(new Messages(messages, 0, largestBytes), isBatch);
+
+    if (reason == null) {
+      check.execute();
+    } else {
+      assertEquals(reason, assertThrows(Denial.class, check).reason());
+    }
+  }
+
+  @Test
+  void aPushThatTheBrokerRefusesGetsItsMessageTokensBack() {
+    var wholeBurst = new Messages(100, 0, 1);
+    var refused = request();
+    refused.admit(wholeBurst);
+    assertThrows(Denial.class, () -> request().admit(wholeBurst));
+
+    refused.refusedByBroker(Denial.Reason.ITEMS);
+
+    request().admit(wholeBurst);
+    assertEquals(List.of(Denial.Reason.MESSAGES.label(), Denial.Reason.ITEMS.label()), blocked);
+  }
+
+  @Test
+  void aPopHoldsItsWaitingSlotAndItsBatchUntilItEnds() {
+    var limits = TestLimits.like(FREE.limits()).with(PlanLimit.MAX_PARKED_POPS, 1);
+    var cluster = TestClusters.of("small", limits.build());
+    var first = request(cluster);
+    first.park();
+    assertEquals(100, first.takeBatch(100));
+    assertThrows(Denial.class, () -> request(cluster).park());
+    assertEquals(1, request(cluster).takeBatch(100));
+
+    assertTrue(first.unpark());
+    first.end();
+
+    request(cluster).park();
+    assertEquals(99, request(cluster).takeBatch(100));
+  }
+
+  @Test
   void aSessionOrAddressThatFloodsPausesAlone() {
     var visitors = new Visitors(clock);
     var one = InetAddress.ofLiteral("2001:db8::1");
@@ -235,8 +302,12 @@ class AllowanceTest implements Allowance.Notes {
   }
 
   private Allowance request() {
-    return new Allowance(
-        new Allowance.Rules(1_000, 10, () -> true, null, this), FREE, cell.of(FREE), () -> leftMs);
+    return request(FREE);
+  }
+
+  private Allowance request(ClusterView cluster) {
+    var rules = new Allowance.Rules(1_000, 10, () -> true, null, this);
+    return new Allowance(rules, cluster, cell.of(cluster), () -> leftMs);
   }
 
   private boolean passes(Purpose purpose) {

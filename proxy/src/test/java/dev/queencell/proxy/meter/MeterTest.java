@@ -130,6 +130,18 @@ class MeterTest {
   }
 
   @Test
+  void theOldestOfTooManyOpenFilesIsSentToo() {
+    var ledger = new Ledger();
+    try (var meter = new Meter(folder, ledger, () -> NOW, NEVER_MS, 1, DRAIN_MS)) {
+      for (int cluster = 0; cluster < 67; cluster++) {
+        meter.add(new UUID(9, cluster), UsageClass.PUSH, 1, 1, 0, 0);
+      }
+      meter.add(new UUID(9, 0), UsageClass.PUSH, 1, 1, 0, 0);
+    }
+    assertEquals(68, ledger.messages());
+  }
+
+  @Test
   void aLostResponseCountsOnce() {
     var ledger = new Ledger();
     ledger.responses.add(UsageSink.Outcome.UNAVAILABLE);
