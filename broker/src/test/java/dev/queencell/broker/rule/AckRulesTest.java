@@ -97,6 +97,7 @@ class AckRulesTest {
     assertArrayEquals(new long[] {AckRules.BELOW_CURSOR, 5, 9}, AckRules.pair(3, messages, 4));
     assertArrayEquals(new long[] {3, 5, 9, 9}, AckRules.pair(4, messages, 2));
     assertArrayEquals(new long[] {AckRules.BELOW_CURSOR, 5, 9}, AckRules.pair(3, messages, 3));
+    assertArrayEquals(new long[] {5, 9}, AckRules.pair(2, messages, 3));
   }
 
   @Test
