@@ -75,6 +75,7 @@ public final class Admission {
     edge.directRequests.increment();
     guarded(
         () -> {
+          claimConnection();
           long delayMs = applyLimits(false);
           if (delayMs > 0) {
             exchange.after(delayMs, () -> guarded(this::inspectAndForward));
@@ -130,6 +131,8 @@ public final class Admission {
 
   private void enterAndAwaitLimits() {
     enter(admitted());
+    // Before any wait, so that a waiting connection counts against its own cluster.
+    claimConnection();
     boolean mayWaitForTokens = exchange.wire.waitForTokens(exchange);
     long delayMs = applyLimits(true);
     if (delayMs > 0) {
@@ -143,14 +146,13 @@ public final class Admission {
   }
 
   /**
-   * Charges the request to its cluster's limits on connections, request rate and byte rate.
+   * Charges the request to its cluster's limits on request rate and byte rate.
    *
    * @param mayBlock false on the selector, which skips the two checks that {@link
    *     #enterWithoutBlocking} has just found to be needless
    * @return the milliseconds by which to delay the request
    */
   private long applyLimits(boolean mayBlock) {
-    claimConnection();
     // People have buckets of their own, so that the cluster's programs can't lock them out.
     boolean isPerson =
         exchange.credential.session() != null
