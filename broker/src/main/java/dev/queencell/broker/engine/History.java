@@ -6,7 +6,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 
-/** The statistics that the writer reports on the traffic and current contents of queues. */
+/**
+ * The records that the writer and the statistics API exchange: queues' traffic counters, current
+ * contents and partition activity, and the trace events that clients record.
+ */
 public interface History {
   /**
    * Per-minute queue statistics that are still only in memory.

@@ -7,8 +7,9 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * A consumer group's lasting failure to make progress: an alarm that neither a pause between two
- * polls, a long job nor a rate or concurrency limit of the queue explains.
+ * Reports that a consumer group has left a due message waiting for longer than a threshold, and
+ * why. A pause between two polls, a long job, or the queue's rate or concurrency limit does not
+ * count as a stall.
  *
  * @param since when the waiting message became due
  */

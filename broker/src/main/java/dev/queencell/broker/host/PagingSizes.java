@@ -8,12 +8,13 @@ package dev.queencell.broker.host;
  * @param waiting idle partitions that may wait for their page-out delay; further ones are paged out
  *     at once
  * @param keepsRecurring partitions that have been active more than once may wait in any number
- * @param slack with this many idle partitions beyond {@code waiting}, the queue is overfull
+ * @param slack with this many idle partitions beyond {@code waiting}, the queue is overfull, which
+ *     holds back further page-ins
  * @param fresh partitions with a backlog of new messages that stay in memory without a consumer
- * @param ready idle partitions that keep their places in the ready list of a consuming group
+ * @param ready idle partitions that keep their places in line for a consuming group's pops
  * @param page the partitions of one read
- * @param windowStep a pop finds this many partitions in a replay's window, and a refill adds as
- *     many
+ * @param windowStep partitions that are kept ready for the pops of a group whose backlog is paged
+ *     out; a refill adds as many
  * @param shortMax limits {@code waiting}, {@code slack} and {@code fresh} while memory is short
  */
 public record PagingSizes(

@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Background thread that measures the free space of the database's disk every second, and updates
- * {@link Disk} with the tenants that may not add data. It holds the {@link Reserve} of disk space
- * while this broker owns the database, and releases it at the second watermark.
+ * {@link Disk} with the tenants that may not add data. While this broker owns the database, it
+ * holds some disk space as ballast ({@link Reserve}), and frees it when the free space falls below
+ * the lower of the two {@link WaterMarks}.
  */
 public final class DiskWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);

@@ -10,10 +10,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Deletes the rows of deleted consumer groups, in bounded steps. One walk over a queue's partitions
- * covers all groups that were deleted before it began. A walk over very many partitions is set
- * aside and continues at a low rate, so that a tenant that keeps deleting groups delays no other
- * deletion.
+ * Deletes the rows of deleted consumer groups, in bounded steps. One scan of a queue's partitions
+ * covers the groups that were deleted before it began. A scan of very many partitions continues at
+ * a lower priority and rate, so that a tenant that keeps deleting groups delays no other deletion.
  */
 final class GroupReclaimer {
   private static final Statements SQL = Statements.beside(GroupReclaimer.class);

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Counts, for each lease, the messages that one request reports as failed, in all partitions. If a
- * consumer fails every message of a pop, the faulty one is unknown. Immutable.
+ * Counts a request's failed messages by lease, over all partitions, to detect that a pop's whole
+ * batch failed. The faulty message is then unknown, so the failure need not cost a retry.
+ * Immutable.
  *
  * @param byLease by the lease id as it was sent, which may be null
  */

@@ -29,8 +29,7 @@ import java.util.UUID;
 
 /**
  * Decides and applies acknowledgements on a queue with a lease for each message ({@link
- * MessageCursor}). Each affects only its own message, which {@link AckRules} judges like a span of
- * one.
+ * MessageCursor}). Each affects only its own message, to which {@link AckRules} is applied alone.
  */
 final class MessageAcks implements Acks {
   /** Bounds the dead letters of one call and lease; acks that would add more are refused. */

@@ -20,12 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Samples each queue's backlog once a minute, and keeps the last hour in memory for charts. The
- * backlog can't be derived from the stored counts, because seeks, purges and new groups change it
- * too. A cell beyond the bounds gets no sample, and never a partial one.
+ * Samples each queue's backlog once a minute, and keeps the last hour in memory for charts. Stored
+ * counts can't give the backlog, because seeks, purges and new groups change it too. With too many
+ * partitions or queues with a backlog, the whole sample is skipped, so none is partial.
  *
- * <p>A sample covers the loaded tenants. An unloaded tenant's backlog does not change, so its load
- * records one {@link Gap} per queue for all the samples that it missed.
+ * <p>A sample covers the tenants in memory. An unloaded tenant's backlog does not change, so
+ * loading it records one {@link Gap} per queue for all the samples that it missed.
  */
 public final class BacklogSamples {
   private static final int MINUTES_KEPT = 60;

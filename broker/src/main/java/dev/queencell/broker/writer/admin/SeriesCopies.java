@@ -17,10 +17,9 @@ import java.util.stream.Stream;
 
 /**
  * A bounded cache of the last metric values of tenants that were unloaded from memory, so that
- * their series stay on the metrics page and an alert does not end with the unloading. A tenant
- * keeps one value while it is among the last {@link #LANE_TENANTS_MAX} unloaded tenants of its
- * lane, such as its plan. For further values, tenants share a fixed capacity as a {@link Budget}.
- * Thread-safe.
+ * their series stay on the metrics page and their alerts keep firing. The caller sorts tenants into
+ * categories (lanes), such as by plan. The last {@link #LANE_TENANTS_MAX} unloaded tenants of each
+ * category keep at least one value; further values share a fixed {@link Budget}. Thread-safe.
  */
 final class SeriesCopies<T> {
   /** At some hundred bytes each. */

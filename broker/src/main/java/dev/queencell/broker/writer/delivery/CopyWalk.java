@@ -15,8 +15,8 @@ import org.roaringbitmap.longlong.LongIterator;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Reads the copies of messages that one cursor keeps in its own database rows, by ascending offset,
- * in batches that each fit a commit.
+ * Reads the copies of uncompleted messages that a consumer group stores for one partition so that
+ * they outlive retention. Returns them by ascending offset, in batches that each fit a commit.
  */
 final class CopyWalk {
   private static final int STEP_ROWS_MAX = 500;

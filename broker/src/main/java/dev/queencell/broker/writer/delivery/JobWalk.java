@@ -15,10 +15,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Iterates over a queue's partitions for a {@link Backfill} or a {@link Requeue}, a few at a time:
- * first those in memory, then, page by page, the paged-out ones with delayed messages. A partition
- * stays in memory until it has been processed, whichever request has paged it in. So the walk
- * misses none.
+ * Runs an action on a queue's partitions, a few at a time, to copy messages to a group ({@link
+ * Backfill}) or save those of a deleted one ({@link Requeue}). Partitions in memory come first,
+ * then, page by page, those with delayed messages that are only in the database. Each stays in
+ * memory until it is processed, whichever request has loaded it, so none is missed.
  */
 final class JobWalk implements IdlePartitions.Holder {
 

@@ -3,15 +3,15 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.store.QueueOptions;
 
 /**
- * The decision on the messages of a lease that has expired, perhaps because its consumer crashed on
- * a poison message. By default an expiry costs no retry. A queue that counts expiries gives the
- * message up in the end, so that later messages are delivered. The messages of a larger lease come
- * again one by one, since only the expiry of a lease for one message shows which is at fault.
+ * Decides what happens to the messages of an expired lease, whose consumer may have crashed on a
+ * poison message. By default an expiry costs no retry. A queue that counts expiries eventually
+ * dead-letters or drops the message, so that later ones are delivered. To find the faulty message
+ * of a batch, its messages are first redelivered with one lease each.
  *
  * @param retries counted towards {@code retryLimit}
  * @param unanswered leases in a row that have expired
- * @param oneByOne the lease's messages come again in a lease each
- * @param givesUp the lease's only message is given up
+ * @param oneByOne the messages are redelivered with one lease each
+ * @param givesUp the lease's only message is dead-lettered or dropped
  */
 public record LeaseExpiry(int retries, int unanswered, boolean oneByOne, boolean givesUp) {
   /** One expiry is ordinary: a killed worker causes it for all of its healthy jobs. */

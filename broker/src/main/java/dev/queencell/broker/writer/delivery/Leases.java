@@ -27,8 +27,8 @@ import java.util.function.Supplier;
  * Indexes the live leases by id, and expires, renews and releases them. One id may cover cursors of
  * many partitions.
  *
- * <p>A <em>relaxed</em> lease is written only at an age that most leases never reach. An earlier
- * acknowledgement saves a row and often a commit; an earlier crash frees the messages.
+ * <p>With {@code leaseDurability} "relaxed", a lease is stored only after 0.5 s. Most end sooner,
+ * which saves a row and often a commit; a crash before then makes its messages deliverable again.
  */
 public final class Leases {
   private static final int DEFAULT_RENEWAL_SECONDS_MIN = 60;

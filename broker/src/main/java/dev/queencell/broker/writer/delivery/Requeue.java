@@ -19,15 +19,13 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 /**
  * Before a consumer group is deleted, saves the uncompleted messages that would be lost with its
  * rows. A message that no other group holds or has completed is appended to its partition again,
- * with its ids and the rest of its delay. The same commit deletes the message's row, so a crash
- * neither loses nor doubles it. The stored bytes do not grow, so neither a quota nor a full disk
- * stops the requeue.
+ * with its ids and the rest of its delay. The same commit deletes its row, so a crash neither loses
+ * nor duplicates it. Stored bytes do not grow, so no quota or full disk stops this.
  *
- * <p>An idle group also collects messages that long-deleted groups have completed. So where other
- * groups remain, a due message that the deleted group never ran becomes a dead letter instead.
+ * <p>If other groups remain, a due message that this group never received becomes a dead letter
+ * instead, since a group that was deleted long ago may already have completed it.
  *
- * <p>Of two concurrent deletions, the earlier one leaves a message that both groups hold to the
- * later one.
+ * <p>If two groups that both hold a message are deleted concurrently, the later deletion saves it.
  */
 public final class Requeue {
   private static final String CAUSE = "its consumer group was deleted before the message was run";

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Holds, for each tenant, the earliest time at which one of its timers or expiring keys may be due.
- * Pending timers and expiries cost no other memory. The writer brings an instant forward; one other
- * thread waits for the first one and reads the due rows. Thread-safe.
+ * These cost no other memory. The writer lowers that time when it stores an earlier entry; one
+ * other thread sleeps until the earliest time of all, and then reads the due rows. Thread-safe.
  */
 public final class EntrySchedule {
   /**

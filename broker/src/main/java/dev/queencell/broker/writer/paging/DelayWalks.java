@@ -16,9 +16,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The {@link Walks} over paged-out partitions with delayed messages. They page a partition in when
- * its message falls due, when a delayed job has to be deferred, or when a seek or purge has
- * outdated its rows.
+ * Scans a queue's paged-out (database-only) partitions with delayed messages. It loads one when a
+ * message falls due, when a delayed message must be set aside in a row of its own (deferred), or
+ * when a seek or purge has outdated such rows. {@link Walks} has the other scans.
  */
 record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn pageIn) {
 

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Refills the window of a consumer group's {@link Lap}, the partitions next in its round robin, as
- * pops empty it. Partitions in memory and paged-out ones are admitted in one order, by id, so
- * paging does not change whose turn it is.
+ * Tops up the partitions that are next in a consumer group's round robin (the window of its {@link
+ * Lap}) as pops consume them. It adds partitions in order of id, whether they are in memory or only
+ * in the database (paged out), so paging does not change whose turn it is.
  */
 public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
 

@@ -20,7 +20,7 @@ import java.util.List;
 /**
  * The base of SQS's DeleteMessage and ChangeMessageVisibility commands, which address delivered
  * messages by receipt {@link Handle} and return one outcome for each. Unlike an acknowledgement, a
- * handle stays valid after its lease on a queue that keeps no order.
+ * handle still works after its lease has expired, except on an ordered (FIFO) queue.
  */
 public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
   private final String queueName;

@@ -31,13 +31,12 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * Appends the messages of one SQS send. Unlike a push, a send creates no queue, and deduplicates
- * over the whole queue: an entry with the first message's id and offset is written by the commit of
- * the append.
+ * Appends the messages of one SQS send. Unlike a push, it creates no queue, and deduplicates over
+ * the whole queue: the same commit stores the message's id and offset under its deduplication id.
  *
- * <p>A send that deduplicates within its message group writes the group's entry, and the queue-wide
- * one with {@code byGroup}. That entry counts only for sends that deduplicate over the queue. So a
- * change of {@code DeduplicationScope} forgets no id.
+ * <p>A send that deduplicates only within its message group stores that record twice: for the
+ * group, and for the queue, flagged {@code byGroup}. The flagged record counts only for sends that
+ * deduplicate over the whole queue. So a change of {@code DeduplicationScope} forgets no id.
  */
 public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   private static final byte[] NO_VALUE = {};

@@ -3,13 +3,12 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.store.Rows.OpenRow;
 
 /**
- * A seek or purge, with the rules for the open (delivered or deferred, but uncompleted) messages of
- * a {@code MessageCursor}. Open messages after the new position are read from their segments again.
- * Those before it are completed, unless the seek goes back: such a seek repeats work, and must drop
- * none.
+ * Decides what moving a consumer group's position (a seek or purge) does to its delivered or
+ * deferred, but uncompleted, messages. Those after the new position are read again. Those before it
+ * are completed, unless the seek goes back: such a seek repeats work, and must drop none.
  *
- * @param sinceMicros stragglers written since then are redelivered, also when their segments are
- *     gone
+ * @param sinceMicros uncompleted messages written since then are redelivered, from the group's own
+ *     copy if retention has deleted their segments
  * @param back the seek moves a cursor of the group back, so it moves none forward
  */
 public record Seek(long sinceMicros, boolean back) {
