@@ -159,6 +159,26 @@ class AckTargetTest {
   }
 
   @Test
+  void besideANamedLeaseAnItemWithoutOneReachesNoFurtherThanItsPartitionsHolder() {
+    queue.pushTo("other", 0, "leased");
+    queue.push("held");
+    pushWithOneId("beyond");
+    var leased = queue.startOn("other", 0).join().getFirst();
+    var partitionId = queue.startOn("p", 0).join().getFirst().handle().partitionId().toString();
+    var beyond =
+        new AckItem(Slice.utf8("same"), partitionId, COMPLETED, null, null, false, NO_OFFSET);
+    var acks =
+        Stream.of(item(leased, COMPLETED, NO_OFFSET), beyond)
+            .<Transactions.Operation>map(item -> new Transactions.Ack(PopRequest.QUEUE_MODE, item));
+    var request = new Transactions.Request(queue.tenant(), acks.toList(), List.of());
+
+    var outcome = new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
+
+    assertEquals(Transactions.Reason.ACK_REJECTED, outcome.reason());
+    assertEquals(3, queue.view().pending());
+  }
+
+  @Test
   void aJobInBackoffIsFoundInItsRowByItsOffsetAndAnUnknownIdIsNot() {
     queue.configure("'delivery':'shared','retryDelay':60000").push("job");
     var job = queue.pop(1).getFirst();

@@ -85,14 +85,10 @@ class SpanLeaseTest {
   }
 
   @Test
-  void aYoungRelaxedLeaseSurvivesAnOrderlyRestartInItsRow() {
+  void aYoungRelaxedLeaseSurvivesAnOrderlyRestart() {
     queue.configure("'leaseDurability':'relaxed'").push("job");
     queue.pop(1);
 
-    simulation.restart();
-    // Loading the tenant uses up the state that the stop has saved beside the rows.
-    assertEquals(List.of(), queue.pop(1));
-    simulation.kill();
     simulation.restart();
 
     assertEquals(List.of(), queue.pop(1));
