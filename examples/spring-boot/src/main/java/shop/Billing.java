@@ -6,7 +6,10 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.event.TransactionalEventListener;
 
-/** Sends a job for each new order, and handles it. */
+/**
+ * Bills orders in the background: sends each new order to the queue {@code orders}, then consumes
+ * it and marks it as billed.
+ */
 @Service
 class Billing {
   private final QueenTemplate queen;

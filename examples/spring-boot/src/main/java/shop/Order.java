@@ -1,4 +1,6 @@
 package shop;
 
-/** A row of the table, and the payload of its job. */
+/**
+ * A customer's order: a row of the table {@code orders}, and the payload of its billing message.
+ */
 record Order(long id, String customer, boolean billed) {}

@@ -10,7 +10,10 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** The web API. */
+/**
+ * The shop's REST endpoints, which place an order and look one up. A new order is published as an
+ * event for {@link Billing}.
+ */
 @RestController
 class Orders {
   private final JdbcClient database;

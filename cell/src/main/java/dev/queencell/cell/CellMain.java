@@ -13,7 +13,10 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Entry point of {@code cell.jar}. */
+/**
+ * Entry point of {@code cell.jar}, the command-line tool that plans, prepares and inspects the
+ * resources of a cell (one installation).
+ */
 @Command(
     name = "cell.jar",
     description = "Plans, prepares and inspects the resources of a Queen Cell.",

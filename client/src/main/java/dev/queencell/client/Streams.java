@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 
 /**
- * The client for stream queries, which keep state at the broker for each partition of their source
- * queue. Each step ({@link StreamCycle}) commits atomically, so processing is exactly-once.
- * Thread-safe.
+ * The client for stream queries: named stream processors that read a source queue, and keep state
+ * at the broker for each of its partitions. Each step ({@link StreamCycle}) commits atomically, so
+ * processing is exactly-once. Thread-safe.
  */
 public final class Streams {
   private static final String PATH = "/streams/v1/";

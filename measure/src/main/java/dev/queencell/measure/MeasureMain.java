@@ -17,7 +17,10 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Entry point of {@code measure.jar}. */
+/**
+ * Entry point of {@code measure.jar}, the command-line tool that samples a cell's resource use
+ * during benchmarks, and summarises and compares the results.
+ */
 @Command(
     name = "measure.jar",
     description = "Samples a cell, and summarises and compares measurements.",

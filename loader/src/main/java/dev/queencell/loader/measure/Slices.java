@@ -8,8 +8,8 @@ import org.HdrHistogram.AtomicHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Deliveries and end-to-end latencies of the steady window, by time slices of equal length.
- * Thread-safe.
+ * Records the deliveries and end-to-end latencies of a load run's measured period, in time slices
+ * of equal length. Thread-safe.
  */
 public final class Slices {
   /** A slice's histogram takes about 190 KB. */

@@ -1,8 +1,8 @@
 package dev.queencell.loader.pace;
 
 /**
- * Sends a load to two sides in turn, a time slice each. Side 0 has the first {@code tenants}
- * indexes, and side 1 the next.
+ * Alternates a load between the two set-ups (sides) of an A/B comparison, a time slice each. Side 0
+ * has the first {@code tenants} tenant indexes, and side 1 the next.
  *
  * <p>The order is the Thue-Morse sequence, A B B A B A A B and so on. Every two slices include both
  * sides, a steady drift cancels within every four, and no periodic task of the server keeps falling

@@ -10,8 +10,8 @@ import java.util.Map;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The verification totals of all pipeline stages, rendered as a table, as a verdict and as part of
- * the run's record.
+ * The verification totals of all stages of the simulated hotel pipeline, rendered as a table, as a
+ * verdict and as part of the run's JSON record.
  *
  * @param caused whether anything happened that makes a broker redeliver
  */

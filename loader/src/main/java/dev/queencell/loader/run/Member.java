@@ -3,10 +3,10 @@ package dev.queencell.loader.run;
 import dev.queencell.client.QueenClient;
 
 /**
- * A tenant that takes part in a load run, with its queue, group and clients.
+ * A tenant that takes part in a load run, with its queue, consumer group and clients.
  *
- * @param index its number in the delivery tracker and in every stamp
- * @param group the group that consumes its queue; empty for queue mode
+ * @param index its number in the delivery tracker and in every message's payload
+ * @param group the group that consumes its queue; empty to pop without naming a group
  * @param partitionPrefix what the names of its queue's partitions begin with, before their number
  * @param pushClient sends the pushes, and {@code client} all other requests
  */

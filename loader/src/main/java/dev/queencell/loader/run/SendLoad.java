@@ -15,8 +15,8 @@ import java.util.function.BiConsumer;
 
 /**
  * A fixed-rate load that sends messages one by one through the client library's {@link Producer},
- * one producer for each tenant. Each message's stamp declares that all earlier ones of its
- * partition precede it, so the tracker verifies the order of the sends.
+ * one producer for each tenant. Each payload declares that all earlier messages of its partition
+ * precede it, so the delivery tracker verifies the order of the sends.
  */
 final class SendLoad extends PacedLoad {
   private final List<Source> sources;

@@ -24,13 +24,15 @@ import tools.jackson.databind.node.JsonNodeFactory;
 
 /**
  * Small checking clients that run beside the load generator during fault injection, and detect two
- * failures that its verdict can't.
+ * failures that it would miss.
  *
- * <p>The loader's consumers continue after every failure. These consumers stop at the first error
- * that is not a timeout, as the consumers of the published client libraries do.
+ * <p>The first is an error that stops a real consumer. The loader's consumers continue after every
+ * failure; these stop at the first error that is not a timeout, as those of the published client
+ * libraries do.
  *
- * <p>The loader's consumers also keep up, so a commit that a failover loses was mostly delivered
- * before. A producer here fills a queue that is not read until the end.
+ * <p>The second is a commit that a failover loses. The loader's consumers keep up, so they have
+ * mostly received its messages already. A producer here fills a queue that is not read until the
+ * end.
  *
  * <p>{@code consumer-broker.txt} and {@code consumer-proxy.txt} have the time of each
  * acknowledgement, and {@code unread-answered.txt} and {@code unread-found.txt} that of each push,

@@ -10,7 +10,10 @@ import dev.queencell.measure.series.PairedEstimate;
 import dev.queencell.measure.series.Spread;
 import java.util.StringJoiner;
 
-/** The title, text and table of a comparison in the HTML and Markdown reports. */
+/**
+ * The title, text and table that present an A/B comparison of two set-ups in the HTML and Markdown
+ * benchmark reports.
+ */
 record Compared(Comparison sides) {
   String title() {
     var rate = Unit.PER_SECOND.text(sides.ratePerSec());

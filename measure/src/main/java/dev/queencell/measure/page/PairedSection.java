@@ -7,7 +7,10 @@ import dev.queencell.measure.series.PairedText;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The opening section of a report on a paired comparison: its sentence, chart and table. */
+/**
+ * The opening section of a report on a paired A/B comparison, in which one run alternates between
+ * two set-ups: the result in a sentence, a chart and a table.
+ */
 record PairedSection(String sentence, Group group, Table<ComparisonFigure.Measure> table) {
   private static final String METHOD =
       "Each round is two consecutive slices of one run, one for each side. Each row of the table"

@@ -21,8 +21,8 @@ import tools.jackson.databind.node.ObjectNode;
  * Reads all result files of one benchmark run (a point). A missing or broken file is recorded as a
  * problem and skipped.
  *
- * <p>A run counts as a point when it left at least one of the files that only a point leaves; a
- * {@code .json} alone counts when it is a loader's record.
+ * <p>A run is recognised by any file with a suffix that only benchmark runs use, such as {@code
+ * .hlog}, or by a {@code .json} file that is a result record of the load generator.
  */
 public final class PointReader {
   private static final List<String> OF_A_POINT =

@@ -4,15 +4,15 @@ import java.util.StringJoiner;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The rates and limits that a capacity test reads from the cell before its first run. A bound that
- * does not exist or is not known is null.
+ * The rates and limits that a capacity test (how many tenants fit in a cell) reads from the cell
+ * before its first run. A bound that does not exist or is not known is null.
  *
  * @param activePerSec messages that an active tenant sends
  * @param limitPerSec messages that a tenant at its plan's limit sends
  * @param retentionSeconds how long a new queue of the tenants' plan keeps completed messages
  * @param retainedBytesMax how much the plan lets one tenant store
- * @param reservedDiskBytes the free disk space that is reserved for WAL, and as headroom above the
- *     first water mark
+ * @param reservedDiskBytes the free disk space that is reserved for WAL, and to stay above the
+ *     level at which the broker starts to reject new data
  * @param connectionsMax how many connections the proxy accepts
  */
 record CapacitySetting(

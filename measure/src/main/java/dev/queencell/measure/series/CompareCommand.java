@@ -14,9 +14,10 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code measure.jar compare}: plans the load tests of {@code tools/compare.sh}, and computes their
- * result. A comparison has either a separate point for each side, rate and round, or one paired run
- * for each rate, which alternates between the sides in time slices.
+ * {@code measure.jar compare}: plans the load tests of {@code tools/compare.sh}, which compares two
+ * set-ups (sides), and computes their result. A comparison has either a separate run (point) for
+ * each side, rate and round, or one paired run for each rate, which alternates between the sides in
+ * time slices.
  */
 @Command(
     name = "compare",

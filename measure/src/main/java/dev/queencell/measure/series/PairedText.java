@@ -5,7 +5,10 @@ import dev.queencell.measure.file.Numbers;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Formats the result of a paired comparison: a table for the terminal, and the final sentence. */
+/**
+ * Formats the result of a paired A/B comparison, in which one run alternates between two set-ups: a
+ * table for the terminal, and a concluding sentence.
+ */
 public final class PairedText {
   private static final List<Metric> ROWS =
       List.of(

@@ -7,11 +7,11 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Splits a paired run, in which the loader alternates between two sides, into one point for each
- * time slice.
+ * Splits a benchmark run that alternates between the two sides of an A/B comparison into one result
+ * ({@link Point}) for each time slice.
  *
  * <p>A sample that spans the edge of a slice holds the CPU of both sides, and would shrink their
- * difference. So a slice's point is measured only from its first sample to its last.
+ * difference. So a slice is measured only from its first sample to its last.
  */
 final class Slices {
   private Slices() {}

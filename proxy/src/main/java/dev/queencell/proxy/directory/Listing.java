@@ -10,8 +10,8 @@ import tools.jackson.databind.util.RawValue;
 
 /**
  * A batch of clusters and API keys, in the order in which the tenant-state service lists them, and
- * its JSON format. In JSON, clusters that differ only in their names share one entry of {@code
- * terms}.
+ * its JSON format. In JSON, clusters that differ only in their ids and slug share their other
+ * attributes, as one entry of the array {@code terms}.
  *
  * <p>Not thread-safe.
  */

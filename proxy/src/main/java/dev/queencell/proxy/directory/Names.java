@@ -4,8 +4,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Sets of identifiers of directory entries that are to be looked up or have changed: cluster slugs,
- * cluster ids and API key hashes. Thread-safe.
+ * Identifies the entries of the proxy's cache of clusters and API keys that are to be looked up or
+ * have changed: sets of cluster slugs, cluster ids and key hashes. Thread-safe.
  */
 record Names(Set<String> slugs, Set<String> ids, Set<String> keyHashes) {
   Names() {

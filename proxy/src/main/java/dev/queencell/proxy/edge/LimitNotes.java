@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs exceeded plan limits, and counts those that shadow mode let pass. Each combination of
- * cluster and limit is logged at most once in ten seconds, so that a flood of refusals does not
- * flood the log.
+ * Logs exceeded plan limits, and counts those that were let pass because enforcement is off (shadow
+ * mode). Each combination of cluster and limit is logged at most once in ten seconds, so that a
+ * flood of refusals does not flood the log.
  *
  * <p>Thread-safe.
  */

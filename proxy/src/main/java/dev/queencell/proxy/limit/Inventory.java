@@ -8,8 +8,8 @@ import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Looks up facts about a cluster's queues at its broker, for limit checks. Each lookup costs a call
- * to the broker. Thread-safe.
+ * Looks up a queue's options at its cluster's broker, for checks of plan limits. Each lookup costs
+ * a call to the broker. Thread-safe.
  */
 public interface Inventory {
   /**

@@ -16,18 +16,18 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Moves clusters between cells, by driving each move through these states.
+ * Moves clusters from a source cell to a target cell, by driving each move through these states.
  *
  * <pre>
- * waiting     nothing was done
- * copying     the target stores the segments; the source blocks the cluster; the rest follows
- * switched    the tenant state names the target, which serves the cluster
- * releasing   the history follows, and the source deletes the cluster; then done
+ * waiting     nothing has been done yet
+ * copying     messages are copied; then the source blocks the cluster, and the rest is copied
+ * switched    the cluster is assigned to the target, which serves it
+ * releasing   the queue history is copied, and the source deletes the cluster; next state: done
  * undoing     the source serves the cluster again
- * discarding  the target deletes the copy; then undone
+ * discarding  the target deletes the copy; next state: undone
  * </pre>
  *
- * One transaction switches the cluster to the target. Every failure before it undoes the move, also
+ * One transaction switches the cluster to the target. Every failure before it undoes the move, even
  * a crash of this process; every other step is retried until it succeeds. Only a target that has
  * lost its copy makes the move switch back. Thread-safe; several processes share the work.
  */

@@ -23,8 +23,8 @@ import tools.jackson.databind.JsonNode;
  *
  * <p>A closing needs a warning that named its date, and whose date has come. In a cell with mail,
  * the SMTP server must also have accepted the warning; otherwise the tenant is warned again.
- * Activity cancels a warning. Operators' tenants, and tenants that are suspended or in grace, are
- * never dormant.
+ * Activity cancels a warning. Operators' tenants are exempt, as are tenants that are suspended or
+ * have the status {@code grace} (pushes blocked).
  *
  * <p>Thread-safe; each step is decided under the lock of its tenant.
  *

@@ -10,8 +10,8 @@ import java.util.function.LongPredicate;
 /**
  * Downsamples the usage tables: rolls old per-minute rows up into hours, and drops expired rows. No
  * invoice depends on when this runs, because each usage batch updates the daily and monthly sums
- * itself. The statements that write minutes and hours repeat the retention periods, to choose a
- * row's table slot.
+ * itself. The retention periods also appear in the SQL that writes minutes and hours, which needs
+ * them to choose a row's table partition.
  */
 public final class RollUp {
   /** The shortest time for which minutes can be kept, and the default. */

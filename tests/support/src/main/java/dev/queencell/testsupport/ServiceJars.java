@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The services' built jars in a run of {@code tests/all.sh}, with the class archives that the
- * scripts' tests have left for them (see {@code tests/scripts/quick-java.sh}). An archive halves
- * the CPU time of a service's start. Java tests only read archives: writing one delays a JVM's
- * exit, and most JVMs here are killed.
+ * Builds the JVM arguments that start a service from its jar during {@code tests/all.sh}, with the
+ * class data sharing (CDS) archive that the shell scripts' tests have created (see {@code
+ * tests/scripts/quick-java.sh}). An archive halves the CPU time of a service's start. Java tests
+ * only read archives: writing one delays a JVM's exit, and most JVMs here are killed.
  */
 final class ServiceJars {
   private static final Map<String, String> JAR_OF_MAIN_CLASS =

@@ -1,8 +1,8 @@
 package dev.queencell.testsupport;
 
 /**
- * The seed of every randomised test. It is fixed unless a run names another, so that a change fails
- * only on inputs that the commit before it has passed.
+ * The seed of every randomised test. It is fixed unless a run sets another, so that each commit is
+ * tested on the same inputs as the one before it.
  */
 public final class TestSeed {
   private static final long FIXED = 1;

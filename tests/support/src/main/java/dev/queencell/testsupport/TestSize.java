@@ -1,6 +1,9 @@
 package dev.queencell.testsupport;
 
-/** How many seeds or variants a test covers: fewer in the runs that leave out {@link Breadth}. */
+/**
+ * Chooses how many seeds or variants a test covers: fewer in the quicker runs that skip the tests
+ * marked {@link Breadth}.
+ */
 public final class TestSize {
   private TestSize() {}
 

@@ -2,7 +2,10 @@ package dev.queencell.testsupport;
 
 import java.util.concurrent.CountDownLatch;
 
-/** A program that starts a child process and then idles. */
+/**
+ * A program that starts a child process and then idles, so that a test can kill it and check that
+ * the child ends too.
+ */
 final class ParentOfAProcess {
   private ParentOfAProcess() {}
 
