@@ -82,8 +82,8 @@ import java.util.function.Consumer;
 
 /**
  * Assembles and runs the broker's HTTP API. Message, transaction and key-value requests run on the
- * selector threads, see {@link MessageRoutes}. Every other request has a virtual thread, which
- * blocks on the engine until its result is durable.
+ * selector (event loop) threads, see {@link MessageRoutes}. Every other request has a virtual
+ * thread, which blocks on the queue engine until its result is durable.
  *
  * <p>{@link #close()} stops the listener but not the engine; close the engine first, so that
  * waiting pops get their responses.

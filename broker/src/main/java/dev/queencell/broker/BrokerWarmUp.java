@@ -53,8 +53,8 @@ import java.util.function.Consumer;
 
 /**
  * Warms up the broker's JIT compiler by sending sample traffic to a second listener on loopback,
- * which has its own engine, counters and temporary tables. The real code runs from the socket to
- * PostgreSQL, but leaves no row and no metric behind.
+ * which has its own queue engine, counters and temporary tables. The real code runs from the socket
+ * to PostgreSQL, but leaves no row and no metric behind.
  */
 record BrokerWarmUp(BrokerConfig config, Gates gates)
     implements WarmUp.Workload, SampleTraffic.Credentials {

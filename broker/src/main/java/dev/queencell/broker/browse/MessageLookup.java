@@ -18,8 +18,8 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * Finds one message of a partition by its transaction id, without consuming it. Reads the database
- * directly, newest segments first.
+ * Finds one message of a partition by its transaction id (the producer's id for it), without
+ * consuming it. Reads the database directly, newest messages first.
  */
 record MessageLookup(
     PartitionState partition, Readers readers, PayloadCipher cipher, Timeline timeline) {

@@ -15,10 +15,11 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Finds the partitions of the selected queues that may hold a message for the message list, in
- * bounded steps however many there are. PostgreSQL filters their rows by time and by transaction
- * id. The scan is ordered by queue and partition name, because no push changes that order, so a
- * scan that a later request continues misses no partition.
+ * Finds the partitions of the selected queues that may hold a message for a request that lists
+ * stored messages, in bounded steps however many there are. PostgreSQL filters their rows by time
+ * and by transaction id (the producer's id for a message). The scan is ordered by queue and
+ * partition name, because no push changes that order, so a scan that a later request continues
+ * misses no partition.
  *
  * @param partitionName null for all
  * @param fromMicros of the oldest wanted message

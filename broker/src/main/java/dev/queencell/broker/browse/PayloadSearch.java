@@ -20,9 +20,10 @@ import java.util.Set;
 import tools.jackson.core.JacksonException;
 
 /**
- * Searches stored messages for a text in their payloads or for a transaction id, for one list
- * request and within a budget of bytes and time. A payload matches when its JSON contains the text
- * as it was sent, or when one of its strings does after unescaping. Used by one thread.
+ * Searches stored messages for a text in their payloads or for a transaction id (the producer's id
+ * for a message), for one list request and within a budget of bytes and time. A payload matches
+ * when its JSON contains the text as it was sent, or when one of its strings does after unescaping.
+ * Used by one thread.
  */
 final class PayloadSearch {
   private static final Statements SQL = Statements.beside(PayloadSearch.class);

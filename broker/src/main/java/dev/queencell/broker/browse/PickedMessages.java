@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The messages that were selected for one page of the message list. Their contents are read from
- * their segments in chunks while the response is sent, and no segment is held between two chunks.
- * Used by one thread.
+ * The messages that were selected for one page of the API's list of stored messages. Their contents
+ * are read in chunks while the response is sent, and no stored batch of messages is kept in memory
+ * between two chunks. Used by one thread.
  */
 final class PickedMessages implements StoredPage.Rows {
   /** The heap of a picked message with its segment's head, or of a group's position alone. */

@@ -6,10 +6,10 @@ import dev.queencell.broker.store.ReadAhead;
 
 /**
  * The metadata of a segment (a stored batch of messages): partition, offsets and time, without the
- * messages. It can also stand for a consumer group's copy of one message whose segment retention
- * has deleted.
+ * messages. It can also stand for one message that was saved separately, for a consumer group that
+ * had not completed it, before retention deleted its segment.
  *
- * @param copyGroupId the group that has the copy; 0 for a segment
+ * @param copyGroupId the group that the message was saved for; 0 for a segment
  */
 record SegmentHead(
     PartitionState partition, long base, int count, long createdAtMicros, long copyGroupId) {

@@ -1,6 +1,6 @@
 /**
  * The message browser: lists stored messages with their status, and finds a message by partition
- * and transaction id.
+ * and transaction id (the producer's id for it).
  *
  * <p>Reads the database directly, in bounded pages. Changes nothing.
  */

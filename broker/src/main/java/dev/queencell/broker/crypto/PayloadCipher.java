@@ -21,17 +21,17 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Encrypts (seals) and decrypts (opens) payloads with AES-256-GCM, in Queen MQ's JSON envelope:
- * {@code {"encrypted":…,"iv":…,"authTag":…}}. Each field is in base64. The initialisation vector
- * has 16 bytes, of which the first 12 are used.
+ * Encrypts (seals) and decrypts (opens) payloads with AES-256-GCM, in the JSON envelope of Queen
+ * MQ, whose API this broker implements: {@code {"encrypted":…,"iv":…,"authTag":…}}. Each field is
+ * in base64. The initialisation vector has 16 bytes, of which the first 12 are used.
  *
  * <p>Encryption uses the first key and decryption tries all keys, so a key can be rotated while its
  * data is still stored. A payload that looks like an envelope but can't be decrypted is passed on
  * unchanged, as Queen MQ does. Without a key nothing is encrypted or decrypted.
  *
- * <p>A <em>general</em> key also encrypts data that belongs to no queue: key-value state and the
- * spool. A <em>queue key</em> encrypts only for queues that enable encryption. General keys come
- * first. Thread-safe.
+ * <p>A <em>general</em> key also encrypts data that belongs to no queue: key-value state and pushes
+ * buffered on disk. A <em>queue key</em> encrypts only for queues that enable encryption. General
+ * keys come first. Thread-safe.
  */
 public final class PayloadCipher {
   /** Encrypts and decrypts nothing. */

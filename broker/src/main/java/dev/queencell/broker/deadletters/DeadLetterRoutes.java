@@ -24,9 +24,10 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The HTTP routes for dead letters. {@code /api/v1/dlq} lists and purges them, and replays one by
- * its id. {@code /api/v1/messages} deletes or retries them by the original message's partition and
- * transaction id. A live message can be neither deleted nor retried.
+ * The HTTP routes for dead letters, the messages that a consumer group failed to process. {@code
+ * /api/v1/dlq} lists and purges them, and replays one by its id. {@code /api/v1/messages} deletes
+ * or retries them by the original message's partition and producer-assigned transaction id. A
+ * message that is still in its queue can be neither deleted nor retried.
  */
 public record DeadLetterRoutes(
     DeadLetters deadLetters, Maintenance maintenance, PayloadCipher cipher) {

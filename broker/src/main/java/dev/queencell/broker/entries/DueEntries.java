@@ -28,11 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Background thread that processes the stored entries of one kind when they fall due: it fires
- * timers, or deletes expired keys. It sleeps until the next entry is due, reads some due rows of
- * each tenant that has any, and submits each tenant's rows to the writer as a transaction. A tenant
- * with more due rows then queues behind the others, and is throttled like other long work. The
- * thread's reads need no permit. Entries that are not due cost nothing.
+ * Background thread that either fires timers (scheduled messages) or deletes expired key-value
+ * pairs; both are stored as rows with a due time. It sleeps until the next row is due, reads some
+ * due rows of each tenant that has any, and submits each tenant's rows to the broker's writer
+ * thread as a transaction. A tenant with more due rows then queues behind the others, and is
+ * throttled like other long work. The thread's reads bypass the limit on concurrent reads. Rows
+ * that are not due cost nothing.
  *
  * <p>A cron schedule's due time is valid only until the wall clock is stepped. After a step, the
  * thread for timers passes every schedule to the writer once, which recomputes its due time.

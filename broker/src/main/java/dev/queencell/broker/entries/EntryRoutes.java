@@ -19,12 +19,13 @@ import java.util.function.Predicate;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The operator's HTTP routes that pause and resume key-value state, timers and streams, and that
- * delete a tenant's data.
+ * The operator's HTTP routes that pause and resume key-value state, timers and stream processing,
+ * and that delete a tenant's data.
  *
  * @param deleteAll deletes all of a tenant, queues included
- * @param deleteRest deletes some of a tenant's traces and other rows; true when none is left
- * @param deleteIfNotLoadable deletes the queues of a tenant that can't be loaded
+ * @param deleteRest deletes some of a tenant's message traces and other rows; true when none is
+ *     left
+ * @param deleteIfNotLoadable deletes the queues of a tenant that can't be loaded into memory
  */
 public record EntryRoutes(
     EntryStore store,

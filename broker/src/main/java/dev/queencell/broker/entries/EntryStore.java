@@ -30,8 +30,8 @@ import tools.jackson.databind.util.RawValue;
 
 /**
  * The request handlers' access to stored entries (key-value pairs, timers and stream state).
- * Changes go through the writer as transactions, and range reads go directly to the database.
- * Thread-safe.
+ * Changes go through the broker's single writer thread as transactions, and range reads go directly
+ * to the database. Thread-safe.
  */
 public final class EntryStore {
   static final Statements SQL = Statements.beside(EntryStore.class);

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 /**
  * The registry of all tenants' ephemeral (in-memory) queues, which enforces their memory limits.
  * One lock guards all of them, and is never held during a wait or socket I/O. A tenant's limit is
- * fixed, unlike that of a {@code Budget}, so that a program can rely on it. Thread-safe.
+ * fixed, whatever other tenants use, so that a program can rely on it. Thread-safe.
  */
 final class EphemeralQueues {
   final LongSupplier cellBytesMax;

@@ -22,7 +22,8 @@ import tools.jackson.databind.node.ObjectNode;
  * and poll for changed partitions. The response includes the <em>safe time</em>, up to which no
  * write is missing from the lists.
  *
- * <p>That holds because the lists are built after the safe time is stored. Thread-safe.
+ * <p>That holds because the lists are built after the safe time is committed to the database.
+ * Thread-safe.
  */
 record ChangedPartitions(LogCalls logs) {
 

@@ -12,7 +12,7 @@ import java.util.List;
  * The parsed body of a fetch, which reads messages from given offsets of partitions.
  *
  * @param waitMs how long to wait for messages; 0 responds at once
- * @param bytesMax of the records of all entries
+ * @param bytesMax of the messages of all requested partitions together
  */
 record FetchRequest(List<Entry> entries, int waitMs, int bytesMax, int bodyBytes) {
   private static final int ENTRIES_MAX = 1_024;

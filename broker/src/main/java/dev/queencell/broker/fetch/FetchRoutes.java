@@ -22,7 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The HTTP routes that read messages by offset (fetch), without leases or consumer groups. A fetch
- * that finds nothing waits in a {@link LongPoll} until the writer wakes it, it times out, or its
+ * that finds nothing waits in a {@link LongPoll} until new messages wake it, it times out, or its
  * client disconnects.
  */
 public final class FetchRoutes {

@@ -7,8 +7,8 @@ import java.util.List;
 /**
  * One sample of a consumer group's backlog for the Prometheus page, with its labels.
  *
- * @param group the group, with the cursors that lag most; null for a queue that no group reads, and
- *     for the sums of the groups that a bounded page leaves out
+ * @param group the group, with its positions in the partitions where it lags most; null for a queue
+ *     that no group reads, and for the sums of the groups that a bounded page leaves out
  */
 record Backlog(List<String> labels, long messages, GroupView group) {
   /** Whether the backlog's age is known; it is looked up only for a bounded number of groups. */

@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Writes the consumer groups' backlog and lag series of the Prometheus page. A scrape starts a
  * measurement and waits only briefly for it, so the page is served even while the database hangs. A
- * result is reused for many times the measurement's duration, so frequent scrapes can't keep the
- * writer busy. Thread-safe.
+ * result is reused for many times the measurement's duration, so frequent scrapes can't occupy the
+ * single thread that serves pushes and pops. Thread-safe.
  */
 public final class BacklogSeries {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogSeries.class);

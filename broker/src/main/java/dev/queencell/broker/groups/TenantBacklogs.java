@@ -15,12 +15,13 @@ import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * {@code GET /api/v1/system/backlogs}: the backlog, dead letters and groups in trouble of every
- * tenant that has any, for the operator's list of tenants. The numbers come from memory. The writer
- * adds them up in short steps, and serves requests between the steps.
+ * {@code GET /api/v1/system/backlogs}: the backlog, dead letters and consumer groups that may be
+ * stalled of every tenant that has any, for the operator's list of tenants. The numbers come from
+ * memory. The broker's single writer thread adds them up in short steps, and serves requests
+ * between the steps.
  *
- * <p>The tenant-state service also reads the list, to choose the tenants that it checks for
- * incidents.
+ * <p>The tenant-state service (the control plane) also reads the list, to choose the tenants that
+ * it checks for incidents such as a stall.
  *
  * @param lastSkipMicros supplies, for the present time, when a cron schedule of each tenant last
  *     kept skipping its runs

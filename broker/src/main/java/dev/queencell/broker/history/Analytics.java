@@ -22,9 +22,9 @@ import java.util.stream.Stream;
  * Queries the historical statistics and the current contents of queues. History comes from counters
  * per minute, hour or day, never from counting rows. Thread-safe.
  *
- * <p>A query reads the stored counters, and adds those that the writer still holds in memory. If
- * the writer stores counters between the two reads, a minute would count twice or not at all, so
- * both reads are retried.
+ * <p>A query reads the stored counters, and adds those that the broker still holds in memory. If it
+ * stores counters between the two reads, a minute would count twice or not at all, so both reads
+ * are retried.
  */
 public final class Analytics implements AutoCloseable {
   static final Statements SQL = Statements.beside(Analytics.class);

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Background task that has the writer record each queue's backlog once a minute, for charts.
- * Thread-safe.
+ * Background task that records each queue's backlog in the statistics history once a minute, for
+ * charts. Thread-safe.
  */
 final class BacklogSampler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogSampler.class);

@@ -16,8 +16,9 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The HTTP routes for cell-wide statistics: the broker's CPU, memory and traffic, and PostgreSQL's
- * statistics. Only one broker serves, so a query for another host or worker finds nothing.
+ * The HTTP routes for statistics of the whole installation (cell), across tenants: the broker's
+ * CPU, memory and traffic, and PostgreSQL's statistics. Only one broker serves, so a query for
+ * another host or worker finds nothing.
  */
 public record CellRoutes(Analytics analytics) {
   /** The mean, minimum, maximum and last value of a gauge over an interval. */

@@ -6,7 +6,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** How queue statistics are grouped: all together, or by queue, namespace or task. */
+/**
+ * How queue statistics are grouped: all together, or by queue, or by a queue's label {@code
+ * namespace} or {@code task}.
+ */
 enum GroupBy {
   ALL,
   QUEUE,

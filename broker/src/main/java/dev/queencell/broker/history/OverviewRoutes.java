@@ -18,7 +18,7 @@ import java.util.stream.DoubleStream;
 
 /**
  * The HTTP routes that summarise all queues of a tenant. A request without a tenant header counts
- * as the operator's, and gets the totals of the whole cell where a route has such totals.
+ * as the operator's, and gets the totals of all tenants where a route has such totals.
  */
 public record OverviewRoutes(Engine engine, Analytics analytics) {
   private static final int RATE_MINUTES = 5;

@@ -5,8 +5,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * The engine's only source of time. A broker uses the system's clock; a simulation substitutes its
- * own. Thread-safe.
+ * The queue engine's only source of time. A broker uses the system's clock; a simulation test
+ * substitutes its own. Thread-safe.
  */
 public interface Clock {
 

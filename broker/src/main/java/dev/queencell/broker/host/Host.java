@@ -4,8 +4,8 @@ import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 
 /**
- * The writer's sources of nondeterminism: time, threads, randomness and CPU load. A simulation
- * substitutes them all, and so can reproduce a run exactly.
+ * The sources of nondeterminism in the broker's queue logic: time, threads, randomness and CPU
+ * load. A simulation test substitutes them all, and so can reproduce a run exactly.
  */
 public interface Host {
   /** The process that the broker runs in. */

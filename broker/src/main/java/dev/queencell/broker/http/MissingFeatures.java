@@ -7,9 +7,10 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Refuses requests that use the options of Queen MQ 2.x that this broker does not support, {@code
- * from} and {@code where}. Both select messages, so ignoring them would deliver messages that the
- * caller did not want. A null, false or empty value has no effect, and is accepted.
+ * Refuses requests that use the unsupported options {@code from} and {@code where} of Queen MQ 2.x,
+ * the queue whose API this broker implements. Both select messages, so ignoring them would deliver
+ * messages that the caller did not want. A null, false or empty value has no effect, and is
+ * accepted.
  */
 public final class MissingFeatures {
   private static final String WHERE = "where";

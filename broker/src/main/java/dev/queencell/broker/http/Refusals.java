@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns failures into HTTP error responses: 404 for unknown paths, and 503 or 507 while the engine
- * can't serve a request. A standby broker forwards the request to the active one instead, see
- * {@link OwnerForward}.
+ * Turns failures into HTTP error responses: 404 for unknown paths, and 503 or 507 while the queue
+ * engine can't serve a request. A standby broker forwards the request to the active one instead,
+ * see {@link OwnerForward}.
  */
 public record Refusals(Engine engine, OwnerForward forward, HttpCounters counters) {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);

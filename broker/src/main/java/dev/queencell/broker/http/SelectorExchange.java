@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A {@link BrokerExchange} for a request that is served on a selector (event loop) thread and must
- * never block. The request arrives over HTTP or over the proxy's multiplexed link.
+ * A request and its response ({@link BrokerExchange}) that are served on a selector (event loop)
+ * thread and must never block. The request arrives over HTTP, or over the connection on which the
+ * proxy multiplexes many requests.
  */
 public final class SelectorExchange extends BrokerExchange {
   /** The most bytes that a request parses or writes here; more would stall other connections. */

@@ -13,10 +13,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * A {@link BrokerExchange} for a request that has its own thread and may block. The thread runs the
- * route's steps until one responds. The response is written after that step has returned, so a slow
- * client keeps nothing else in memory. A failure is thrown to the server's exception handler, where
- * a standby broker forwards the request to the active one.
+ * An HTTP request and its response ({@link BrokerExchange}) that have their own thread and may
+ * block. The thread runs the route's callbacks (steps) until one responds. The response is written
+ * after that step has returned, so a slow client keeps nothing else in memory. A failure is thrown
+ * to the server's exception handler, where a standby broker forwards the request to the active one.
  */
 public final class ThreadExchange extends BrokerExchange {
   private final Context ctx;

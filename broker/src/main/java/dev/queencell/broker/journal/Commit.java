@@ -24,8 +24,9 @@ import java.util.UUID;
 
 /**
  * The rows that one database transaction will write, collected from many requests (group commit).
- * Holds at most one row per cursor and one segment per partition. The writer thread fills it, and
- * then hands it over to the {@link Journal}.
+ * Holds at most one row per cursor (a consumer group's position in a partition) and one row of new
+ * messages (segment) per partition. The writer thread fills it, and then hands it over to the
+ * {@link Journal}, which writes it.
  */
 public final class Commit {
   public final EntryRows entries = new EntryRows();

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Encodes and decodes a row of the table {@code cursor_log}, which stores many cursor updates of
- * one commit as a single append. Each cursor is the components of its {@link CursorRow}, in order
- * and big-endian. The revision is that of the cursor's row in {@code cursors}, so any later write
- * of that row supersedes the logged cursor. A lease is stored as its remaining milliseconds at the
- * log row's timestamp.
+ * Encodes and decodes a row of the table {@code cursor_log}, which stores one commit's updates of
+ * many cursors (consumer groups' positions in partitions) as a single append. Each cursor is the
+ * components of its {@link CursorRow}, in order and big-endian. Its revision, an update counter, is
+ * that of the cursor's row in {@code cursors}, so any later write of that row supersedes the logged
+ * cursor. A lease is stored as its remaining milliseconds at the log row's timestamp.
  */
 final class CursorLog {
   private static final int CURSOR_BYTES = 8 * Long.BYTES + 3 * Integer.BYTES;

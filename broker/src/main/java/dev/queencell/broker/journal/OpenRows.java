@@ -13,8 +13,9 @@ import java.util.List;
 
 /**
  * A commit's changes to open messages (delivered or deferred, but not completed) and to the retry
- * and rate-limit columns of cursors, in the order in which they are written. Each change is
- * committed with its cursor, so checking the cursor resolves a commit whose outcome is unknown.
+ * and rate-limit columns of cursors (consumer groups' positions in partitions), in the order in
+ * which they are written. Each change is committed with its cursor, so checking the cursor resolves
+ * a commit whose outcome is unknown.
  */
 public final class OpenRows {
   /** Before the new rows: a seek and a pop may close and open one offset in the same commit. */

@@ -16,12 +16,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The {@link Journal} on PostgreSQL: writes commits one at a time through one fenced session.
+ * Writes the broker's commits to PostgreSQL, one at a time, through one session that is terminated
+ * if another broker takes over.
  *
- * <p>The common case is a single round trip: segments, partitions, entries, deduplication keys and
- * cursors are sent as one compound statement, which PostgreSQL runs as an implicit transaction.
- * Each combination of statements is prepared once. Large commits, and those with infrequent kinds
- * of rows, use an explicit transaction and binary COPY.
+ * <p>The common case is a single round trip: messages, partitions, key-value and timer rows,
+ * deduplication keys and consumer positions are sent as one compound statement, which PostgreSQL
+ * runs as an implicit transaction. Each combination of statements is prepared once. Large commits,
+ * and those with infrequent kinds of rows, use an explicit transaction and binary COPY.
  */
 final class PostgresJournal implements Journal {
   private static final Statements SQL = Statements.beside(PostgresJournal.class);

@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * A {@link Snapshot} of the database, implemented as one repeatable-read transaction on a dedicated
- * connection.
+ * A consistent, read-only view of the broker's database ({@link Snapshot}), implemented as one
+ * repeatable-read transaction on a dedicated connection.
  */
 final class PostgresSnapshot implements Snapshot {
   private static final Statements SQL = Statements.beside(PostgresSnapshot.class);

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Throwaway storage for the JIT warm-up: temporary copies of the tables, in a database session that
- * can't write the real ones. Only that session sees the copies, so the journal and all readers
- * share it under a lock. Thread-safe, if reads run on {@link #newReadExecutor}.
+ * can't write the real ones. Only that session sees the copies, so all commits and reads share it
+ * under a lock. Thread-safe, if reads run on {@link #newReadExecutor}.
  */
 public final class ScratchStorage implements Storage, Journal {
   private final Journal journal;

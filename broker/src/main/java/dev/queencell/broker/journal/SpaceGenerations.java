@@ -5,15 +5,16 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * LRU cache that bounds the index lookups in {@code entry_spaces}, the table of totals for each
- * space (namespace, queue or partition) of entries. It holds the generation, a time-based part of
- * the index key, in which this journal last wrote each space's row.
+ * LRU cache that bounds the index lookups in {@code entry_spaces}, the table that totals the
+ * entries (key-value pairs, timers and the like) of each space (namespace, queue or partition). It
+ * holds the generation, a time-based part of the index key, in which this database session last
+ * wrote each space's row.
  *
- * <p>The row is deleted with the space's last entry, and the writer does not track whether it
+ * <p>The row is deleted with the space's last entry, and the broker does not track whether it
  * exists. A lookup of a missing row would visit all deleted versions that an old snapshot keeps, so
- * the lookup stops at the cached generation. A cache miss costs one full lookup. Only a tenant's
- * move writes these rows outside the journal. A move waits for the later of the two cells' clocks,
- * so a row that moves back never has a lower generation than before.
+ * the lookup stops at the cached generation. A cache miss costs one full lookup. The only other
+ * writer of these rows is a tenant's move between installations. A move waits for the later of
+ * their two clocks, so a row that moves back never has a lower generation than before.
  */
 final class SpaceGenerations {
   private static final int SPACES_MAX = 4_096;

@@ -13,9 +13,10 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The writer's interface to its database: a journal for commits, a reader for data that is not in
- * memory, and a snapshot to start from. A broker uses {@link PostgresStorage}; the simulation uses
- * an in-memory implementation, and one test suite checks that both behave alike.
+ * The database interface of the broker's writer thread, which makes all changes: a journal that
+ * writes commits, a reader for data that is not in memory, and a snapshot to start from. A broker
+ * uses {@link PostgresStorage}; simulation tests use an in-memory implementation, and one test
+ * suite checks that both behave alike.
  */
 public interface Storage {
   /** Opens the writer's journal, which fails once the epoch is over. */

@@ -17,8 +17,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads the rows that are needed to load a tenant into memory: its queues, groups, partitions,
- * cursors and open messages. Only the writer changes those rows, and never for an unloaded tenant,
+ * Reads the rows that are needed to load a tenant into memory: its queues, consumer groups,
+ * partitions, cursors (the groups' positions) and open messages (delivered or deferred, but not
+ * completed). Only the broker's writer thread changes those rows, and never for an unloaded tenant,
  * so the reads need no common snapshot. Cursors and open messages include those of deleted groups
  * until retention has removed them. Not thread-safe.
  */

@@ -43,8 +43,8 @@ import tools.jackson.databind.node.ObjectNode;
  * The HTTP routes of the key-value API under {@code /api/v1/kv}: batches, single keys, locks, and
  * the lists for a console. A failed compare-and-set and a missing key both get 200.
  *
- * <p>All but the lists are written against a {@link BrokerExchange}: {@link #begin} serves them on
- * the selector's thread, and {@link #register} on a thread of their own.
+ * <p>All but the lists can run in two ways (see {@link BrokerExchange}): {@link #begin} serves them
+ * on a selector (event loop) thread, and {@link #register} on a thread of their own.
  */
 public final class KvRoutes {
   private static final String ONE = "/api/v1/kv/{ns}/<key>";

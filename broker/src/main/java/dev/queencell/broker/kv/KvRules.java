@@ -13,8 +13,8 @@ import java.math.BigDecimal;
 import java.util.function.UnaryOperator;
 
 /**
- * Evaluates a key-value operation on one key against the key's current entry: whether its condition
- * holds, and what it writes. An expired key counts as absent. A pure function.
+ * Evaluates a key-value operation on one key against the key's stored value and version: whether
+ * its condition holds, and what it writes. An expired key counts as absent. A pure function.
  */
 final class KvRules {
   private static final Verdict HOLDS = new Verdict(null, null, 0);

@@ -21,7 +21,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * The operations of one request on distributed locks and semaphores, each independent of the
  * others. A held permit is a key-value pair that expires, and the key's version is its fencing
- * token. The writer chooses a semaphore's free slot, so callers never race for one.
+ * token. The broker chooses which of a semaphore's permits is free, so callers never race for one.
  */
 final class LockBatch implements TransactionParticipant {
   /** The largest value in the namespace of locks; it is small, since one call reads many values. */

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One parsed operation on a lock or semaphore: acquire, renew, release or get. A permit is the key
- * {@code name#slot} in the key-value namespace {@value #NAMESPACE}.
+ * One parsed operation on a lock or semaphore: acquire, renew, release or get. Permits are numbered
+ * by slot, and each is the key {@code name#slot} in the key-value namespace {@value #NAMESPACE}.
  *
  * @param owner null for none
- * @param slots the permits that the writer checks; none for a get
+ * @param slots the permits that the broker checks; none for a get
  * @param slotGuessed the client has sent no slot, and its permit has not been searched for yet
  */
 record LockOperation(

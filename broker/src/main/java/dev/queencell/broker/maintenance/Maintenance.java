@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * This broker's cached view of the switches with which an operator pauses pushes, pops and other
  * features. Its own changes apply at once, and another broker's within {@link #REREAD_MS}. While
  * the database is unavailable, the last known state applies. Until the first read, pushes count as
- * paused, so they go to the on-disk spool, which is safe in either state. Thread-safe.
+ * paused, so they are buffered on local disk, which is safe in either state. Thread-safe.
  */
 public final class Maintenance implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Maintenance.class);

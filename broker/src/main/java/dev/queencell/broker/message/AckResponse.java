@@ -7,8 +7,8 @@ import java.util.List;
 
 /**
  * Serialises the response to an acknowledgement request as a JSON array with one result per item,
- * as Queen MQ 1.x does. Older clients expect an object for a single acknowledgement, but no
- * response can be both.
+ * as in the Queen MQ 1.x API that this broker implements. Older clients expect an object for a
+ * single acknowledgement, but no response can be both.
  */
 final class AckResponse {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");

@@ -14,8 +14,9 @@ import dev.queencell.platform.Waits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs pops on the engine as {@link LongPoll}s, for the native API and for SQS. A pop ends when
- * messages arrive, its deadline passes, an operator pauses pops, or its client disconnects.
+ * Runs pops (receive requests) on the queue engine as long polls, for the broker's own API and for
+ * SQS. A pop ends when messages arrive, its deadline passes, an operator pauses pops, or its client
+ * disconnects.
  *
  * <p>The engine normally enforces the timeout. While it can't, such as during a reload of its
  * state, a background thread ends overdue pops at its next periodic check. Thread-safe.

@@ -8,8 +8,8 @@ import java.util.List;
 
 /**
  * Serialises the response to a push: a JSON array with one result per item, in request order. The
- * snake-case field names are Queen MQ's; camel-case aliases repeat them for clients that expect
- * those.
+ * snake-case field names are those of Queen MQ, whose API this broker implements; camel-case
+ * aliases repeat them for clients that expect those.
  */
 public final class PushResponse {
   private static final byte[] INDEX = JsonOut.ascii("{\"index\":");

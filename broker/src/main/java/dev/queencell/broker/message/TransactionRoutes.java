@@ -38,9 +38,9 @@ import tools.jackson.databind.node.ObjectNode;
  * key-value operations and timers. A processed transaction gets 200, even if it was rolled back; an
  * invalid one gets 400, in the same JSON envelope.
  *
- * <p>The route is written against a {@link BrokerExchange}. On a selector, only these steps move to
- * a thread: timers, whose cron expressions may be costly, the wait for the memory of a {@code
- * getMany}, and large results.
+ * <p>The route can run on a selector (event loop), see {@link BrokerExchange}. Then only these
+ * steps move to a thread: timers, whose cron expressions may be costly, the wait for the memory of
+ * a multi-key read ({@code getMany}), and large results.
  */
 public record TransactionRoutes(
     TransactionCalls transactions,

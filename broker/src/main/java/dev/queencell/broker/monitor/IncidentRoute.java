@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 
 /**
  * Handles {@code GET /api/v1/system/incidents}, which reports a tenant's stalled consumer groups,
- * new dead letters and cron schedules that keep skipping their runs, for the tenant-state service.
- * Loads the tenant into memory if it is unloaded.
+ * new dead letters and cron schedules that keep skipping their runs, for the control plane (the
+ * tenant-state service). Loads the tenant into memory if it is unloaded.
  */
 public record IncidentRoute(
     Engine engine, WriterCalls calls, EntryStore store, Maintenance maintenance) {

@@ -15,8 +15,9 @@ import java.util.PriorityQueue;
 import java.util.stream.Stream;
 
 /**
- * Collects one tenant's current incidents (stalled consumer groups, recent dead letters, skipping
- * schedules), and computes when to check again because time alone may change them. Not thread-safe.
+ * Collects one tenant's current incidents (stalled consumer groups, recent dead letters, cron
+ * schedules that keep skipping their runs), and computes when to check again because time alone may
+ * change them. Not thread-safe.
  */
 final class IncidentScan {
   /**

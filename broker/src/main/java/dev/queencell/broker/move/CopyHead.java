@@ -9,12 +9,13 @@ import java.util.Locale;
 
 /**
  * The header of the stream ({@link TenantCopy}) in which one broker sends a tenant's rows to
- * another cell.
+ * another cell (a broker with its own database), to which the tenant is moving.
  *
- * @param after where the previous copy of this move ended
- * @param epoch the source's ownership epoch
- * @param untilMicros the stream has the segments from {@code after} to before this time
- * @param version the highest version of any entry that the source has written
+ * @param after where the previous stream of this move ended
+ * @param epoch changes whenever a broker takes over the source's database
+ * @param untilMicros the stream has the messages from {@code after} to before this time
+ * @param version the highest version of any entry (key-value pair, timer or the like) that the
+ *     source has written
  * @param clockMicros no message or entry of the snapshot is newer
  * @param highestPartition the last partition id that the source has allocated
  */

@@ -31,18 +31,18 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Executes this broker's steps of moving a tenant between cells, as the source or as the target. An
- * instance serves one step's request, on its own fenced database session. The tenant's stored state
- * is:
+ * Executes this broker's steps of moving a tenant between cells (installations with separate
+ * databases), as the source or as the target. An instance serves one step's request, on its own
+ * database session, which ends if another broker takes over. The tenant's stored state is:
  *
  * <pre>
  * at the source   here, leaving, then gone (or here again)
  * at the target   expected, arrived, then here (or gone)
  * </pre>
  *
- * Every step can be retried; a repeated copy is refused, or ignored if it has only the statistics
- * history. A late step of an older or rolled-back move changes nothing. The caller serialises the
- * steps that change a tenant.
+ * Every step can be retried; a repeated transfer of rows is refused, or ignored if it has only the
+ * statistics history. A late step of an older or rolled-back move changes nothing. The caller
+ * serialises the steps that change a tenant.
  */
 final class Move implements AutoCloseable {
   private static final String HERE = "here";

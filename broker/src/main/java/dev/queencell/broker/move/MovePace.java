@@ -5,9 +5,10 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Throttles the background copying and deleting of a tenant's move between cells, so that it does
- * not slow other tenants. The move is charged as a separate pseudo-tenant of the {@link WorkPace},
- * so the moving tenant's own reads are not throttled for it. Used by one thread.
+ * Throttles the background copying and deleting of a tenant's move between installations (cells),
+ * so that it does not slow other tenants. The per-tenant CPU throttle ({@link WorkPace}) charges
+ * the move as a separate pseudo-tenant, so the moving tenant's own reads are not throttled for it.
+ * Used by one thread.
  */
 final class MovePace {
   private static final long STEP_NANOS = 10_000_000;

@@ -29,9 +29,9 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The internal HTTP route through which the tenant-state service runs the steps of a tenant's
- * {@link Move} between cells. Only the broker that owns the database serves it; a standby does not
- * forward it. Thread-safe.
+ * The internal HTTP route through which the control plane (the tenant-state service) runs the steps
+ * of a tenant's {@link Move} between installations (cells). Only the broker that owns the database
+ * serves it; a standby does not forward it. Thread-safe.
  */
 public final class MoveRoutes {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRoutes.class);

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Builds the SQL that copies one {@link TenantTable} when a tenant moves to another cell, including
- * the conversion of ids and timestamps for the target.
+ * Builds the SQL that copies a tenant's rows of one table when it moves to another installation's
+ * database, including the conversion of ids and timestamps for the target.
  */
 record MovedTable(TenantTable stored) {
   static final Statements SQL = Statements.beside(MovedTable.class);

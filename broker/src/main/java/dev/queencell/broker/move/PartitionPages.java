@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.Deque;
 
 /**
- * Iterates over a tenant's stored partitions in bounded pages, for a move between cells. The
- * current page is put into a setting of the database session, since COPY takes no parameters. Small
- * queues share a page.
+ * Iterates over a tenant's stored partitions in bounded pages, to move the tenant to another
+ * installation's database. The current page is put into a setting of the database session, since
+ * COPY takes no parameters. Small queues share a page.
  */
 final class PartitionPages {
   /** A page has fewer than twice this many partitions. */

@@ -20,17 +20,18 @@ import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyManager;
 
 /**
- * Streams a {@linkplain Part part} of a tenant's rows to the broker of another cell, for a move;
- * {@link TenantImport} stores the stream. The source reads one snapshot and the target writes one
- * transaction, so the target sees the tenant as the source would after a crash. Timers, retention
- * and leases may continue at the source meanwhile: the target redoes that work.
+ * Streams a {@linkplain Part part} of a tenant's rows to the broker of another cell (installation),
+ * to which the tenant is moving; {@link TenantImport} stores the stream. The source reads one
+ * snapshot and the target writes one transaction, so the target sees the tenant as the source would
+ * after a crash. Timers, retention and leases may continue at the source meanwhile: the target
+ * redoes that work.
  *
- * <p>Segments and their deduplication keys never change, so each stream has only those that are
- * newer than the previous stream. They go straight into their tables, under their partitions' new
- * ids. Until the tenant arrives, each such partition has a <em>placeholder</em>: a row that is
- * named by its former id, and whose queue is the move's id, negated. No such queue exists, so the
- * writer ignores the row. But its id is never reused, and retention removes a move's leftovers like
- * the partitions of any deleted queue.
+ * <p>Segments (stored batches of messages) and their deduplication keys never change, so each
+ * stream has only those that are newer than the previous stream. They go straight into their
+ * tables, under their partitions' new ids. Until the tenant arrives, each such partition has a
+ * <em>placeholder</em>: a row that is named by its former id, and whose queue is the move's id,
+ * negated. No such queue exists, so the broker ignores the row. But its id is never reused, and
+ * retention removes a move's leftovers like the partitions of any deleted queue.
  *
  * <p>The stream has a {@link CopyHead}, then for each table its description and its binary COPY,
  * each row prefixed with its length. The length 0 ends a table. Tables are ordered by {@link

@@ -3,9 +3,10 @@ package dev.queencell.broker.move;
 import static dev.queencell.broker.move.MovedTable.SQL;
 
 /**
- * Builds the SQL that converts a tenant's stored timestamps when it moves to another cell. Each
- * cell has its own monotonic clock (broker time), so a move shifts these values to preserve every
- * age and deadline. A column whose name ends in {@code _micros} is shifted by default.
+ * Builds the SQL that converts a tenant's stored timestamps when it moves to another cell (a broker
+ * with its own database). Each cell has its own monotonic clock (broker time), so a move shifts
+ * these values to preserve every age and deadline. A column whose name ends in {@code _micros} is
+ * shifted by default.
  */
 final class TimeColumns {
   private TimeColumns() {}

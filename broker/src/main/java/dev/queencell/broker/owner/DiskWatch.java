@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Background thread that measures the free space of the database's disk every second, and updates
  * {@link Disk} with the tenants that may not add data. While this broker owns the database, it
  * holds some disk space as ballast ({@link Reserve}), and frees it when the free space falls below
- * the lower of the two {@link WaterMarks}.
+ * the lower of two thresholds ({@link WaterMarks}).
  */
 public final class DiskWatch implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);

@@ -13,9 +13,9 @@ import java.util.stream.Gatherers;
 
 /**
  * A change feed for proxies: lists the tenants whose queues, partitions or stored bytes have
- * changed since a cursor. Each call compares a fingerprint of every tenant with that of the
- * previous call, so pushes pay nothing for it and no kind of change can be missed. The fingerprints
- * come from counts in memory, 500 tenants per command to the writer.
+ * changed since a cursor, the token that an earlier call returned. Each call compares a fingerprint
+ * of every tenant with that of the previous call, so pushes pay nothing for it and no kind of
+ * change can be missed. The fingerprints come from counts in memory, 500 tenants at a time.
  *
  * <p>Thread-safe. Any number of proxies may poll, each with its own cursor.
  */

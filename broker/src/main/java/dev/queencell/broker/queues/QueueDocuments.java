@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Builds the JSON with which the management API shows one queue. A field of Queen MQ's API that
- * this broker does not count is {@code null}, never a made-up number.
+ * Builds the JSON with which the management API shows one queue. The format is that of Queen MQ,
+ * another queue server; a field that this broker does not count is {@code null}, never a made-up
+ * number.
  */
 record QueueDocuments(QueueView queue) {
   Document configured() {

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 
 /**
  * Returns disk space to the file system when the database's disk is filling up. While there is
- * enough space, expired segments stay until their child table (slot) is truncated, and deleted rows
+ * enough space, expired messages stay until their child table (slot) is truncated, and deleted rows
  * leave gaps for later rows. A round of compaction deletes the dead rows of all slots, shrinks the
  * tables of tenants' data, and reports the result to {@link DiskUsage}.
  *

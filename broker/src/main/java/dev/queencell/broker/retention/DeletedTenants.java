@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Deletes the remaining rows of deleted tenants from the rotating child tables (slots) of segments
+ * Deletes the remaining rows of deleted tenants from the rotating child tables (slots) of messages
  * and deduplication keys, whose truncation can be weeks away. Those rows no longer identify a
  * tenant, so a round deletes the rows of all deleted partitions. A round begins after the {@link
  * Reclaimer} has deleted the partitions, and covers all tenants that were deleted before. Used by

@@ -9,9 +9,9 @@ import java.util.UUID;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Scans one child table (slot) of deduplication keys, a few pages at a time. It deletes the keys of
- * deleted partitions, and reports each tenant's bytes of remaining keys that no storage quota
- * counts.
+ * Scans one child table of the partitioned tables of deduplication keys, a few disk pages at a
+ * time. It deletes the keys of deleted partitions, and reports each tenant's bytes of remaining
+ * keys that no storage quota counts.
  */
 final class KeySweep {
   private static final Statements SQL = Statements.beside(KeySweep.class);

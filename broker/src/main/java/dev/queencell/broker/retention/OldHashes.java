@@ -10,8 +10,9 @@ import java.util.List;
 
 /**
  * Deletes the expired deduplication keys that are in a table that is never truncated: those of
- * deduplication windows longer than a week, and those that arrived with a tenant's move. Each
- * clean-up handles the next page of their partitions. Used by the retention thread.
+ * deduplication windows longer than a week, and those that arrived with a tenant from another
+ * installation. Each clean-up handles the next page of their partitions. Used by the retention
+ * thread.
  */
 final class OldHashes {
   private static final Statements SQL = Statements.beside(OldHashes.class);

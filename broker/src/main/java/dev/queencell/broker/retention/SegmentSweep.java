@@ -4,8 +4,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Deletes expired or orphaned segments from one rotating child table (slot), in bounded steps,
- * without waiting for the slot's truncation.
+ * Deletes the stored batches of messages (segments) that have expired or whose partition is
+ * deleted, from one child table of the segments' table. It works in bounded steps, and does not
+ * wait for that child table to be truncated as a whole.
  */
 final class SegmentSweep {
   private final short slot;

@@ -9,8 +9,9 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Deletes message traces whose retention has ended, in steps of bounded rows and bytes, outside the
- * writer thread. Used by one thread, on a fenced session.
+ * Deletes traces (events that clients attach to messages) whose retention has ended, in steps of
+ * bounded rows and bytes, outside the broker's writer thread. Used by one thread, on a session that
+ * ends if another broker takes over.
  */
 final class TraceRemoval {
   private static final Statements SQL = Statements.beside(TraceRemoval.class);

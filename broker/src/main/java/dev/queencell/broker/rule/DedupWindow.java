@@ -4,9 +4,10 @@ import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.engine.TransactionKey;
 
 /**
- * The in-memory cache of a partition's deduplication window: the recent transaction keys, and a
- * summary of the keys that were evicted to save memory. A lookup is exact, or returns {@link
- * #UNREAD} when only the database can decide. Used by one thread at a time.
+ * The in-memory cache of a partition's deduplication window: the keys of its recent messages,
+ * derived from their producers' ids, and a summary of the keys that were evicted to save memory. A
+ * lookup is exact, or returns {@link #UNREAD} when only the database can decide. Used by one thread
+ * at a time.
  */
 public final class DedupWindow {
   public static final long ABSENT = -1;

@@ -8,8 +8,8 @@ import dev.queencell.broker.store.QueueOptions;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Validates that a queue's options are compatible with its delivery mode and with each other.
- * Stateless.
+ * Validates that a queue's options are compatible with its delivery mode (whether consumers lease
+ * runs of a partition's messages or single ones) and with each other. Stateless.
  */
 public final class DeliveryOptions {
   private DeliveryOptions() {}

@@ -5,7 +5,7 @@ import java.util.function.Supplier;
 
 /**
  * Holds, as a scoped value, the tenant on whose behalf the current thread works. Every database
- * read takes its permit for that tenant and is charged to it, so no route has to pass the tenant
+ * read waits for that tenant's fair turn and is charged to it, so no route has to pass the tenant
  * down.
  */
 public final class Payer {

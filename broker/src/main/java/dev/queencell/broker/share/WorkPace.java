@@ -7,9 +7,9 @@ import java.util.UUID;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles tenants whose long reads and background work would use up the cell's CPU. A control
- * group that reaches its CPU cap stops all its processes for the rest of the period, so fair
- * queueing alone would not protect a quiet tenant.
+ * Throttles tenants whose long reads and background work would use up the CPU of the broker and its
+ * database. A control group that reaches its CPU cap stops all its processes for the rest of the
+ * period, so fair queueing alone would not protect a quiet tenant.
  *
  * <p>A tenant's <em>load</em> is the duration of its long work, with a half-life of one second. A
  * tenant is <em>heavy</em> when its load exceeds that of a few short reads, and another tenant has

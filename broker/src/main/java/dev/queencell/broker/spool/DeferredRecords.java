@@ -11,10 +11,10 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The spooled pushes of tenants whose replay into the database is slow or failing. They are set
- * aside in one directory per tenant under {@code deferred/}, so that they don't block other
- * tenants. They are older than that tenant's records in the shared spool files. Only the replay
- * thread modifies them; any thread may read.
+ * The pushes, spooled to disk during an outage, of tenants whose replay into the database is slow
+ * or failing. They are set aside in one directory per tenant under {@code deferred/}, so that they
+ * don't block other tenants. They are older than that tenant's records in the shared spool files.
+ * Only the replay thread modifies them; any thread may read.
  */
 final class DeferredRecords implements AutoCloseable {
   private static final int PARTITION_BUCKETS = 1 << 10;

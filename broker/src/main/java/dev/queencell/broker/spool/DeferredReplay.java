@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Replays the spooled pushes of one deferred tenant, a batch at a time. A tenant is deferred when
- * its replay stalls or fails, and its records then have their own directory. Used by the replay
- * thread.
+ * Replays into the database the pushes of one deferred tenant that were buffered on disk during an
+ * outage, a batch at a time. A tenant is deferred when its replay stalls or fails, and its records
+ * then have their own directory. Used by the replay thread.
  */
 final class DeferredReplay {
   private static final int BATCH_BYTES_MAX = 256 * 1024;

@@ -10,9 +10,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The destination of the spool's replay: this broker's engine while it owns the database, or the
- * owning broker over HTTP while this one is a standby. So a broker that loses ownership still
- * delivers the pushes that it has confirmed.
+ * Where the pushes that were buffered on disk during an outage are replayed to: this broker's queue
+ * engine while it owns the database, or the owning broker over HTTP while this one is a standby. So
+ * a broker that loses ownership still delivers the pushes that it has confirmed.
  */
 record EngineOrOwner(Engine engine, OwnerClient owner, BooleanSupplier paused)
     implements Replay.Destination {

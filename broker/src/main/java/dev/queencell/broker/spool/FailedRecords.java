@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The spool's directory {@code failed/}. It holds a file for each spooled push that the replay gave
- * up on, and the unread remainders of corrupt spool files. Operators may add and delete files at
- * any time. Thread-safe.
+ * The directory {@code failed/} of the spool, which buffers pushes on disk during a database
+ * outage. It holds a file for each push that could not be replayed into the database, and the
+ * unread remainders of corrupt spool files. Operators may add and delete files at any time.
+ * Thread-safe.
  */
 final class FailedRecords {
   static final String RECORD_SUFFIX = ".record";

@@ -28,10 +28,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The HTTP client with which a standby broker calls the broker that owns the database. It sends
- * spooled messages to the internal route {@value #PATH}, in the spool's record format, with tenant,
- * ids and producer, and with decrypted payloads. That route needs an administrator's token if
- * authentication is on. Thread-safe.
+ * The HTTP client with which a standby broker calls the broker that owns the database. It sends the
+ * messages that were spooled to disk during an outage to the internal route {@value #PATH}, in the
+ * spool's record format, with tenant, ids and producer, and with decrypted payloads. That route
+ * needs an administrator's token if authentication is on. Thread-safe.
  */
 public final class OwnerClient implements AutoCloseable {
   public static final String PATH = "/internal/api/spool";

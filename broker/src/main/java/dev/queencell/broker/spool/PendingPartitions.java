@@ -8,9 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts the spooled records of each partition that await their replay, so that a new push can
- * queue behind them. The hash table has a fixed size, and colliding partitions count as one. That
- * may spool a push needlessly, but never lets a push overtake a spooled one. Thread-safe.
+ * Counts each partition's messages that were spooled to disk during an outage and await their
+ * replay into the database, so that a new push can queue behind them. The hash table has a fixed
+ * size, and colliding partitions count as one. That may spool a push needlessly, but never lets a
+ * push overtake a spooled one. Thread-safe.
  */
 final class PendingPartitions {
   static final int BUCKETS = 1 << 16;

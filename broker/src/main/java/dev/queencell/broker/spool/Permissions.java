@@ -9,7 +9,10 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
-/** Creates the spool's files and directories so that only the broker's user can read them. */
+/**
+ * Creates the files and directories of the spool, the on-disk buffer for pushes, so that only the
+ * broker's user can read them.
+ */
 final class Permissions {
   private static final FileAttribute<?> FILE =
       PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));

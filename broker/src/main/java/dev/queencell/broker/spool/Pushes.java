@@ -31,9 +31,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Routes each push to the engine or to the spool, a buffer on local disk. Pushes are spooled while
- * the database is unavailable or an operator has paused pushes. While the spool is empty, they go
- * straight to the engine.
+ * Routes each push to the queue engine or to the spool, a buffer on local disk. Pushes are spooled
+ * while the database is unavailable or an operator has paused pushes. While the spool is empty,
+ * they go straight to the engine.
  *
  * <p>To keep the order, a push to a partition that still has spooled messages waits briefly for
  * their replay, and is otherwise spooled behind them.

@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to replay a tenant's spooled pushes into the database. It distinguishes temporary
- * failures, which are retried, from rejections of a record itself. A record is moved to {@code
- * failed/} only if it is rejected in the last attempt, can't be decoded, or its tenant has moved to
- * another cell.
+ * One attempt to replay a tenant's pushes, buffered on disk during an outage, into the database. It
+ * distinguishes temporary failures, which are retried, from rejections of a record itself. A record
+ * is moved to {@code failed/} only if it is rejected in the last attempt, can't be decoded, or its
+ * tenant has moved to another installation.
  *
  * <p>Used by one thread at a time; the results are read after it has ended.
  */

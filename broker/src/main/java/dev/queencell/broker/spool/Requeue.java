@@ -7,9 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Moves the spooled pushes that the replay gave up on from {@code failed/} back into the spool,
- * oldest first. A record's file is deleted once the record is durable in the spool. From a corrupt
- * file the intact records are salvaged, and the file is renamed. Used once, by one thread.
+ * Moves the pushes that could not be replayed into the database from {@code failed/} back into the
+ * spool (the on-disk buffer for outages), oldest first. A record's file is deleted once the record
+ * is durable in the spool. From a corrupt file the intact records are salvaged, and the file is
+ * renamed. Used once, by one thread.
  */
 final class Requeue {
   private static final int FILES_MAX = 100_000;

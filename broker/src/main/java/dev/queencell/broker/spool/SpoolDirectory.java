@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A directory of spool files that forms a queue: records are appended to the newest file and
- * replayed from the oldest. After a failed write the file is truncated and gets no more records;
- * the next append creates a new file. At start-up, a torn write at the end of the last file is
- * truncated, since its pushes were never confirmed.
+ * A directory of spool files, which buffer pushes during a database outage. It forms a queue:
+ * records are appended to the newest file and replayed from the oldest. After a failed write the
+ * file is truncated and gets no more records; the next append creates a new file. At start-up, a
+ * torn write at the end of the last file is truncated, since its pushes were never confirmed.
  *
  * <p>One thread at a time changes the files.
  */

@@ -10,8 +10,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * One append-only file of spooled pushes, with a side file (the mark) that records how far it has
- * been replayed. One thread writes it and one other reads it, never beyond {@link #durableBytes()}.
+ * One append-only file of pushes that are buffered during an outage, with a second file (the mark)
+ * that records how far it has been replayed into the database. One thread writes it and one other
+ * reads it, never beyond {@link #durableBytes()}.
  *
  * <p>The mark is 12 bytes, written in place: a position and its checksum. With an unreadable mark
  * the replay restarts at the beginning, and deduplication drops the repeats.

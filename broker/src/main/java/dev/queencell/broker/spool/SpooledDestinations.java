@@ -15,9 +15,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Tracks the queue and partition names that each tenant has spooled messages for, to enforce the
- * plan's limits on queues and partitions while pushes go to the on-disk spool. The replay must
- * store every spooled message, so the limits are checked before spooling. Thread-safe.
+ * Tracks the queue and partition names that each tenant has spooled messages for, to enforce its
+ * pricing plan's limits on queues and partitions while pushes go to the spool, the on-disk buffer
+ * for database outages. The later replay into the database must store every spooled message, so the
+ * limits are checked before spooling. Thread-safe.
  */
 final class SpooledDestinations {
   /** Further names are not remembered; the size of the spool still bounds them. */

@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Replays one tenant's spooled pushes of a batch into the database, retrying with exponential
- * backoff. Each {@link ReplayAttempt} runs on a virtual thread, so the attempts of many tenants
- * share commits. Never blocks; used by the replay thread.
+ * Replays one tenant's share of a batch of pushes, buffered on disk during an outage, into the
+ * database, retrying with exponential backoff. Each {@link ReplayAttempt} runs on a virtual thread,
+ * so the attempts of many tenants share commits. Never blocks; used by the replay thread.
  */
 final class TenantReplay {
   private static final int REJECTIONS_MAX = 5;

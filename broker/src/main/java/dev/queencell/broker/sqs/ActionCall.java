@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * The context of one SQS API request: its tenant and action, the limits and other headers that the
  * proxy added, and how queue URLs and ARNs are formed for its client. It also sends the response or
  * error in the request's protocol. It holds neither body nor parameters, so a waiting receive keeps
- * none of them in memory. Used by the thread of its {@link BrokerExchange}.
+ * none of them in memory. Used by the thread that serves the request.
  */
 final class ActionCall {
   /** The account in every URL and ARN. The API key identifies the tenant, never the account. */

@@ -5,9 +5,9 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * Reads one cursor's messages that are tracked only in the database: those deferred until a later
- * time, and those offloaded from the broker's memory. A cursor is a consumer group's position in a
- * partition. Only {@link #copies} reads message contents.
+ * Reads a consumer group's uncompleted messages in one partition that are tracked only in the
+ * database: those deferred until a later time, and those offloaded from the broker's memory. Only
+ * {@link #copies} reads message contents.
  */
 public interface DeferredRows {
   /** Sort key of deferred messages: by due time, then by offset. */

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the free space of the database's disk, and determines which tenants may still add data. If
- * PostgreSQL reports a full disk, it stops all growth and releases the {@link Reserve}. It survives
- * a reload of the broker's state. Thread-safe.
+ * PostgreSQL reports a full disk, it stops all growth and frees the disk space that was held as
+ * ballast ({@link Reserve}). It survives a reload of the broker's state. Thread-safe.
  */
 public final class Disk implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Disk.class);

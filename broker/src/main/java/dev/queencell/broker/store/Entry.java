@@ -7,10 +7,11 @@ import java.util.UUID;
 
 /**
  * A row of the broker's general key-value table, which holds users' key-value pairs, timers, and
- * the queries and state of streams.
+ * the registrations and state of stream processors.
  *
  * @param version greater than that of every earlier entry, also across restarts
- * @param dueAtMicros when a key expires, a timer fires or a window ends; or {@link #NEVER}
+ * @param dueAtMicros when a key expires, a timer fires or a stream's time window ends; or {@link
+ *     #NEVER}
  * @param bytes the stored size of key, attributes and value
  * @param attributes small JSON metadata, or empty
  * @param value as stored, possibly encrypted; null when it was not read

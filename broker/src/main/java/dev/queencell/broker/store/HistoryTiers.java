@@ -8,8 +8,8 @@ import java.util.Map;
 
 /**
  * Defines the tables of historical statistics (per minute, hour and day), how long each keeps its
- * rows, and how expired rows are downsampled into the next table. The journal's SQL for per-minute
- * rows repeats the periods, to choose a row's table slot.
+ * rows, and how expired rows are downsampled into the next table. The SQL that inserts per-minute
+ * rows repeats the rotation periods, to choose a row's child table.
  */
 public final class HistoryTiers {
   private static final Statements SQL = Statements.beside(HistoryTiers.class);

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Reads a partition's stored deduplication keys (128-bit forms of its transaction ids) from
- * PostgreSQL. It reads whole ranges to load a deduplication window into memory. For a window that
- * is too large for that, it builds an index in steps and looks up single keys. Each statement reads
- * only the requested rows. Not thread-safe: one per session.
+ * Reads a partition's stored deduplication keys (128-bit forms of the ids that producers gave its
+ * messages) from PostgreSQL. It reads whole ranges to load a deduplication window into memory. For
+ * a window that is too large for that, it builds an index in steps and looks up single keys. Each
+ * statement reads only the requested rows. Not thread-safe: one per session.
  */
 public final class KeyReader implements StoredKeys {
 

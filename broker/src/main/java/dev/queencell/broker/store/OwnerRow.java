@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The single database row that records which broker owns the database: the ownership's epoch, and
- * the owner's URL. Its static methods acquire, renew and release the ownership.
+ * The single database row that records which broker owns the database: the epoch, which grows with
+ * each takeover, and the owner's URL. Its static methods acquire, renew and release the ownership.
  */
 public record OwnerRow(long epoch, String url) {
   private static final Statements SQL = Statements.beside(OwnerRow.class);

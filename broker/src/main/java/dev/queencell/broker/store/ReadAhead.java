@@ -10,8 +10,8 @@ import java.util.function.Function;
 /**
  * Batches the lookups of stored messages in many partitions into few SQL statements. The caller
  * lists the messages in advance, and then requests some or all of them in that order. A cache miss
- * reads the requested message's segment and the following ones, replacing the previous batch. Used
- * by one thread.
+ * reads the requested message's segment (the row that stores a batch of messages) and the following
+ * ones, replacing the previous batch. Used by one thread.
  *
  * @param <T> what is cached of a segment
  */

@@ -11,9 +11,10 @@ import java.util.stream.Collectors;
 
 /**
  * A bounded database read of messages at arbitrary offsets of one partition. Each message comes
- * from its segment or, if retention has deleted that, from the copy that a consumer group keeps of
- * an uncompleted message. A copy is durable before its segment is deleted, so a message in neither
- * place no longer exists. The writer thread creates the read, and the reader thread runs it.
+ * from its segment (a stored batch of messages) or, if retention has deleted that, from a copy that
+ * was saved for a consumer group that has not completed it. A copy is durable before its segment is
+ * deleted, so a message in neither place no longer exists. The writer thread creates the read, and
+ * the reader thread runs it.
  *
  * @param groupId the group whose copies replace the segments below {@code firstOffset}; 0 for none
  * @param offsets ascending

@@ -4,8 +4,8 @@ import java.sql.SQLException;
 import java.util.List;
 
 /**
- * Access to one partition's stored deduplication keys, which are derived from its messages'
- * transaction ids, and to their lookup index. {@link KeyReader} implements it in SQL.
+ * Access to one partition's stored deduplication keys, which are derived from the ids that
+ * producers gave its messages, and to their lookup index. {@link KeyReader} implements it in SQL.
  */
 public interface StoredKeys {
   /** Receives deduplication keys, each as two 64-bit halves with its message's offset and time. */

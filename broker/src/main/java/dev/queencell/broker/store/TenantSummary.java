@@ -1,9 +1,9 @@
 package dev.queencell.broker.store;
 
 /**
- * Totals of a tenant's unloaded queues, so that the broker can report on the tenant without loading
- * it into memory. Once all its queues are unloaded, the totals stay valid until the tenant is
- * loaded again.
+ * Totals of a tenant's queues that are unloaded from the broker's memory, so that the broker can
+ * report on the tenant without loading it. Once all its queues are unloaded, the totals stay valid
+ * until the tenant is loaded again.
  *
  * @param wakeAtMicros when retention or a deadline requires a load; {@code Long.MAX_VALUE} for
  *     never
@@ -12,7 +12,7 @@ package dev.queencell.broker.store;
  * @param messages the stored messages
  * @param pending the messages that the slowest group of each queue has not completed
  * @param storedBytes of the messages, as they count towards the storage quota
- * @param fingerprint of the queues, as the inventory computes it
+ * @param fingerprint a hash of the queues, by which changes are detected for the proxies
  */
 public record TenantSummary(
     long wakeAtMicros,

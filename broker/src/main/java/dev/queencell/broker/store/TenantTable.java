@@ -12,8 +12,8 @@ import java.util.Set;
 
 /**
  * Describes a database table that holds tenants' rows, and how to select one tenant's. The
- * descriptions come from PostgreSQL's catalog, so tenant moves, tenant deletions and the isolation
- * test cover a new table or column without further code.
+ * descriptions come from PostgreSQL's catalog, so moving a tenant to another database, deleting it,
+ * and the test of tenant isolation cover a new table or column without further code.
  *
  * @param types of the columns, in their order
  */

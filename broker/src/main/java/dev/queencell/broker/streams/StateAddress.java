@@ -12,7 +12,7 @@ import java.util.UUID;
 
 /**
  * Identifies the stored state of one stream query (a client's stream processor) on one input
- * partition, and maps its state keys to entry keys.
+ * partition, and maps its state keys to keys of the broker's key-value table.
  */
 record StateAddress(UUID tenant, UUID queryId, UUID partitionUuid) {
   /** With the query's id, a key must fit into a row of PostgreSQL's index. */

@@ -9,8 +9,8 @@ import java.util.UUID;
 
 /**
  * The registration of a stream query (a client's stream processor), stored as this record's JSON in
- * an entry. A query's id is derived from tenant and name, so one key serves lookups by name and by
- * id.
+ * the broker's key-value table. A query's id is derived from tenant and name, so one key serves
+ * lookups by name and by id.
  *
  * @param sinkQueue null for none
  * @param configHash null while the query's state is being removed; it can't commit a step then

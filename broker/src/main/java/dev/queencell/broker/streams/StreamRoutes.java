@@ -26,9 +26,9 @@ import java.util.concurrent.atomic.LongAdder;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The HTTP routes of stream processing under {@code /streams/v1}: registering queries, reading
- * their state, and committing their steps (cycles). A cycle that was rolled back gets 200 with
- * {@code success:false}.
+ * The HTTP routes of stream processing under {@code /streams/v1}: registering queries (clients'
+ * stream processors), reading their state, and committing their steps (cycles) of input, state and
+ * output. A cycle that was rolled back gets 200 with {@code success:false}.
  */
 public final class StreamRoutes {
   /** A read of state has no pages: a larger response is refused, never truncated. */

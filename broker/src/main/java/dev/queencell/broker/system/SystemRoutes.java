@@ -16,10 +16,11 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The HTTP routes for operators and other brokers: pausing features, inspecting and requeueing the
- * spool of buffered pushes, and Queen MQ's shared-state endpoints.
+ * spool of buffered pushes, and the {@code shared-state} endpoints, which exist for compatibility
+ * with Queen MQ's API.
  *
  * @param ephemeralStatus supplies the status fields that are shown with the switch of ephemeral
- *     queues
+ *     (in-memory) queues
  */
 public record SystemRoutes(
     Engine engine, Pushes pushes, Maintenance maintenance, Supplier<ObjectNode> ephemeralStatus) {

@@ -14,8 +14,9 @@ import java.util.Base64;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A timer that is due, with the message that it will push. It is prepared outside the writer
- * thread, since decrypting a payload and counting a schedule's runs after a long outage take time.
+ * A timer that is due, with the message that it will push. It is prepared outside the broker's
+ * single writer thread, since decrypting a payload and counting a cron schedule's runs after a long
+ * outage take time.
  *
  * @param runs the due runs of a schedule; null for a one-shot timer
  * @param problem why it can't fire, in which case the message holds the undecoded payload; or null

@@ -20,10 +20,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Fires the due timers of one tenant, in order of due time. One commit appends a timer's message
- * and deletes the timer, or stores a schedule's next run, so that a crash neither loses nor
- * duplicates the message. A timer that was cancelled or replaced since it was read is left
- * unchanged.
+ * Fires the due timers (scheduled messages) of one tenant, in order of due time. One commit appends
+ * a timer's message and deletes the timer, or stores a cron schedule's next run, so that a crash
+ * neither loses nor duplicates the message. A timer that was cancelled or replaced since it was
+ * read is left unchanged.
  *
  * <p>A one-shot timer's message was already accepted and billed, so no limit refuses it, and it is
  * postponed while the broker lacks memory. A timer whose payload can't be decoded is retried, and

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Metric counters of fired and failed timers, and of schedules' runs and skips, since the broker
- * started. Thread-safe.
+ * Metric counters of fired and failed timers (scheduled messages), and of cron schedules' runs and
+ * skipped runs, since the broker started. Thread-safe.
  */
 final class FiringCounts {
   final LongAdder fired;

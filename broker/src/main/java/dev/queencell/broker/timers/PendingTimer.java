@@ -17,10 +17,12 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The metadata of a timer that has not fired yet, stored as this record's JSON in the attributes of
- * the timer's {@link Entry}. The entry's value is the payload.
+ * The metadata of a timer (a scheduled message) that has not fired yet, stored as this record's
+ * JSON in the attributes of the timer's key-value row ({@link Entry}). The row's value is the
+ * payload.
  *
- * @param txn the transaction id that the message will have; a schedule appends the planned instant
+ * @param txn the transaction id that the message will have; a cron schedule appends the planned
+ *     instant
  * @param deliverAtMicros by the wall clock as it was when the timer was stored
  * @param encrypted the client has encrypted the payload itself
  * @param sealed the broker has encrypted the payload

@@ -19,8 +19,9 @@ import tools.jackson.databind.node.ObjectNode;
  * @param runs how many messages the schedule has pushed
  * @param lastRun null before the first message
  * @param followingSeconds the run after the next, while the next run is one that an edit has kept
- *     or one in a {@link Gap}; else null
- * @param streak null unless the latest run was skipped
+ *     or one in a period that was passed over before the clock was set back ({@link Gap}); else
+ *     null
+ * @param streak the latest consecutive skips; null unless the latest run was skipped
  */
 record Schedule(
     ScheduleRule rule,

@@ -7,11 +7,12 @@ import dev.queencell.platform.Json;
 import java.util.UUID;
 
 /**
- * Per-tenant totals of recurring timers (schedules), stored as the JSON of one {@link Entry}. The
- * entry is created with the first schedule and outlives the last, whose runs may not be billed yet.
+ * Per-tenant totals of recurring timers (schedules), stored as the JSON of one key-value row
+ * ({@link Entry}). The row is created with the first schedule and outlives the last, whose runs may
+ * not be billed yet.
  *
  * @param schedules how many the tenant has
- * @param runs the messages that schedules have pushed since the entry was created
+ * @param runs the messages that schedules have pushed since the row was created
  * @param blocked a proxy has reported that the tenant may not push
  */
 record ScheduleTotals(long schedules, long runs, boolean blocked) {

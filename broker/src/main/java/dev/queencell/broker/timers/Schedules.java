@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 
 /**
  * Operations on a tenant's recurring timers (schedules) for other features. Deleting a queue
- * cancels its schedules. The proxy's periodic inventory call blocks the schedules of tenants that
- * may not push, and reads their run counts for billing. A tenant that never had a schedule causes
- * no database access. Thread-safe.
+ * cancels its schedules. The proxy's periodic poll of tenants' usage blocks the schedules of
+ * tenants that may not push, and reads their run counts for billing. A tenant that never had a
+ * schedule causes no database access. Thread-safe.
  */
 public record Schedules(EntryStore store) {
 

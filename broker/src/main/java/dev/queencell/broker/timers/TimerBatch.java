@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The timer operations (schedule, cancel) of one request or transaction. It parses and validates
- * them, applies them atomically in the writer, and produces their results.
+ * The operations that set or cancel timers (scheduled messages) in one request or transaction. It
+ * parses and validates them, applies them atomically on the broker's single writer thread, and
+ * produces their results.
  */
 public final class TimerBatch implements TransactionParticipant {
   public static final int OPERATIONS_MAX = 256;

@@ -14,8 +14,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * Parses the body of a request that records a trace event for a message. The event's data is kept
- * as it was sent, and duplicate trace names are removed.
+ * Parses the body of a request that records a trace, an event that a client attaches to a message.
+ * The event's data is kept as it was sent. Its names, the labels by which it can be looked up, are
+ * deduplicated.
  */
 final class TraceBody {
   private static final String EVENT_TYPE_DEFAULT = "info";

@@ -26,12 +26,13 @@ import java.util.function.Function;
 
 /**
  * The HTTP routes under {@code /api/v1/traces}, which record and read traces: events that clients
- * attach to their messages. A trace is found by its message or by its names, and only by the tenant
- * that wrote it. It outlives both the message and its queue, but after the queue's deletion it can
- * be found by message only. Traces are deleted when their retention ends, or with their tenant.
- * Thread-safe.
+ * attach to their messages. A trace is found by its message or by the names that the client
+ * labelled it with, and only by the tenant that wrote it. It outlives both the message and its
+ * queue, but after the queue's deletion it can be found by message only. Traces are deleted when
+ * their retention ends, or with their tenant. Thread-safe.
  *
- * <p>Traces are written with the writer's group commit, and read directly from the database.
+ * <p>Traces are written with the broker's other changes (group commit), and read directly from the
+ * database.
  */
 public record TraceRoutes(WriterCalls calls, Tenancy tenancy) {
   private static final Statements SQL = Statements.beside(TraceRoutes.class);
