@@ -10,7 +10,7 @@ import dev.queencell.broker.store.Slice;
  * @param error the reason of a failure, or null
  * @param retriesPerMessage the failures of the messages that the same call completes do not count
  *     against this one
- * @param offset distinguishes open messages with the same transaction id; -1 for none
+ * @param offset distinguishes uncompleted messages with the same transaction id; -1 for none
  * @param retryDelayMs replaces the queue's backoff after this failure; -1 for none
  */
 public record AckItem(

@@ -7,8 +7,8 @@ package dev.queencell.broker.engine;
  * @param leaseReleased this call ended the lease of its group on its partition
  * @param deadLettered its message became a dead letter
  * @param noop completed before, nothing changed
- * @param conflated positions that a conflating lease completed without delivering them; -1 for any
- *     other lease
+ * @param conflated messages completed undelivered, because the group takes only a partition's
+ *     newest; -1 for any other lease
  */
 public record AckOutcome(
     boolean success,

@@ -3,10 +3,10 @@ package dev.queencell.broker.engine;
 /**
  * The engine's metrics: counters since the start of the process, and current gauges.
  *
- * @param commits transactions written by the journal
+ * @param commits database transactions that the engine has written
  * @param commitMessages messages appended by them
  * @param commitNanos time spent waiting for them
- * @param tailCacheBytes unpacked segments held in memory
+ * @param tailCacheBytes recent messages cached in memory, uncompressed
  */
 public record EngineStats(
     long pushRequests,

@@ -8,11 +8,12 @@ import java.util.UUID;
 
 /**
  * A snapshot of a consumer group on one queue. Counts are computed from offsets: their cost follows
- * the number of cursors, never the number of messages.
+ * the number of partitions that the group reads, never the number of messages.
  *
  * @param now the writer's time
- * @param subscription null for a group that only popped named partitions
- * @param waiting pops that are parked now
+ * @param subscription where the group starts reading; null for a group that only popped named
+ *     partitions
+ * @param waiting pops that are waiting for messages now
  * @param lastPopAt null for none or unknown, as is {@code lastAckAt}
  */
 public record GroupState(

@@ -9,8 +9,9 @@ import java.util.UUID;
  * A report of the queues and bytes that a tenant stores, which the broker sends to the proxy.
  *
  * @param fingerprint a hash of this state, by which the broker detects changes; 0 for no data
- * @param queues null for a tenant that moves or has moved: another cell reports its inventory
- * @param otherBytes stored beside the messages: dead letters, traces and entries
+ * @param queues null for a tenant that moves or has moved: another broker reports its inventory
+ * @param otherBytes stored beside the messages: dead letters, clients' trace events, key-value
+ *     pairs, timers and stream state
  * @param holdings all stored bytes by what holds them; null without {@code queues}
  */
 public record Inventory(

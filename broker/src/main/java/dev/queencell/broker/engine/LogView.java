@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A snapshot of one partition for a fetch by offset: its offset range and cached segments. The view
+ * A snapshot of one partition for a fetch by offset: its offset range and cached messages. The view
  * reaches the request's thread after the commit, so everything below {@code end} is durable.
  *
  * @param source null when there is no such partition
  * @param partitionId null when there is no such partition
- * @param recreated the entry names another partition of the same name
- * @param cached the segments from the entry's offset on, as far as the tail cache has them
+ * @param recreated the fetch names another partition of the same name
+ * @param cached the message batches from the requested offset on, as far as they are in memory
  */
 public record LogView(
     Entry entry,

@@ -5,14 +5,17 @@ import java.util.function.Function;
 
 /**
  * The parameters of a pop that apply to queues with a lease for each message. A queue that leases
- * offset ranges (spans) ignores them.
+ * offset ranges ignores them.
  *
- * @param openMax the pop opens no message beyond so many of its tenant
+ * @param openMax the pop takes no new message once its tenant has so many delivered or set aside,
+ *     but uncompleted
  * @param leaseSeconds the exact length of the leases, also 0; or {@link #QUEUE_LEASE}
- * @param passesDelayed on a {@code shared} queue, a message whose own delay is not over is set
- *     aside; false for partitions whose messages fall due in order
- * @param redrive null for none
- * @param deferredBytesMax what the tenant's messages that wait outside of memory may take in all
+ * @param passesDelayed on an unordered ({@code shared}) queue, a message whose own delay is not
+ *     over is set aside, so that later ones pass it; false for partitions whose messages fall due
+ *     in order
+ * @param redrive when a message moves to a dead-letter queue; null for none
+ * @param deferredBytesMax what the tenant's messages that wait only in database rows may take in
+ *     all
  */
 public record MessageLimits(
     int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive, long deferredBytesMax) {

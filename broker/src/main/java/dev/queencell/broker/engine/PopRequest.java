@@ -8,7 +8,8 @@ import java.util.UUID;
 /**
  * A consumer's request for messages (a pop).
  *
- * @param queue null for a discovery pop over all queues of {@code namespace} and {@code task}
+ * @param queue null for a discovery pop, which reads all queues labelled with {@code namespace} and
+ *     {@code task}
  * @param partition null: the broker picks
  * @param namespace discovery filter, null or empty for any
  * @param task discovery filter, null or empty for any

@@ -6,11 +6,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The messages that a pop returns. Empty {@code claims}: there was nothing until the deadline.
+ * The messages that a pop returns, in one claim per partition. Empty {@code claims}: there was
+ * nothing until the deadline.
  *
  * @param leaseId covers every claim; null for an auto-acknowledged pop or an empty response
- * @param policy what the group's conflation policy did
- * @param width partitions that autopilot chose; 0: it chose nothing
+ * @param policy whether the group takes only each partition's newest message, and whether a limit
+ *     held messages back
+ * @param width the most partitions to read, if the broker chose that number; else 0
  * @param bytes of the messages, each with {@link #MESSAGE_OVERHEAD_BYTES}: about the size of the
  *     response
  */

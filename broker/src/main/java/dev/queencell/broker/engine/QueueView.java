@@ -9,11 +9,11 @@ import java.util.UUID;
  * A snapshot of a queue's settings and message counts, for the management API.
  *
  * @param retained messages between the first kept and the next offset, over all partitions
- * @param pending behind the slowest group's cursors
+ * @param pending not yet completed by the slowest consumer group
  * @param processing pending under live leases
- * @param segments kept, and their size as they are stored
+ * @param segments batches of messages that are kept, and their size as they are stored
  * @param deadLetters filed from its partitions
- * @param conflation whether it was read for a group that conflates
+ * @param conflation whether it was read for a group that takes only each partition's newest message
  * @param ready pending messages that are not leased, and wait for no retry or delay
  * @param partitions those in memory; filled by a detail read only
  */

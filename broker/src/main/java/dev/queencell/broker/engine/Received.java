@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
  * One delivered message, with its decrypted content, from a queue with a lease for each message.
  *
  * @param deliveries so far, with this one
- * @param createdAtMicros the time of its segment
- * @param index its place in the segment; 0 when the message was read alone
+ * @param createdAtMicros when it was stored
+ * @param index its place in its stored batch; 0 when the message was read alone
  * @param frame a reader that is positioned on the stored message
  * @param payload as its producer sent it
  * @param headers as its producer sent them; null for none

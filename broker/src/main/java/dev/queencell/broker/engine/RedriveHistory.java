@@ -8,12 +8,13 @@ import java.util.regex.Pattern;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The history of an SQS message across redrives, and the copies that move it to another queue.
+ * The history of an SQS message across moves to and from dead-letter queues (redrives). Also builds
+ * the message that such a move appends.
  *
- * <p>A message in a dead-letter queue carries its history in the headers of its frame: the queue
- * that it came from, its receives there, and its times. So the writer moves a message without
- * looking into its payload, and native consumers see that history too. A native push may set these
- * headers to anything, so what can't be read counts as absent.
+ * <p>A message in a dead-letter queue carries its history in its stored headers: the queue that it
+ * came from, its receives there, and its times. So the writer moves a message without looking into
+ * its payload, and consumers of the native (non-SQS) API see that history too. A native push may
+ * set these headers to anything, so what can't be read counts as absent.
  */
 public final class RedriveHistory {
   private static final String SOURCE = "sqs-source-queue";

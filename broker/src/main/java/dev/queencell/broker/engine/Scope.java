@@ -3,8 +3,8 @@ package dev.queencell.broker.engine;
 import java.util.UUID;
 
 /**
- * A filter that selects queues by tenant, name, namespace and task. A null component matches every
- * queue, so a null tenant means the whole cell.
+ * A filter that selects queues by tenant, name, and the labels namespace and task. A null component
+ * matches every queue, so a null tenant means all tenants.
  */
 public record Scope(UUID tenant, String queue, String namespace, String task) {
   public static Scope of(UUID tenant) {

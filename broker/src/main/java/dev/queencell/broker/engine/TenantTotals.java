@@ -1,7 +1,8 @@
 package dev.queencell.broker.engine;
 
 /**
- * A tenant's number of consumer groups and its bytes of dead letters and traces, for its quotas.
+ * A tenant's number of consumer groups and its bytes of dead letters and of the trace events that
+ * its clients record, for its quotas.
  *
  * @param groups named groups, each once for every queue that it reads
  */

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.SequencedMap;
 
 /**
- * Finishes the writer's current group commit: collects its rows, adds a checkpoint of partitions
- * and cursors when one is due, sends the commit to PostgreSQL, and responds to its requests once it
- * is durable. Used by the writer thread.
+ * Finishes the writer's current group commit: collects its rows, adds a checkpoint of partitions'
+ * and groups' offsets when one is due, sends the commit to PostgreSQL, and responds to its requests
+ * once it is durable. Used by the writer thread.
  */
 public final class Committer {
   /** The partitions, and the cursors, of a checkpoint in a commit that requests wait for. */

@@ -13,9 +13,9 @@ import java.util.function.Consumer;
  * The settings of the broker's message engine.
  *
  * @param ownUrl where this broker serves; a standby sends clients to the owner's
- * @param tailCacheBytes recent segments kept unpacked in memory
- * @param dedupBytes transaction keys kept in memory
- * @param cipher seals payloads of queues that ask for it
+ * @param tailCacheBytes recent messages cached uncompressed
+ * @param dedupBytes deduplication keys kept in memory
+ * @param cipher encrypts payloads of queues that ask for it
  * @param retention how old messages are deleted
  * @param watch observes every commit
  * @param responding runs the task that completes a commit's responses, so that they are sent

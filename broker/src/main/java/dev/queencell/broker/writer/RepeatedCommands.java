@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 
 /**
  * Keeps commands for a retry after PostgreSQL has rejected the rows of their group commit, which
- * ends the writer's term and stores nothing. Each command of that commit is retried in a commit of
+ * stores nothing and makes the writer reload. Each command of that commit is retried in a commit of
  * its own, so only the faulty command fails. Commands that had not been processed are queued again;
- * pops wait for the next term by themselves. Thread-safe.
+ * pops wait out the reload by themselves. Thread-safe.
  */
 final class RepeatedCommands {
   /** A command that waits for a read is never alone in its commit, so its retries are bounded. */

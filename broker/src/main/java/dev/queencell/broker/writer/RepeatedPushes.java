@@ -29,8 +29,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * Makes the proxy's retries of a push, SQS send or transaction idempotent. Finds the messages that
  * an earlier attempt has stored, by searching the last minute of their partitions for ids with the
- * request's {@link PushTag}s. A tenant's concurrent retries share one search. An earlier attempt
- * may still be in flight or in a spool, so from then on only the latest attempt may append.
+ * request's idempotency tags. A tenant's concurrent retries share one search. An earlier attempt
+ * may still be in flight or buffered on disk, so from then on only the latest attempt may append.
  * Survives reloads of the writer. Thread-safe.
  */
 public final class RepeatedPushes implements PushCommand.Attempts {

@@ -1,7 +1,7 @@
 package dev.queencell.broker.writer;
 
 /**
- * The settings of the background deletion of old messages, empty partitions and traces.
+ * Configures the background deletion of old messages, empty partitions and clients' trace events.
  *
  * @param intervalMs between two checks for expired data
  * @param batchSize rows that one statement deletes or moves at most

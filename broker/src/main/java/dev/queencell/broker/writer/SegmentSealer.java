@@ -9,8 +9,8 @@ import dev.queencell.broker.writer.state.Partition;
 import java.util.Arrays;
 
 /**
- * Turns the messages that a commit has appended to each partition into one compressed segment row,
- * and notifies the cache, retention, cursors and waiting readers of the new messages.
+ * Turns the messages that a commit has appended to each partition into one compressed row (a
+ * segment), and notifies the cache, retention, consumer groups and waiting readers of them.
  */
 final class SegmentSealer implements AutoCloseable {
   private final WriterParts parts;

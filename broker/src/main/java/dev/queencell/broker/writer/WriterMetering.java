@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Supplies the metrics pages with the writer's counters and the current term's gauges. */
+/** Supplies the metrics pages with the message engine's counters and current gauges. */
 final class WriterMetering implements Metering {
   /** Settings change with a restart, or by hand: they need not be read for every page. */
   private static final long SERVER_NANOS_MAX = 300_000_000_000L;

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the writer's loop on its own thread for one term of ownership, until an orderly stop or the
- * first failure. It then refuses the unfinished commands or passes them on: only a commit in doubt
- * and the {@link RepeatedCommands} outlive the term. Thread-safe.
+ * Runs the writer's loop on its own thread while this broker owns the database, until an orderly
+ * stop or the first failure. It then refuses the unfinished commands or passes them on: only a
+ * commit of unknown outcome and the {@link RepeatedCommands} to retry are kept. Thread-safe.
  */
 final class WriterThread {
   private static final Logger LOG = LoggerFactory.getLogger(WriterThread.class);

@@ -11,8 +11,8 @@ import dev.queencell.broker.writer.state.QueueMinutes;
 import java.util.UUID;
 
 /**
- * Validates and applies a stream processor's {@link StreamAck}, which completes a number of leased
- * messages from the cursor on instead of naming them.
+ * Validates and applies a stream processor's acknowledgement, which completes the next so many
+ * leased messages of a partition instead of naming them.
  */
 public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes history) {
 

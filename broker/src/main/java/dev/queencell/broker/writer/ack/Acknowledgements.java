@@ -18,9 +18,9 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * Finds the cursor of each {@link AckBatch}, and has the batch decided by the {@link Acks} of the
- * queue's delivery mode. A message id that is not in memory is searched in recent segments on
- * another thread; the batch is then decided again, against the state at that time.
+ * Finds the consumer group's position for a batch of acknowledgements, and has {@link Acks} decide
+ * the batch by the queue's kind of lease. An id that is not in memory is searched in recent stored
+ * messages on another thread; the batch is then decided again, against the state at that time.
  */
 public record Acknowledgements(
     OpenCommit commit,

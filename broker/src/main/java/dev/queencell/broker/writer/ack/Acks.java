@@ -4,7 +4,7 @@ import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 
-/** Decides and applies a batch of acknowledgements, by the rules of one delivery mode. */
+/** Decides and applies a batch of acknowledgements, for either range or per-message leases. */
 public sealed interface Acks permits SpanAcks, MessageAcks {
 
   /** Decides and changes nothing; called anew after each read, against what is true by then. */

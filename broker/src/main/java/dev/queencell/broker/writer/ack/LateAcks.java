@@ -16,7 +16,7 @@ import java.util.Map;
 
 /**
  * Handles a transaction's acknowledgement of a message that is already completed, because the
- * acknowledgement of a later message in the same span lease covered it. The first transaction for
+ * acknowledgement of a later message in the same leased range covered it. The first transaction for
  * such a message commits; only a further one is a duplicate. Created for each decision, on the
  * writer thread.
  */

@@ -35,7 +35,7 @@ import java.util.stream.Stream;
  * only adds to one sum. The other groups with a backlog are chosen in round robin: first by plan
  * and by whether a consumer is active, then by tenant. So neither many tenants of one plan, nor
  * many groups of one tenant, nor many healthy groups hide a consumer that has died. An unloaded
- * tenant takes part with its {@link SeriesCopies}; groups without a copy add to the sums.
+ * tenant takes part with its cached last values; groups without any add to the sums.
  */
 public final class BacklogRanking {
   private static final long DORMANT_MICROS = TimeUnit.DAYS.toMicros(1);

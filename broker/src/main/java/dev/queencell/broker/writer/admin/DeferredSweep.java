@@ -18,14 +18,15 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * One step of a seek or purge that deletes a cursor's deferred messages: delayed or retrying ones
- * that exist only as database rows. They may be millions, so each step deletes a bounded number in
- * its own commit, from the highest offset down, before the cursor itself moves. A crash between two
- * steps leaves the seek partly applied, and loses no message that the seek keeps.
+ * One step of a seek or purge that deletes a consumer group's deferred messages in a partition:
+ * delayed or retrying ones that exist only as database rows. They may be millions, so each step
+ * deletes a bounded number in its own commit, from the highest offset down, before the group moves.
+ * A crash between two steps leaves the seek partly applied, and loses no message that the seek
+ * keeps.
  *
  * <p>The first step of a seek by time also applies it to messages that await redelivery only in
- * database rows, and whose segments retention has deleted. A step with {@code below} = 0 does only
- * that, and runs after the cursor has moved.
+ * database rows, and whose originals retention has deleted. A step with {@code below} = 0 does only
+ * that, and runs after the group has moved.
  */
 public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
   /** For so long after a step its group defers nothing, which would undo a cursor's move back. */

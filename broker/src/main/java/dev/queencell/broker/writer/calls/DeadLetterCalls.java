@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 /**
  * Lets request threads delete and replay dead letters through the writer. The caller reads the rows
  * and runs the command under a {@linkplain #inTurn per-tenant lock}, so the rows are still current
- * when the writer decides. A call returns after its commit. Bound to one term of ownership.
+ * when the writer decides. A call returns after its commit. Unusable after the writer reloads.
  * Thread-safe; throws like {@link Engine}.
  */
 public record DeadLetterCalls(Term term) {

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Counts how many of a queue's partitions were written in the last hour, day and week. The writer
- * thread counts those in memory; the caller's thread then counts the paged-out ones in the
+ * thread counts those in memory; the caller's thread then counts those that are only in the
  * database, in batches.
  */
 final class LivenessCount {

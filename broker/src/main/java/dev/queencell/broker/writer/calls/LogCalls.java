@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 
 /**
  * Gives read-only snapshots of partitions to requests that read messages without consuming them:
- * browsing, and fetching by offset. No call takes a lease, moves a cursor or creates a queue. A
+ * browsing, and fetching by offset. No call takes a lease, advances a group or creates a queue. A
  * snapshot is returned after the commit, so all that it shows is durable. Thread-safe; throws like
  * {@link Engine}.
  */

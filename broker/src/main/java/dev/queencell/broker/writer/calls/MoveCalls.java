@@ -16,8 +16,8 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * The writer's operations for moving a tenant to or from another cell: block and unblock its
- * requests, unload its state, and reserve ids for its rows. Bound to one term of ownership.
+ * The writer's operations for moving a tenant to or from another broker: block and unblock its
+ * requests, unload its state, and reserve ids for its rows. Valid until the writer reloads.
  * Thread-safe.
  */
 public record MoveCalls(Term term) {

@@ -6,8 +6,8 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Lets one request wait, by polling until a deadline, for background work on its tenant's paged-out
- * partitions, such as the recount of a queue's totals.
+ * Lets one request wait, by polling until a deadline, for background work on its tenant's
+ * partitions that are only in the database, such as the recount of a queue's totals.
  */
 final class PagerWait {
   /** Ends before the deadlines of the proxy and of published clients. */

@@ -17,8 +17,8 @@ import java.util.UUID;
 
 /**
  * The calls of the retention thread to the writer. The writer decides which messages and partitions
- * are deleted; the caller reads the oldest segments for that decision, and deletes the expired
- * rows. A command returns once its changes are durable.
+ * are deleted; the caller reads the oldest message batches for that decision, and deletes the
+ * expired rows. A command returns once its changes are durable.
  *
  * <p>A round takes some partitions from the writer and must give them back: {@link #takeDue},
  * {@link #expire}, {@link #swept}; or {@link #takeUnused}, {@link #removeUnused}. {@link #putBack}

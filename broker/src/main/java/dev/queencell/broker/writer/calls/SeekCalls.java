@@ -26,8 +26,8 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Moves a consumer group's cursors to a point in time, for {@link GroupCalls#seek}: finds out
- * whether the seek goes back or forward, and then moves the cursors in commits of bounded size.
+ * Moves a consumer group's read positions to a point in time, for {@link GroupCalls#seek}: finds
+ * out whether the seek goes back or forward, and then moves them in commits of bounded size.
  * Thread-safe; throws like {@link Engine}.
  */
 public record SeekCalls(WriterCalls calls) {

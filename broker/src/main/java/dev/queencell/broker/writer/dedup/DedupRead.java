@@ -26,10 +26,9 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * A database read of one partition's deduplication keys: its whole window, a search for single
- * keys, or a survey, which updates its {@link KeyRanges}. A read is a list of bounded steps, and a
- * step may add further ones. The writer thread plans the read and takes its result; the reader
- * thread runs the steps.
+ * A database read of one partition's deduplication keys: all recent ones, a search for single keys,
+ * or a scan that updates its {@link KeyRanges}. A read is a list of bounded steps, and a step may
+ * add more. The writer thread plans it and takes its result; the reader thread runs the steps.
  */
 final class DedupRead {
   /** Up to this many keys are cheaper to read whole than to search. */

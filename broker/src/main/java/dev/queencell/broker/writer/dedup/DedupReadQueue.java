@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the memory of deduplication windows that are being read from the database, which {@link
- * DedupBudget} does not count yet. Further reads wait, in FIFO order.
+ * Limits the memory of partitions' recent deduplication keys while they are read from the database,
+ * when {@link DedupBudget} does not count them yet. Further reads wait, in FIFO order.
  */
 final class DedupReadQueue {
   private record Waiting(long keys, Runnable begin) {}

@@ -17,14 +17,13 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * Copies old messages to a consumer group of a {@code shared} queue that starts or seeks in the
- * past, where retention has deleted their segments but other groups still hold them uncompleted.
- * Each becomes a deferred message of the group's cursor, with its own copy and no deliveries. The
- * copies are throttled and bounded like other deferrals, and a repeated backfill skips those that
- * exist.
+ * Copies old messages to a consumer group of an unordered ({@code shared}) queue that starts or
+ * seeks in the past, where retention has deleted them but other groups still hold them uncompleted.
+ * Each becomes a database row of the group, with the content and no deliveries, throttled and
+ * bounded like all {@link DeferredMessages}. A repeated run skips the rows that exist.
  *
- * <p>A group that {@linkplain Group#isInheriting inherits} from a deleted one also gets the
- * scheduled messages in the segments that it skips.
+ * <p>A group that {@linkplain Group#isInheriting takes over} from a deleted one also gets the
+ * delayed messages in the range that it skips.
  */
 final class Backfill {
   private static final int SCAN_MESSAGES_MAX = 1_000;

@@ -3,9 +3,9 @@ package dev.queencell.broker.writer.delivery;
 import dev.queencell.broker.writer.state.ColdReader;
 
 /**
- * Computes when the timer of a {@link MessageCursor} fires next, and runs what is due then: expires
- * leases and delays, offloads waiting messages from memory, checks the offloaded ones, and runs the
- * {@link LookAhead}. Created on demand, so that it costs a cursor no heap.
+ * Computes when the timer of a consumer group's position in a partition fires next, and runs what
+ * is due: expires leases and delays, moves waiting messages out of memory, checks those, and sets
+ * delayed ones aside ({@link LookAhead}). Created on demand, so it costs no lasting heap.
  */
 record CursorSchedule(MessageCursor cursor) {
   /** The wait between two steps of offloading, and for the end of a read. */

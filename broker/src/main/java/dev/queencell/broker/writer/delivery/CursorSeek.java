@@ -4,11 +4,12 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Seek;
 
 /**
- * Decides where a seek puts a {@link MessageCursor}, and which of its uncompleted messages are
- * redelivered or completed. Changes nothing.
+ * Decides where a seek puts a consumer group in a partition, and which of its uncompleted messages
+ * are redelivered or completed. Changes nothing.
  *
  * @param handedOut the highest offset that counts as handed out after the seek
- * @param firstOffset the partition's first offset; open messages below it are copies
+ * @param firstOffset the partition's first offset; messages below it survive only in the group's
+ *     rows
  * @param skips the seek passes messages that were never handed out
  */
 record CursorSeek(Seek seek, long handedOut, long firstOffset, boolean skips) {

@@ -27,16 +27,16 @@ import java.util.stream.LongStream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * The <em>deferred</em> messages of one cursor: uncompleted messages that wait long for their delay
- * or retry, and so are kept in database rows instead of memory. Each row has a copy of its message,
- * so it pins no segment. Memory holds a compressed bitmap of their offsets, the number that are
- * due, and the first due and first waiting row. A pop loads due rows; nothing is loaded for a group
- * without consumers.
+ * The <em>deferred</em> messages of a consumer group in one partition: uncompleted messages that
+ * wait long for their delay or retry, and so are kept in database rows instead of memory. Each row
+ * has a copy of its message, so retention may delete the original. Memory holds a compressed bitmap
+ * of their offsets, the number that are due, and the first due and first waiting row. A pop loads
+ * due rows; nothing is loaded for a group without consumers.
  *
  * <p>Rows are read on another thread, in the order of their due times, from two positions: up to
  * {@link #counted} the due rows are counted, and up to {@link #loaded} none is deferred any more. A
- * message is deferred only until a later time, so none appears before these positions; a {@link
- * Backfill} may have to rewind them.
+ * message is deferred only until a later time, so none appears before these positions; adding old
+ * messages ({@link Backfill}) may rewind them.
  */
 public final class DeferredMessages {
 

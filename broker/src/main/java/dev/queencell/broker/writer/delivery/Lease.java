@@ -17,12 +17,12 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * One consumer's exclusive hold, until a deadline, on the range (cursor, {@link #end}] of a
- * partition. It has the keys of its messages, so that an acknowledgement finds its offset without a
- * read. The deadline is monotonic: a jump of the wall clock neither ends a lease early nor holds it
- * for ever.
+ * One consumer's exclusive hold, until a deadline, on a partition's messages after its group's
+ * position, up to {@link #end}. It has their transaction ids, so that an acknowledgement finds its
+ * offset without a read. The deadline is monotonic: a jump of the wall clock neither shortens nor
+ * prolongs it.
  *
- * <p>A lease that was loaded after a crash has no keys until they are read back.
+ * <p>A lease that was loaded after a crash has no ids until they are read back.
  */
 public final class Lease {
   /** Above so many messages, a map from keys to offsets is cheaper than a scan. */

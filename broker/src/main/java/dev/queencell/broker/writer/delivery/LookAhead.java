@@ -8,9 +8,9 @@ import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 
 /**
- * Moves the delayed messages at the head of a {@code shared} queue's partition out of the way, into
- * deferred rows, without waiting for a pop. The cursor then stands at its oldest due message, whose
- * age is the group's lag, also when all consumers are dead.
+ * Sets the delayed messages at the head of an unordered ({@code shared}) queue's partition aside,
+ * in database rows of their own, without waiting for a pop. The consumer group then stands at its
+ * oldest due message, whose age is its lag, also when all consumers are dead.
  */
 final class LookAhead {
 

@@ -30,17 +30,16 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
  * A consumer group's position in one partition of a queue with a lease for each message. It holds
- * the highest offset that was handed out, and the {@link OpenMessages}; what was handed out and is
- * not open is completed. Open messages that wait long leave memory, see {@link OffloadedMessages}.
- * {@link #committed} is the offset up to which no segment is needed.
+ * the highest offset that was handed out, and the uncompleted (<em>open</em>) messages up to there.
+ * Open messages that wait long leave memory, see {@link OffloadedMessages}. Up to {@link
+ * #committed} it needs none of the partition's stored messages.
  *
  * <p>In a {@code shared} queue any number of consumers work on a partition at once, and
  * redeliveries come before new messages. In an {@code ordered} queue no message is delivered while
  * an earlier one is leased or waits.
  *
- * <p>Call {@link #settle} after the last change of open messages. The cursor has one timer, which
- * {@link CursorSchedule} sets. {@link CursorSeek} decides what a seek does to the open messages,
- * and {@link StoredCursor} writes and loads them.
+ * <p>Call {@link #settle} after the last change of open messages. {@link CursorSchedule} sets the
+ * one timer, {@link CursorSeek} decides seeks, and {@link StoredCursor} stores the open messages.
  */
 public final class MessageCursor extends GroupCursor {
   public static final long MICROS = 1_000_000;

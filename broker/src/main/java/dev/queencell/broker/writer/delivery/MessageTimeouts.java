@@ -23,7 +23,7 @@ import java.util.function.Consumer;
  * another thread in batches, and may be completed by the time they arrive.
  *
  * <p>Retention frees only the head of a partition, so one open message would keep all later
- * segments. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
+ * messages. A message that has been open for five minutes is a <em>straggler</em>: its row takes a
  * copy of the message, and the committed offset passes it. A queue that deletes no completed
  * messages needs no copies, nor does an {@code ordered} one.
  */

@@ -10,11 +10,10 @@ import java.util.function.Predicate;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A view of the uncompleted messages of a {@link MessageCursor} that exist only as database rows:
- * counts them, moves them out of memory and loads them again. Those of a {@code shared} queue that
- * wait long for a delay or retry are {@link DeferredMessages}. Those that are due again but that no
- * pop takes are {@link OffloadedRedeliveries}. Created on demand, so that it costs a cursor no
- * heap.
+ * A view of the uncompleted messages of a consumer group in one partition that exist only as
+ * database rows: counts them, moves them out of memory and loads them again. Those of an unordered
+ * queue that wait long for a delay or retry are {@link DeferredMessages}. Those due again that no
+ * pop takes are {@link OffloadedRedeliveries}. Created on demand, to save heap.
  */
 public record OffloadedMessages(MessageCursor cursor) {
   /**

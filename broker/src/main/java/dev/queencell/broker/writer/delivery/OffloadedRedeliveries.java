@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * The messages of one cursor that are due for redelivery, but that no pop has taken, and that
- * therefore stay only in their database rows. Memory holds the ranges of their offsets, and the
+ * A consumer group's messages in one partition that are due for redelivery, but that no pop has
+ * taken, and so stay only in their database rows. Memory holds the ranges of their offsets, and the
  * first row, by which lag is measured. Unlike {@link DeferredMessages} they are all due and keep
  * their order by offset, and offloading them writes nothing, so it also works at a full quota or
  * disk.

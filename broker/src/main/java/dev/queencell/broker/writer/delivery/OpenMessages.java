@@ -19,9 +19,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The uncompleted messages that one cursor has in memory, indexed by offset, transaction id, lease,
- * state and due time. An operation costs the logarithm of their number, whatever their distance
- * from the cursor, and also when all have the same transaction id.
+ * The uncompleted messages of a consumer group in one partition that are in memory, indexed by
+ * offset, transaction id, lease, state and due time. An operation costs the logarithm of their
+ * number, however far apart they are, and even if all have the same transaction id.
  */
 public final class OpenMessages {
   /** Shared by all cursors without open messages; nothing is ever added to it. */

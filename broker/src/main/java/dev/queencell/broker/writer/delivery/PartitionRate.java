@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * Limits a consumer group's deliveries from one partition to the queue's {@code partitionRate}.
  * Immutable, so that all cursors without a rate limit share {@link #UNUSED}.
  *
- * @param isUnwritten the log has changed since a commit last stored it
+ * @param isUnwritten the log of recent deliveries has changed since a commit last stored it
  */
 record PartitionRate(DeliveryLog log, boolean isUnwritten) {
   static final PartitionRate UNUSED = new PartitionRate(DeliveryLog.EMPTY, false);

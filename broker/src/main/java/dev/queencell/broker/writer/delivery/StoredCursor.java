@@ -12,9 +12,9 @@ import java.util.HashMap;
 import java.util.List;
 
 /**
- * Converts the open messages of a {@link MessageCursor} to and from what is stored: their rows,
- * which survive a crash, and the saved state of an unloaded queue. The order of the values in
- * {@link #save} is a stored format.
+ * Converts a consumer group's uncompleted messages in one partition to and from their rows, which
+ * survive a crash, and the saved state of an unloaded queue. The order of the values in {@link
+ * #save} is a stored format.
  */
 record StoredCursor(MessageCursor cursor) {
   /** Has a commit insert, update or delete the rows of messages that have changed. */

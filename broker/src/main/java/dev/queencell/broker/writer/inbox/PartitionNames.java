@@ -4,8 +4,8 @@ import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 
 /**
- * Collects the names of the partitions that a command uses, so that the paged-out ones are loaded
- * before the command runs. The partitions need not exist.
+ * Collects the names of the partitions that a command uses, so that those only in the database are
+ * loaded before it runs. The partitions need not exist.
  */
 public interface PartitionNames {
   /** Names nothing if either name is null. */

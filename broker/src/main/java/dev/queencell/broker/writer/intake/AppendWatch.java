@@ -13,7 +13,7 @@ import java.util.function.Predicate;
 /**
  * Wakes long-polling fetch requests when a message is appended to a partition that they wait for. A
  * woken request queries the writer again, so it sees the append only after its commit. With no
- * waiting request, a sealed segment costs one test for an empty map. Thread-safe.
+ * waiting request, an appended batch costs one test for an empty map. Thread-safe.
  */
 public final class AppendWatch {
   /** Identifies a partition by name, because a fetch may wait before the partition exists. */

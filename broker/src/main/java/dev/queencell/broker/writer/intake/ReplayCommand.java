@@ -21,8 +21,8 @@ import java.util.UUID;
 /**
  * One step of a job that moves dead letters back into a queue. One commit appends the messages,
  * removes their dead letters and writes the job's progress, so a crash loses and duplicates
- * nothing. The caller holds the tenant's dead-letter lock, which ends with the writer's term, so
- * this command is never retried in a later term.
+ * nothing. The caller holds the tenant's dead-letter lock, which a reload of the writer ends, so
+ * this command is never retried after a reload.
  */
 public final class ReplayCommand extends WriterCommand<Step> {
 

@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Pages in the partitions that commands name, before those commands run. The waiting commands of a
- * queue share one database read, and so do all queues with few names. A queue with many names, or
- * with deferred messages, gets reads of its own, which are scheduled as its tenant's.
+ * Loads the partitions that commands name from the database, before those commands run. A queue's
+ * waiting commands share one read, and so do all queues with few names. A queue with many names, or
+ * with delayed messages in rows of their own, gets its own reads, scheduled as its tenant's.
  */
 public final class Lookups {
   // The bounds of a shared read, in partitions, their cursors and their searches by time.

@@ -17,8 +17,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * Reads paged-out partitions from PostgreSQL, a page at a time, and puts chosen ones back into
- * their queue in memory.
+ * Reads partitions that were evicted to PostgreSQL (paged out), a page at a time, and puts chosen
+ * ones back into their queue in memory.
  */
 public record PageIn(
     OpenCommit commit,

@@ -12,9 +12,9 @@ import dev.queencell.broker.writer.state.PagedTotals;
 import dev.queencell.broker.writer.state.Queue;
 
 /**
- * Applies a change of a whole queue (a subscription, seek, purge, group deletion or new options) to
- * its paged-out partitions. It updates only the {@link PagedQueue}, and writes no partition's row.
- * If the new totals can't be computed from the old ones, a {@link Recount} follows.
+ * Applies a queue-wide change (a subscription, seek, purge, group deletion or new options) to the
+ * partitions that are only in the database. It updates their summary ({@link PagedQueue}), not
+ * their rows. If the new totals can't be computed from the old ones, a {@link Recount} follows.
  */
 public record PagedChanges(PagedQueue paged) {
   public static PagedChanges of(Queue queue) {

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One consumer group's state in the paged-out partitions of a queue: its seeks and subscriptions
- * that their rows don't reflect yet, bounds on where it has a backlog, and the pages that its pops
- * have requested.
+ * One consumer group's state in a queue's partitions that are only in the database (paged out): its
+ * seeks and subscriptions that their rows don't reflect yet, bounds on where it has a backlog, and
+ * the pages that its pops have requested.
  */
 final class PagedGroup {
   /** Beyond this many, seeks back are merged, which may repeat messages and loses none. */

@@ -26,9 +26,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * The in-memory summary of a queue's paged-out partitions: their totals, and the positions from
- * which delivery and retention search them. Its size does not depend on their number, and the
- * commit that changes it stores it.
+ * The in-memory summary of a queue's paged-out (database-only) partitions: their totals, and the
+ * positions from which delivery and retention search them. Its size does not depend on their
+ * number, and the commit that changes it stores it.
  *
  * <p>A subscription, a seek or a purge of the whole queue changes no row of a paged-out partition.
  * It is recorded here under a new <em>epoch</em> number, and is applied to a partition of an

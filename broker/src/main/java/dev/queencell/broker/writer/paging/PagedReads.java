@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The pending requests to read a queue's paged-out partitions, and the state of the one read that
- * may be under way. The {@code Pager} serves the requests.
+ * The pending requests to read a queue's paged-out (database-only) partitions, and the state of the
+ * one read that may be under way. The {@code Pager} serves the requests.
  */
 public final class PagedReads {
   /**

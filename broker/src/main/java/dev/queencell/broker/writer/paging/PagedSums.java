@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Running totals of a queue's paged-out partitions: stored messages and bytes, and the backlog of
- * the queue and of each consumer group. They change as partitions are paged out and in.
+ * Running totals of a queue's paged-out (database-only) partitions: stored messages and bytes, and
+ * the backlog of the queue and of each consumer group. Paging out and in changes them.
  */
 final class PagedSums implements PagedTotals {
 

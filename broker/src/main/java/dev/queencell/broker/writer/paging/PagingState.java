@@ -14,10 +14,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 
 /**
- * Serializes a {@link PagedQueue} to its database row, and restores it. Groups are stored by name,
- * and times in an array of their own, so the row stays valid when a tenant's move to another cell
- * changes ids and shifts times. The state can't be rebuilt, so every released format must stay
- * readable.
+ * Serializes the summary of a queue's database-only partitions to its row, and restores it. Groups
+ * are stored by name, and times in their own array, since a tenant's move to another broker changes
+ * ids and shifts times. The state can't be rebuilt, so every released format must stay readable.
  */
 final class PagingState {
   private static final int FORMAT = 6;

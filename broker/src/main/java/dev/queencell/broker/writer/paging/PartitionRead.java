@@ -33,9 +33,9 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * One database read of some paged-out partitions of a queue. The writer thread creates it with the
- * parameters, the reader thread fills in the rows of partitions and cursors, and the writer thread
- * then builds {@link Partition} objects from them.
+ * One database read of some partitions of a queue that are not in memory. The writer thread creates
+ * it with the parameters, the reader thread fills in the rows of partitions and group positions,
+ * and the writer thread then builds {@link Partition} objects from them.
  */
 final class PartitionRead {
   /** The most deferred messages of one read, and therefore of a paged-out partition. */

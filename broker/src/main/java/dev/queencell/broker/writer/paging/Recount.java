@@ -8,10 +8,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Recomputes the totals of a queue's paged-out partitions ({@link PagedSums}) after a change, such
- * as a seek to a time, whose effect on them can't be calculated. Until it ends, the backlogs are
- * upper bounds. It scans in the order of last writes: PostgreSQL adds up the partitions whose
- * backlog follows from their own row, and the others are read with their cursors.
+ * Recomputes the totals of a queue's database-only partitions after a change, such as a seek to a
+ * time, whose effect on them can't be calculated. Until it ends, the backlogs are upper bounds. It
+ * scans in the order of last writes: PostgreSQL adds up the partitions whose backlog follows from
+ * their own row, and the others are read with their groups' positions.
  */
 final class Recount {
   /** The stored bytes are counted too, so the scan covers the finished partitions. */

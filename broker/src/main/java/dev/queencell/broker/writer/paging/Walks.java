@@ -19,9 +19,9 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * The scans over a queue's paged-out partitions: for listings, for delivery, for recounts and for
- * retention. Each method starts the read of one page if its scan is due, and returns whether it
- * did.
+ * Scans a queue's partitions that are only in the database (paged out): to list them, deliver from
+ * them, recount their totals and delete old messages. Each method starts the read of one page if
+ * its scan is due, and returns whether it did.
  */
 public record Walks(
     OpenCommit commit,

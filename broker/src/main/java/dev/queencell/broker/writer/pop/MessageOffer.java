@@ -23,7 +23,8 @@ import java.util.function.BiConsumer;
 /**
  * Selects the messages that one pop can take from one partition of a queue with a lease for each
  * message: first redeliveries, then delayed messages that have fallen due, then new ones, within
- * the partition's limits and the {@link OpenBudget}. Nothing is leased before {@link #take}.
+ * the partition's limits and the bound on uncompleted messages. Nothing is leased before {@link
+ * #take}.
  */
 public final class MessageOffer implements PopClaims.Offer {
   /** A cold read fetches at least this many messages, because the next pops will want them. */

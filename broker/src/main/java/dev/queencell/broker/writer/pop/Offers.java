@@ -11,8 +11,8 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 
 /**
- * Collects the messages that a pop could take from one partition (an <em>offer</em>), by the
- * queue's delivery mode.
+ * Collects the messages that a pop could take from one partition (an <em>offer</em>), under either
+ * range or per-message leases.
  *
  * <p>Messages that have been due for longer than their queue's {@code ttl} are skipped when a pop
  * reaches them. They count as completed for the group, durably, so that raising the option later

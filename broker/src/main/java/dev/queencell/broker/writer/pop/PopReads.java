@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * Tracks the database reads that a pop waits for, so that it does not return a small batch while
- * more is stored. The pop takes nothing until all its segments are in memory. After a bounded
+ * more is stored. The pop takes nothing until all its messages are in memory. After a bounded
  * number of rounds, or at its deadline, it takes what is there.
  */
 final class PopReads {

@@ -16,8 +16,8 @@ import java.util.List;
 
 /**
  * Selects the messages that one pop can take from one partition of a queue that leases ranges: the
- * consecutive messages from the cursor on, or for a conflating group only the newest. Nothing is
- * leased before {@link #take}.
+ * consecutive messages from the group's position on, or only the newest if the group asks for that
+ * (conflation). Nothing is leased before {@link #take}.
  */
 final class SpanOffer implements PopClaims.Offer {
   /** The delayed segments that a conflating pop skips one by one, in memory or in a read. */

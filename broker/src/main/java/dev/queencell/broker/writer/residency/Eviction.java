@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
  * largest tenant is drained and unloaded although it is busy.
  *
  * <p>A large tenant is unloaded some queues at a time, and the writer serves other tenants in
- * between. It counts as unloaded from the first step on, and its summary grows with each.
+ * between. It counts as unloaded from the first step on, and each step adds to its totals.
  */
 public final class Eviction {
   /** The use of memory from which idle tenants leave, memory is short, and it is nearly full. */

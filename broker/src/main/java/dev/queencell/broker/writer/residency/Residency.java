@@ -34,16 +34,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads the queues of unloaded tenants into memory: on demand when their commands wait in the
- * inbox, and in the background when they have something due or no stored summary. {@link
+ * inbox, and in the background when they have something due or no stored totals. {@link
  * LoadAdmission} decides whether they fit, and {@link Eviction} unloads them.
  *
  * <p>A load reads the rows on a thread and a database session of its own, and the writer then
  * builds the objects in steps. Tenants that arrive meanwhile share the next load, which takes the
- * same few statements for any number of them. Large tenants are loaded one by one in a second lane,
- * so that no other tenant waits for them. After a tenant that is not small, the shared lane loads
- * only small ones for a while, so tenants that keep displacing each other take a bounded part of
- * the CPU. If a load of several tenants fails, each is tried alone. The commands of a tenant that
- * fails alone are refused until its next try.
+ * same few statements for any number of them. Large tenants are loaded one by one by a second
+ * loader, so that no other tenant waits for them. After a tenant that is not small, the shared
+ * loader loads only small ones for a while, so tenants that keep displacing each other take a
+ * bounded part of the CPU. If a load of several tenants fails, each is tried alone. The commands of
+ * a tenant that fails alone are refused until its next try.
  */
 public final class Residency {
   private static final Logger LOG = LoggerFactory.getLogger(Residency.class);

@@ -21,8 +21,8 @@ import java.util.Map;
  * of last use, and the holders of leases. It is saved when the queue is unloaded or the broker
  * stops. A crash loses it, so no delivery guarantee may depend on it.
  *
- * <p>It also includes the in-memory state of the open messages, so that a load reads none of their
- * rows. An instance reads one saved state, in the order of its methods.
+ * <p>It also includes the in-memory state of the uncompleted messages, so that a load reads none of
+ * their rows. An instance reads one saved state, in the order of its methods.
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */

@@ -31,8 +31,8 @@ import java.util.function.Predicate;
  * Removes the queues of tenants from memory, between two commits. Their database rows, and a {@link
  * SavedQueue} for each queue, keep all state that a client could notice.
  *
- * @param isWaitedFor whether a tenant has discovery pops, or commands that wait for a read or a
- *     retry
+ * @param isWaitedFor whether a tenant has pops over several queues, or commands that wait for a
+ *     read or a retry
  */
 public record TenantUnloader(
     Inbox inbox,

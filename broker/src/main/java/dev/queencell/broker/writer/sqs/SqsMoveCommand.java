@@ -21,8 +21,8 @@ import java.util.UUID;
 
 /**
  * One step of an SQS move task, which moves messages out of a dead-letter queue. One commit appends
- * the new messages, deletes the received ones, and writes the task's progress. A message that is no
- * longer open is skipped, so the step can be repeated after a commit in doubt. The value says
+ * the new messages, deletes the received ones, and writes the task's progress. An already completed
+ * message is skipped, so the step can be repeated after a commit of unknown outcome. The value says
  * whether the step got through all its messages.
  */
 public final class SqsMoveCommand extends WriterCommand<Boolean> {

@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Maps the partition ids that a tenant had in a former cell to its present ones, so that clients
- * can still use the old ids after a move. The map is loaded, charged and unloaded with its tenant.
- * For the writer's thread; {@link #of} for any thread.
+ * Maps the partition ids that a tenant had on a former broker to its present ones, so that clients
+ * can still use the old ids after a move. The map is loaded and unloaded with its tenant, and
+ * counts as its heap. For the writer's thread; {@link #of} for any thread.
  */
 public final class FormerIds {
   /** No row of former ids lasts longer. */

@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Tracks which of a queue's partitions in memory may be paged out, and offers them for eviction,
- * longest idle first.
+ * Tracks which of a queue's partitions in memory may be paged out (left only in the database), and
+ * offers them, longest idle first.
  *
  * <p>A partition <em>has work</em>, and counts against a plan's cap, from a new message until every
  * group that reads it has completed all its messages. A later seek or subscription does not change

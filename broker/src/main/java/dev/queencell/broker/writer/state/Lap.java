@@ -11,13 +11,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The round robin over partitions for a consumer group whose backlog is partly paged out, so that
- * its ready list can't hold every partition. A <em>lap</em> goes through the partitions by id,
- * which neither a push nor paging changes, and serves each ready one once. The next lap starts
- * again at the lowest id.
+ * The round robin over partitions for a consumer group whose backlog is partly only in the database
+ * (paged out), so that its list of partitions with messages (ready list) is incomplete. A
+ * <em>lap</em> goes through the partitions by id, which neither a push nor paging changes, and
+ * serves each ready one once. The next starts at the lowest id.
  *
- * <p>A cursor that becomes ready during a lap <em>waits</em> until the lap reaches it. It is then
- * in the <em>window</em>, and in the ready list, until a pop has served it. {@code LapRefill}
+ * <p>A partition that becomes ready during a lap <em>waits</em> until the lap reaches it. It is
+ * then in the <em>window</em>, and in the ready list, until a pop has served it. {@code LapRefill}
  * advances the lap, and adds the paged-out partitions.
  */
 public final class Lap {

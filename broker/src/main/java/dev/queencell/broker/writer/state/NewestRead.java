@@ -10,7 +10,8 @@ import java.util.List;
 
 /**
  * The database read for a conflating pop, which delivers only a partition's newest due message. It
- * searches the segments backwards, from the offset {@code before} down to {@code head}.
+ * searches the stored batches (segments) backwards, from the offset {@code before} down to {@code
+ * head}.
  *
  * @param skipsMax how many segments the read may pass whose messages all have delays of their own
  * @param withHead the pop needs the segment of {@code head} too

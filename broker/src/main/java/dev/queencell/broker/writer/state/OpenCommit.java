@@ -21,7 +21,7 @@ import java.util.concurrent.Executor;
 
 /**
  * The database commit that the writer is currently filling: its rows, its timestamp, the changed
- * cursors and partitions, and the commands that get their response once it is durable.
+ * partitions and group positions, and the commands that get their response once it is durable.
  */
 public final class OpenCommit {
   /** A commit that has copied this many bytes of stored messages takes no more from the cache. */

@@ -1,8 +1,8 @@
 package dev.queencell.broker.writer.state;
 
 /**
- * Read-only totals of a queue's paged-out partitions: the stored messages and bytes, and the
- * backlog of the queue and of each consumer group.
+ * Read-only totals of a queue's paged-out (database-only) partitions: the stored messages and
+ * bytes, and the backlog of the queue and of each consumer group.
  */
 public interface PagedTotals {
   /**

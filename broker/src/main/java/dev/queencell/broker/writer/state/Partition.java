@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.roaringbitmap.longlong.Roaring64NavigableMap;
 
 /**
- * A partition in memory: its first and next offsets, its cached segments, and the cursors of the
+ * A partition in memory: its first and next offsets, its cached messages, and the positions of the
  * consumer groups that read it.
  */
 public final class Partition {

@@ -7,7 +7,7 @@ import java.util.function.IntSupplier;
 
 /**
  * Samples the process's CPU time, memory and database sessions for the stored history. It does so
- * only in minutes for which the writer stores queue statistics, so an idle cell writes nothing.
+ * only in minutes for which the writer stores queue statistics, so an idle broker writes nothing.
  */
 public final class ProcessSampler {
   private static final double MICROS_PER_SECOND = 1e6;

@@ -6,13 +6,13 @@ import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Map;
 
 /**
- * Estimates the heap of one queue, and charges it to its tenant in the {@link MemoryAccounting}.
- * That covers its partitions, groups and cursors, and what the cursors <em>hold</em>: span leases,
- * open messages and rate logs.
+ * Estimates the heap of one queue, and charges it to its tenant. That covers its partitions, groups
+ * and cursors (group positions), and what those <em>hold</em>: range leases, uncompleted messages
+ * and rate limiters.
  *
  * <p>A partition is charged for its first cursor in advance, and a queue for its first group.
- * Further cursors are charged when they are created, and count as the tenant's potential heap until
- * then. No cursor is ever refused, so stored messages can always be consumed.
+ * Further cursors are charged when they are created, and until then only limit the tenant's growth.
+ * No cursor is ever refused, so stored messages can always be consumed.
  */
 public final class QueueCharge {
   public static final int QUEUE_BYTES = 1_000;

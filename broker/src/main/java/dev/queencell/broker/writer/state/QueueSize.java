@@ -4,7 +4,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Enforces a queue's {@code maxSize} with an upper bound of its backlog: the messages behind each
- * partition's slowest cursor, or all stored ones where no group reads. Pushes raise the bound, and
+ * partition's slowest group, or all stored ones where no group reads. Pushes raise the bound, and
  * acknowledgements don't lower it. At the limit, and after a group has subscribed, moved or been
  * deleted, the writer recounts, throttled to a small part of its time. So the bound is wrong only
  * briefly.

@@ -4,11 +4,11 @@ import dev.queencell.broker.store.Rows.OpenRow;
 
 /**
  * Decides what moving a consumer group's position (a seek or purge) does to its delivered or
- * deferred, but uncompleted, messages. Those after the new position are read again. Those before it
+ * delayed, but uncompleted, messages. Those after the new position are read again. Those before it
  * are completed, unless the seek goes back: such a seek repeats work, and must drop none.
  *
  * @param sinceMicros uncompleted messages written since then are redelivered, from the group's own
- *     copy if retention has deleted their segments
+ *     copy if retention has deleted the originals
  * @param back the seek moves a cursor of the group back, so it moves none forward
  */
 public record Seek(long sinceMicros, boolean back) {

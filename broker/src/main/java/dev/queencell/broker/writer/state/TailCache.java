@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Caches recent segments, unpacked, under one byte budget, so that a pop of recent messages needs
- * no SQL. Eviction is first in, first out.
+ * Caches recent segments (batches of messages), unpacked, under one byte budget, so that a pop of
+ * recent messages needs no SQL. Eviction is first in, first out.
  *
  * <p>A segment that all groups complete quickly is evicted early. It would otherwise be promoted to
  * the old generation, where only a long garbage collection frees it. So is a large segment of a
