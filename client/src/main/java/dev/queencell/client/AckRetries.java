@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 /**
  * Sends a consume loop's acks, and retries until the server responds or their lease has certainly
  * expired. After a stop, retries continue for at most 10 s. Resending an ack is harmless: its lease
- * is either still held or has been settled. Thread-safe.
+ * is either still held or has ended. Thread-safe.
  */
 record AckRetries(
     Function<AckBatch, AckResult> request,

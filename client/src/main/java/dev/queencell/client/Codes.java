@@ -4,7 +4,8 @@ import java.util.Map;
 
 /**
  * The error codes by which the library distinguishes refusals. Only this class parses the text of
- * an error, for servers that send no code: Queen MQ and earlier releases.
+ * an error, for servers that send no code: Queen MQ (a broker with the same API) and earlier
+ * releases.
  */
 final class Codes {
   static final String IN_DOUBT = "in_doubt";

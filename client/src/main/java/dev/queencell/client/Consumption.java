@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
  * its length, so that a slow handler keeps its messages and a dead process loses them.
  *
  * <p>A handler of single messages gets the messages of a pop in parallel: the {@link JobScheduler}
- * spreads them over the threads. On a work queue, one whose {@link DeliveryMode} is {@code shared}
- * or {@code ordered}, each is acked as soon as it is done. On a {@code span} queue a thread's acks
- * are sent together, or at a stop.
+ * spreads them over the threads. Where each message has its own lease ({@link DeliveryMode} {@code
+ * shared} or {@code ordered}), each is acked as soon as it is done. Where a whole partition is
+ * leased ({@code span}), a thread's acks are sent together, or at a stop.
  *
  * <p>A thread whose next step is a pop sends its acks in that pop's request, where they share the
  * pop's commit. They are resent alone if the request fails. Acks and pops are only delayed near the
@@ -47,7 +47,8 @@ import org.slf4j.LoggerFactory;
  * a job is logged after five lease times.
  *
  * <p>A handler that ignores its time limit keeps its thread, and this loop starts no other message
- * of its partition meanwhile, unless the queue is {@code shared}. Another process may.
+ * of its partition meanwhile, unless the queue is {@code shared}, and so keeps no order. Another
+ * process may.
  */
 public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);

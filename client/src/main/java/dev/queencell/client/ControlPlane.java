@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A client for the admin API of the tenant-state service, which creates tenants, clusters and API
- * keys. Thread-safe; calls block.
+ * A client for the admin API of the tenant-state service, which creates tenants, their clusters
+ * (sets of queues) and API keys. Thread-safe; calls block.
  */
 public final class ControlPlane {
   /** How many hashes one {@link #checkKeys} call takes. */

@@ -2,7 +2,10 @@ package dev.queencell.client;
 
 import java.util.Locale;
 
-/** How a queue leases its messages: the queue option {@code delivery}. */
+/**
+ * How a queue leases its messages to consumers: a partition at a time, or each message on its own.
+ * This is the queue option {@code delivery}.
+ */
 public enum DeliveryMode {
   /** One consumer holds a partition, and an ack completes all messages before it too. */
   SPAN,

@@ -6,9 +6,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Acks that a consume loop holds back, such as those of a batch from a {@link DeliveryMode#SPAN}
- * queue, which are sent together after its last message. A stop sends them at once, because the
- * process may exit before the running handlers end. Thread-safe.
+ * Acks that a consume loop holds back to send together, as after the last message of a batch from a
+ * queue that leases whole partitions. A stop sends them at once, because the process may exit
+ * before the running handlers end. Thread-safe.
  */
 final class HeldAcks {
   private final AckSender sender;

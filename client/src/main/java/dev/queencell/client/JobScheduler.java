@@ -10,12 +10,13 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Assigns each thread of a consume loop its next step: run a job, or pop.
+ * Assigns each thread of a consume loop its next step: handle popped messages (a job), or pop.
  *
  * <p>One thread pops on behalf of all idle threads, and takes no more jobs than they can start at
- * once, so that no message waits here while another process is free. The queue's delivery mode is
- * only known from a pop's response; until then, a pop takes one message. No pop starts while a
- * message that may have crashed a worker runs {@linkplain #isolate in isolation}. Thread-safe.
+ * once, so that no message waits here while another process is free. Whether the queue leases whole
+ * partitions or single messages is only known from a pop's response; until then, a pop takes one
+ * message. No pop starts while a message that may have crashed a worker runs {@linkplain #isolate
+ * in isolation}. Thread-safe.
  */
 final class JobScheduler {
   /** The next step of a consume loop's thread: a pop or a job. */

@@ -3,7 +3,7 @@ package dev.queencell.client;
 /**
  * The result of a lease renewal.
  *
- * @param renewed how many partitions of {@code span} queues and messages of work queues were
+ * @param renewed how many partitions or single messages, whichever their queue leases, were
  *     renewed; 0 means that the lease is gone
  * @param expiresAt the earliest new expiry, ISO-8601; empty when nothing was renewed
  */

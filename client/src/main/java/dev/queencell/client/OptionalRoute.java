@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Remembers that the server does not support an optional API route, as with earlier releases and
- * Queen MQ. The route is tried again after some minutes, so that a long-running client notices an
- * upgrade. Thread-safe.
+ * Queen MQ (another broker that this client works with). The route is tried again after some
+ * minutes, so that a long-running client notices an upgrade. Thread-safe.
  */
 final class OptionalRoute {
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);

@@ -23,10 +23,10 @@ import java.util.function.LongSupplier;
  * #close} returns at once.
  *
  * <p>A push is retried after no response, 408, 429 and 5xx, honouring {@code Retry-After}.
- * Partitions that meet back pressure, a failed commit or a full spool are retried while others
- * continue. A 413 for too many messages halves this and later batches. After 400, 403 or another
- * 413, the batch is split until only the rejected message fails. Any other status fails the whole
- * push.
+ * Partitions that meet back pressure, a failed commit or a full spool (the broker's disk buffer)
+ * are retried while others continue. A 413 for too many messages halves this and later batches.
+ * After 400, 403 or another 413, the batch is split until only the rejected message fails. Any
+ * other status fails the whole push.
  *
  * <p>To recover a halted partition in order, stop sending to it, call {@link #flush} and {@link
  * #resume}, and resend the failed messages. If a failure has {@code outcomeUnknown()}, resend with

@@ -3,7 +3,8 @@ package dev.queencell.client;
 /**
  * The confirmation that a sent message is durable.
  *
- * @param transactionId the sender's own id, or the one that the producer generated
+ * @param transactionId the message's deduplication key: the sender's own, or the one that the
+ *     producer generated
  * @param status never {@code FAILED}; {@code DUPLICATE} also when the producer's own earlier
  *     attempt stored the message
  */

@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Renews a pop's lease every third of its length, until the renewal is closed. In a work queue that
- * extends each message of the pop that has no ack yet. Thread-safe.
+ * Renews a pop's lease every third of its length, until the renewal is closed. In a queue that
+ * leases single messages, that extends each message of the pop that has no ack yet. Thread-safe.
  */
 final class Renewal implements AutoCloseable {
   private final AtomicInteger unacked;

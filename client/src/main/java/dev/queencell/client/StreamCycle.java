@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One atomic step of a stream query on one partition: state updates, pushes and an ack, which
- * commit together or not at all. Not thread-safe.
+ * One atomic step of a stream processor (a query) on one partition of its source queue: state
+ * updates, pushes and an ack, which commit together or not at all. Not thread-safe.
  */
 public final class StreamCycle {
   private final Map<String, Object> fields = new LinkedHashMap<>();

@@ -6,8 +6,8 @@ import java.util.regex.Pattern;
 
 /**
  * Validates the two headers of <a href="https://www.w3.org/TR/trace-context/">W3C Trace
- * Context</a>. A cell stores a message's own headers unchecked, so the library applies the cell's
- * rules itself; {@code TraceContextTest} checks that the two agree.
+ * Context</a>. The server stores a message's own headers unchecked, so the library applies the
+ * server's rules itself; {@code TraceContextTest} checks that the two agree.
  */
 final class TraceContext {
   static final String PARENT = "traceparent";

@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
 /**
- * Generates the transaction ids of one push. They are UUIDv7 (RFC 9562), because the broker rules
- * out old duplicates by the time in the id. The last 48 bits count up from a random number. Not
- * thread-safe.
+ * Generates the transaction ids (deduplication keys) for the messages of one push. They are UUIDv7
+ * (RFC 9562), because the broker rules out old duplicates by the time in the id. The last 48 bits
+ * count up from a random number. Not thread-safe.
  */
 final class TransactionIds {
   private static final int COUNTER_START = 24;

@@ -10,9 +10,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /**
- * Creates, limits, reads and removes the Linux control groups of the cells on this machine. A group
- * is named by its path below the root of the hierarchy: {@code queencell} is a cell, {@code
- * queencell/broker} one of its processes.
+ * Creates, limits, reads and removes the Linux control groups of the cells (queue installations) on
+ * this machine. A group is named by its path below the root of the hierarchy: {@code queencell} is
+ * a cell, {@code queencell/broker} one of its processes.
  *
  * <p>Every method fails with an {@link IllegalStateException} that names the file and the kernel's
  * reason. Stateless; two processes may use it at once.

@@ -13,9 +13,10 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * The implementation for Linux cgroup v1: a cell has the same path in the hierarchy of every
- * mounted controller, and a process must be put into each. If a v2 hierarchy without controllers is
- * mounted too, the cell is also created there, since only that one reports pressure stalls (PSI).
+ * Manages control groups under Linux cgroup v1. A cell (a queue installation) has the same path in
+ * the hierarchy of every mounted controller, and a process must be put into each. If a v2 hierarchy
+ * without controllers is mounted too, the cell is also created there, since only that one reports
+ * pressure stalls (PSI).
  *
  * <p>See the kernel's Documentation/admin-guide/cgroup-v1 and scheduler/sched-bwc.
  */

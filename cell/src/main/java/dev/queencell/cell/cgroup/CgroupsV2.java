@@ -10,9 +10,9 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The implementation for Linux cgroup v2, which has one hierarchy. A controller works in a group
- * when every ancestor enables it for its children, and such an ancestor may hold no processes
- * itself; a cell's parent group never does.
+ * Manages control groups under Linux cgroup v2, which has one hierarchy. A controller works in a
+ * group when every ancestor enables it for its children, and such an ancestor may hold no processes
+ * itself; the parent group of a queue installation's processes never does.
  *
  * <p>See the kernel's Documentation/admin-guide/cgroup-v2.
  */

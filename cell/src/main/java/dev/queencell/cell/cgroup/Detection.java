@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The result of probing whether control groups can limit a cell on this machine. The probe creates,
- * limits, reads back and removes a group, since permissions alone don't reveal a read-only or
- * partly delegated hierarchy.
+ * The result of probing whether control groups can limit a queue installation on this machine. The
+ * probe creates, limits, reads back and removes a group, since permissions alone don't reveal a
+ * read-only or partly delegated hierarchy.
  *
  * @param cgroups the usable control groups; empty when there are none
  * @param reason an explanation for the user

@@ -4,8 +4,8 @@ import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * The CPUs and memory that all processes of a cell may use together, from which their settings are
- * computed.
+ * The CPUs and memory that all processes of a queue installation may use together, from which their
+ * settings are computed.
  *
  * @param cpus CPUs to size for, fractions allowed
  * @param memoryBytes memory to size for

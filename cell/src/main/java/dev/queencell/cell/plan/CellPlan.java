@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The division of a cell's CPU and memory budget among its five processes: three JVMs and two
- * PostgreSQL servers. The remaining memory is left to the page cache. The same budget always gives
- * the same plan.
+ * The division of a queue installation's CPU and memory budget among its five processes: three JVMs
+ * and two PostgreSQL servers. The remaining memory is left to the page cache. The same budget
+ * always gives the same plan.
  *
  * @param messages the PostgreSQL server that stores the messages
  * @param tenantState the PostgreSQL server that stores the tenants

@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Formats a cell's resource plan: as PostgreSQL settings, JVM flags, environment variables, JSON,
- * or tables for people.
+ * Formats a queue installation's resource plan: as PostgreSQL settings, JVM flags, environment
+ * variables, JSON, or tables for people.
  */
 record PlanPrinter(CellPlan plan) {
 

@@ -13,8 +13,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * The subcommand {@code pg password}, which sets the superuser passwords of a cell's own running
- * PostgreSQL servers from its password files.
+ * The subcommand {@code pg password}, which sets the superuser passwords of a queue installation's
+ * own running PostgreSQL servers from its password files.
  */
 @Command(name = "password", description = "Sets the passwords of a cell's own running servers.")
 final class PgPasswordCommand extends Subcommand implements Runnable {

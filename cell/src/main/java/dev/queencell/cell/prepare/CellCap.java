@@ -9,7 +9,8 @@ import java.nio.file.Files;
 import java.util.ArrayList;
 
 /**
- * The mechanism that enforces a cell's CPU and memory limits, which this class also sets up.
+ * The mechanism that enforces a queue installation's CPU and memory limits, which this class also
+ * sets up.
  *
  * @param how systemd, cgroup or none
  * @param why the reason for that choice, for the user

@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Prepares the PostgreSQL servers that a cell runs itself, before they start: initialises their
- * data directories and writes their settings.
+ * Prepares the PostgreSQL servers that a queue installation runs itself, before they start:
+ * initialises their data directories and writes their settings.
  *
  * @param major the major version of the binaries
  */

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The operating-system user that a cell's processes run as. If root starts the cell, that is an
- * unprivileged user with an entry in the passwd database (PostgreSQL refuses to start otherwise);
- * else it is the current user.
+ * The operating-system user that a queue installation's processes run as. If root starts them, that
+ * is an unprivileged user with an entry in the passwd database (PostgreSQL refuses to start
+ * otherwise); else it is the current user.
  *
  * @param name the user to switch to; empty when the current one already is unprivileged
  */

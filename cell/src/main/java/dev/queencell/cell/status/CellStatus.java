@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.StringJoiner;
 
 /**
- * A snapshot of a whole cell's state, which the {@code status} command prints.
+ * A snapshot of the state of a whole cell (a queue installation), which the {@code status} command
+ * prints.
  *
  * @param home the cell's home directory
  * @param isUp whether it was brought up and not taken down since

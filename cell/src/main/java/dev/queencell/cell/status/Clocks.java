@@ -10,10 +10,11 @@ import tools.jackson.databind.JsonNode;
 /**
  * The clocks and time zone rules that the broker reports under {@code clock} in its health.
  *
- * @param brokerOffsetSeconds how far broker time is ahead of the wall clock
+ * @param brokerOffsetSeconds how far the broker's own clock is ahead of the wall clock
  * @param databaseOffsetSeconds how far PostgreSQL's clock is ahead of the wall clock
  * @param steppedAt when the wall clock was last stepped; null for never
- * @param wallClockIgnored the broker continues the date of an earlier release's data instead
+ * @param wallClockIgnored the broker's clock continues from the date in an earlier release's data,
+ *     not from the wall clock
  * @param zoneRules the version of the broker's rules, such as {@code 2026a}
  * @param systemZoneRules that of the operating system; null when unknown
  */

@@ -4,10 +4,11 @@ package dev.queencell.cell.status;
  * The result of a health check of one process.
  *
  * @param detail further information, or the reason why it is unhealthy; may be empty
- * @param ages the ages in the service's database; null when not reported
+ * @param ages the ages of the oldest snapshot, transaction id and the like in the service's
+ *     database; null when not reported
  * @param clocks the broker's clocks; null for another process
  * @param isWarming whether its JIT warm-up still runs
- * @param isEnforcing whether the proxy enforces plan limits; null when not reported
+ * @param isEnforcing whether the proxy enforces the tenants' limits; null when not reported
  */
 record Health(
     boolean isHealthy,

@@ -19,7 +19,7 @@ import org.postgresql.Driver;
  * @param health whether it responds to a query
  * @param version like {@code 18.6}; empty when it does not respond
  * @param settings those that differ from PostgreSQL's own defaults, with units
- * @param databaseBytes the size of the cell's database; empty when unknown
+ * @param databaseBytes the size of the queue service's database; empty when unknown
  */
 record PostgresView(
     Health health, String version, Map<String, String> settings, OptionalLong databaseBytes) {

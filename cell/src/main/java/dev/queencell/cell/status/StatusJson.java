@@ -8,8 +8,8 @@ import java.util.OptionalLong;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Formats a cell's status as JSON. Keys carry their units; a cap that is not in force and a number
- * that the kernel does not report are null.
+ * Formats a queue installation's status as JSON. Keys carry their units; a cap that is not in force
+ * and a number that the kernel does not report are null.
  */
 final class StatusJson {
   private StatusJson() {}

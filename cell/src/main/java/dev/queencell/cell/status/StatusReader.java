@@ -26,8 +26,8 @@ import java.util.concurrent.Executors;
 import java.util.stream.Stream;
 
 /**
- * Collects a cell's status from all its processes in parallel. CPU usage comes from two samples a
- * short interval apart, while the health checks run.
+ * Collects a queue installation's status from all its processes in parallel. CPU usage comes from
+ * two samples a short interval apart, while the health checks run.
  */
 record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseDeadline) {
   /** Long enough for a percentage of whole clock ticks, short enough to wait for. */

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/** Formats a cell's status as text for a terminal. */
+/** Formats a queue installation's status as text for a terminal. */
 final class StatusText {
   private static final int CLUSTERS_NAMED_MAX = 20;
 

@@ -1,12 +1,12 @@
 package dev.queencell.cell.status;
 
 /**
- * The run state of one of a cell's processes (a unit), as systemd or the cell's supervisor script
+ * The run state of one of a queue installation's processes, as systemd or its supervisor script
  * reports it.
  *
  * @param state whether its process runs
  * @param pid its process; 0 when there is none
- * @param restarts how often it was restarted since the cell came up
+ * @param restarts how often it was restarted since the installation came up
  * @param waitMs the backoff before its next restart; 0 unless it waits
  * @param lastExit how its process ended last; empty when that is not known
  */

@@ -13,8 +13,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Reads the run state of a cell's processes (units) from systemd, or from the files of the cell's
- * supervisor scripts. An unknown unit counts as down.
+ * Reads the run state of a queue installation's processes from systemd, or from the files of their
+ * supervisor scripts. An unknown process counts as down.
  */
 record UnitRuns(CellHome home) {
   private static final Duration SYSTEMD_DEADLINE = Duration.ofSeconds(10);

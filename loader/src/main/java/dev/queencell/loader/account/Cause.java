@@ -2,7 +2,7 @@ package dev.queencell.loader.account;
 
 /**
  * Counters of the consumer-side events that make a broker redeliver messages, and so explain
- * duplicates. A run's record has them under these names.
+ * duplicates. A load run's result file has them under these names.
  */
 public enum Cause {
   /** Ack requests without a valid response: the outcome of the whole batch is unknown. */

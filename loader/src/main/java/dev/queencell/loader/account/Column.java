@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * The message counters that a load run keeps for each tenant, such as offered, delivered and
- * missing. A run's record has them under these names.
+ * missing. The run's result file has them under these names.
  */
 public enum Column {
   /** Due by the schedule. */

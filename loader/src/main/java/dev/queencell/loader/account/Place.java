@@ -1,4 +1,7 @@
 package dev.queencell.loader.account;
 
-/** Identifies a message within a tenant's load, by its partition and sequence number. */
+/**
+ * Identifies a message among those that the load generator sends for one tenant, by its partition
+ * and sequence number.
+ */
 public record Place(int partition, long sequence) {}

@@ -23,7 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
  *   <li>{@code cross}: the delivery is recorded for the next tenant's consumer, then for its own.
  *   <li>{@code drop-ack}: see {@link #takeDroppedAcks}; the acks of the last messages of a batch
  *       are not sent. The broker keeps their lease to its end, then redelivers exactly these.
- *   <li>{@code dup-push}: see {@link #takeDuplicatePush}.
+ *   <li>{@code dup-push}: the message is pushed twice; see {@link #takeDuplicatePush}.
  * </ul>
  */
 public final class Judge {

@@ -1,13 +1,13 @@
 package dev.queencell.loader.measure;
 
 /**
- * The load generator's own health during a run's steady window, which shows whether it was
- * saturated and so distorted the measurement.
+ * The load generator's own health during a run's steady window (the measured period), which shows
+ * whether it was saturated and so distorted the measurement.
  *
  * @param cores CPU used, in cores
  * @param availableCores CPUs that the JVM may use
  * @param latenessP99Micros how long after their due time pushes were sent
- * @param lateEvents events that the pacer itself served more than 5 ms late
+ * @param lateEvents pushes that the scheduling threads themselves released more than 5 ms late
  * @param connectionWaits requests that had to wait because all connections were in use
  * @param pushes the pushes sent in the steady window
  * @param latencyP99Micros the longer of the push latency and the end-to-end latency

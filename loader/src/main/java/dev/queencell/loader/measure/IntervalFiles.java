@@ -11,9 +11,10 @@ import org.HdrHistogram.HistogramLogWriter;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Writes, per report interval, a row of {@code RUN-ID-interval.csv} and the interval's histograms
- * in {@code RUN-ID.hlog} (HdrHistogram's log format, one tag per series, µs). A write error loses
- * these files but does not fail the run: see {@link #problem}. Used by one thread.
+ * Writes, per report interval of a load run, a row of {@code RUN-ID-interval.csv} and the
+ * interval's histograms in {@code RUN-ID.hlog} (HdrHistogram's log format, one tag per kind of
+ * latency, µs). A write error loses these files but does not fail the run: see {@link #problem}.
+ * Used by one thread.
  */
 public final class IntervalFiles implements AutoCloseable {
   private static final String ROW =

@@ -18,8 +18,8 @@ import java.util.Locale;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The command {@code loader merge A.json B.json …}: merges the records of several runs, prints one
- * line per run and one for the total, and writes the merged record.
+ * The command {@code loader merge A.json B.json …}: merges the JSON result files (records) of
+ * several load runs, prints one line per run and one for the total, and writes the merged record.
  */
 public final class MergeCommand {
   private static final double ENOUGH_OVERLAP = 0.9;

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Noisy-neighbour scenarios in which many tenants together saturate the cell, while each pushes and
- * consumes within its plan.
+ * Noisy-neighbour scenarios in which many tenants together saturate the server, while each pushes
+ * and consumes within its plan's limits.
  */
 final class BusyCrowds {
   static final List<Kind> KINDS =

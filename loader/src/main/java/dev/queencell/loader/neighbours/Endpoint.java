@@ -24,8 +24,8 @@ import org.apache.hc.core5.util.Timeout;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A plain HTTP client for one server of the cell, with the headers of one caller. Never retries.
- * Thread-safe.
+ * A plain HTTP client for one server of the queue installation under test, with the headers of one
+ * caller. Never retries. Thread-safe.
  */
 record Endpoint(CloseableHttpClient http, ClientTls tls, URI url, Map<String, String> headers) {
   private static final String OTHER_LOOPBACK = "127.0.0.2";

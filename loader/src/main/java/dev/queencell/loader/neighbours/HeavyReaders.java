@@ -6,7 +6,9 @@ import static dev.queencell.loader.neighbours.Bodies.MIB;
 import dev.queencell.platform.Interrupts;
 import java.util.List;
 
-/** Noisy-neighbour scenarios in which a tenant's few requests make the cell read a lot of data. */
+/**
+ * Noisy-neighbour scenarios in which a tenant's few requests make the server read a lot of data.
+ */
 final class HeavyReaders {
   static final List<Kind> KINDS =
       List.of(

@@ -5,11 +5,11 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A noisy-neighbour scenario: one way in which a heavy tenant loads the cell.
+ * A noisy-neighbour scenario: one way in which a heavy tenant loads the server.
  *
  * @param does a description of what the heavy tenant does
  * @param prepare creates the tenant and stores its data; returns the load, which ends with the
- *     trial
+ *     scenario's run
  */
 record Kind(String name, String does, Function<Trial, Runnable> prepare) {
   static final Kind NONE = new Kind("none", "no neighbour: the machine's own noise", _ -> () -> {});

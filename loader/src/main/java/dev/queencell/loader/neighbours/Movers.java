@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Noisy-neighbour scenarios in which the operator moves a tenant between the measured cell and a
- * second one.
+ * Noisy-neighbour scenarios in which the operator moves a tenant between the measured queue
+ * installation (cell) and a second one.
  */
 final class Movers {
   static final List<Kind> KINDS =

@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 
 /**
  * Runs the load mode {@code neighbours}: for each noisy-neighbour scenario it measures quiet
- * tenants beside a heavy one, then prints a table, writes a record and returns the exit code.
+ * tenants beside a heavy one, then prints a table, writes a result file and returns the exit code.
  */
 public final class NeighboursMode {
   private static final Option<String> KINDS =

@@ -9,7 +9,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * The latencies and errors of the quiet tenants during one noisy-neighbour scenario: a row of the
- * table and of the record.
+ * printed table and of the result file.
  *
  * @param p50Ms over the messages of all quiet tenants; null when none was delivered
  * @param worstP99Ms the highest p99 that a single quiet tenant had

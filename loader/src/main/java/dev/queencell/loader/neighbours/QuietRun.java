@@ -19,9 +19,9 @@ import tools.jackson.databind.JsonNode;
 /**
  * The load of one quiet tenant, whose latency is measured beside a noisy neighbour: ten messages a
  * second on a fixed schedule, and a consumer that acknowledges them. Of every twenty messages one
- * is large, one is a timer that is due at once, and one takes a new connection. Latency counts from
- * a message's scheduled instant to its delivery. All threads are platform threads, so that the
- * heavy tenant's virtual threads don't delay them.
+ * is large, one is a delayed message (timer) that is due at once, and one takes a new connection.
+ * Latency counts from a message's scheduled instant to its delivery. All threads are platform
+ * threads, so that the heavy tenant's virtual threads don't delay them.
  */
 final class QuietRun implements Callable<QuietRun.Result> {
   private static final int PER_SECOND = 10;

@@ -1,7 +1,7 @@
 package dev.queencell.loader.neighbours;
 
 /**
- * Thrown when the cell refuses a set-up step of a noisy-neighbour scenario, which then has no
+ * Thrown when the server refuses a set-up step of a noisy-neighbour scenario, which then has no
  * result.
  */
 final class SetupFailedException extends RuntimeException {

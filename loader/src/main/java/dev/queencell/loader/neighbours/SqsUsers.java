@@ -9,7 +9,7 @@ import dev.queencell.platform.Json;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** Noisy-neighbour scenarios in which a tenant loads the cell through the SQS API. */
+/** Noisy-neighbour scenarios in which a tenant loads the server through the SQS API. */
 final class SqsUsers {
   static final List<Kind> KINDS =
       List.of(

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * A cell's home directory, with the settings in its {@code cell.env} that serve as the loader's
- * defaults: addresses, the location of the admin token, and the resource limits. Without a cell,
- * the directory is the working directory and there are no settings.
+ * The home directory of a cell (a queue installation), with the settings in its {@code cell.env}
+ * that serve as the loader's defaults: addresses, the location of the admin token, and the resource
+ * limits. Without a cell, the directory is the working directory and there are no settings.
  */
 public record Home(Path directory, Map<String, String> settings) {
 

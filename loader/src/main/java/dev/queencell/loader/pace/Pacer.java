@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 
 /**
- * Emits each event of a schedule once, never before it is due. The pacer waits only for the clock;
- * when it falls behind, it emits late and skips nothing.
+ * Emits each event (a push) of a load run's schedule once, never before it is due. The pacer waits
+ * only for the clock; when it falls behind, it emits late and skips nothing.
  *
  * <p>Thread i of n emits the events i, i + n, i + 2n and so on, in order. The schedule is a pure
  * function, so the threads need no coordination, and a thread that the kernel deschedules delays

@@ -2,7 +2,10 @@ package dev.queencell.loader.pace;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** The pacer's clock: the machine's monotonic clock, unless a test overrides it. */
+/**
+ * The clock that times a load run's pushes: the machine's monotonic clock, unless a test overrides
+ * it.
+ */
 public class Ticks {
   /** The shortest sleep: a dense schedule is served in steps, since each wake-up costs CPU. */
   private static final long PARK_MIN_NANOS = 500_000;

@@ -25,7 +25,7 @@ import java.util.List;
 /**
  * Runs the load mode {@code cm}, which simulates a hotel channel manager: a pipeline of four queues
  * in which the order of each hotel's events is verified at every stage. Prints a table, writes a
- * record and returns the exit code.
+ * result file and returns the exit code.
  */
 public final class CmMode {
 

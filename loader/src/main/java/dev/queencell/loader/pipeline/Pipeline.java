@@ -16,7 +16,9 @@ import java.util.Map;
  * two flows are independent: {@code cm-avail} → {@code cm-db} → {@code cm-ota-sync} → {@code
  * ota-1..n}, and {@code cm-prices} → {@code cm-cal} → {@code cm-ota-prices} → {@code otap-1..n}.
  *
- * <p>The file {@code produced.meta} beside the stage logs keeps the pushes, one fact a line:
+ * <p>The file {@code produced.meta} beside the stage logs keeps the pushes, one fact a line. A
+ * property is a hotel, an OTA an online travel agency, and {@code causes} the most redeliveries
+ * that failures explain:
  *
  * <pre>
  * properties N

@@ -19,7 +19,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * The mode {@code provision}, which creates the test tenants for load runs. Declares its options,
- * and takes their defaults from the cell's home directory.
+ * and takes their defaults from the queue installation's home directory.
  */
 public final class ProvisionMode {
   private static final String SLUG = "[a-z0-9][a-z0-9-]{0,61}";

@@ -13,8 +13,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Counts a run's tenants by plan, for the run's record. The current plans come from the cell's
- * tenant-state service, or from the tenants file if the loader can't reach that service.
+ * Counts a run's tenants by plan (their set of limits), for the run's result file. The current
+ * plans come from the tenant-state service, or from the tenants file if the loader can't reach that
+ * service.
  */
 public final class TenantPlans {
   private static final QueenTransport.Options QUICK = new QueenTransport.Options(1, 1_000, 5_000);

@@ -11,8 +11,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads the build versions of the loader, the broker and the proxy, for a run's record. A server
- * that doesn't respond, or reports no build, is null in the record and does not fail the run.
+ * Reads the build versions of the loader, the broker and the proxy, for a load run's result file. A
+ * server that doesn't respond, or reports no build, is null in the file and does not fail the run.
  */
 public final class Builds {
   private static final QueenTransport.Options QUICK = new QueenTransport.Options(1, 1_000, 2_000);

@@ -4,13 +4,13 @@ import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Whether the server sustained a run's offered rate. The verdict only says that no message was
- * lost, so every summary line shows this beside it.
+ * Whether the server sustained a run's offered rate. The run's pass or fail verdict only says that
+ * no message was lost, so every summary line shows this beside it.
  *
  * @param achievedShare the smaller of pushed and delivered messages, divided by the offered ones
  * @param shedShare the part of the offered messages that the loader dropped without sending
  * @param p99Ms from a message's scheduled instant to its delivery; NaN when nothing was delivered
- * @param rampMaxMs the worst latency during the ramp; NaN without a ramp
+ * @param rampMaxMs the worst latency during the ramp-up; NaN without a ramp
  */
 public record HeldRate(double achievedShare, double shedShare, double p99Ms, double rampMaxMs) {
   private static final double ACHIEVED_SHARE_MIN = 0.97;

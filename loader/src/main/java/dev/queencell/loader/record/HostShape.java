@@ -13,8 +13,8 @@ import java.util.Arrays;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Describes the machine that a run was made on, for its record: the hardware as the kernel reports
- * it, and the disk's measured sync time.
+ * Describes the machine that a load run was made on, for its result file: the hardware as the
+ * kernel reports it, and the disk's measured sync time.
  */
 public final class HostShape {
   private static final int SYNC_SAMPLES = 20;

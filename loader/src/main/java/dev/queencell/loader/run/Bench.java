@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The state that the producers and consumers of one load run share: options, tenants, delivery
- * tracker and meter. Thread-safe.
+ * The state that the producers and consumers of one load run share: options, tenants, and the
+ * recorders of deliveries, counts and latencies. Thread-safe.
  */
 public final class Bench {
   public final Options options;

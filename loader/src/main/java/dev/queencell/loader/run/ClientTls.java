@@ -24,8 +24,8 @@ import org.conscrypt.Conscrypt;
 
 /**
  * Sets up the load generator's TLS connections, with Conscrypt where its native library loads, else
- * the JDK's, whose handshakes cost so much that the loader would saturate before the cell. Nothing
- * is loaded before the first use, so a run over plain HTTP pays nothing. Thread-safe.
+ * the JDK's, whose handshakes cost so much that the loader would saturate before the server.
+ * Nothing is loaded before the first use, so a run over plain HTTP pays nothing. Thread-safe.
  */
 public final class ClientTls implements QueenTransport.Tls {
   private final List<X509Certificate> trusted;

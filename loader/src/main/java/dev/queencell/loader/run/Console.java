@@ -8,8 +8,9 @@ import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Prints a run's progress: on a terminal one live line that is overwritten, elsewhere one plain
- * line per report interval. Plain lines are kept for the run's record. Used by one thread.
+ * Prints a load run's progress: on a terminal one live line that is overwritten, elsewhere one
+ * plain line per report interval. Plain lines are kept for the run's result file. Used by one
+ * thread.
  */
 public final class Console {
   private static final int LINES_MAX = 20_000;

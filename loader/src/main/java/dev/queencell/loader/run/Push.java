@@ -9,7 +9,7 @@ import dev.queencell.loader.payload.Stamp;
 
 /**
  * One push of a load, from the moment that it is sent: a batch of messages to one partition.
- * Records their outcome in the delivery tracker and the meter.
+ * Records their outcome in the run's delivery tracker and its counts and latencies.
  *
  * @param base the first sequence number, as the tracker issued it
  */

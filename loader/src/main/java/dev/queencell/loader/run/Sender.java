@@ -12,8 +12,9 @@ import dev.queencell.platform.Interrupts;
 import java.util.Locale;
 
 /**
- * Sends one push at a time: stamps its messages, sends them, and records each one's outcome from
- * the response. A failure is counted by its kind and the messages are dropped. Not thread-safe.
+ * Sends a load run's pushes one at a time: writes identity and timestamps into the messages, sends
+ * them, and records each one's outcome from the response. A failure is counted by its kind and the
+ * messages are dropped. Not thread-safe.
  */
 final class Sender {
   private static final long RETRY_AFTER_MS = 50;

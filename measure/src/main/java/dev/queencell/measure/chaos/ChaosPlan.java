@@ -12,7 +12,7 @@ import java.util.List;
  * @param slotS seconds of load for each fault of the fixed order
  * @param holdS how long a usual fault lasts
  * @param longS how long a fault lasts that is to outlast the timeouts of requests
- * @param recoveryS the longest wait until the cell is healthy
+ * @param recoveryS the longest wait until the queue installation is healthy
  */
 record ChaosPlan(
     List<String> faults,

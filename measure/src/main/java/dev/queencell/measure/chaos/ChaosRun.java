@@ -9,8 +9,8 @@ import java.util.Random;
 
 /**
  * One fault-injection run: starts the loads, injects one fault after another, and waits after each
- * until the cell is healthy and delivers again. It ends with the verdicts of the loads and of the
- * extra checking clients ({@link Witnesses}).
+ * until the queue installation is healthy and delivers again. It ends with the verdicts of the
+ * loads and of the extra checking clients ({@link Witnesses}).
  *
  * <p>The run stops the loads once the planned time and the last recovery are both over. The planned
  * time counts from when all loads deliver, and limits only when a fault may begin.

@@ -21,9 +21,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The {@link Stage} for a real cell. Every action that starts or signals a process is a request to
- * {@code tools/chaos.sh}: one line on standard output, with a reply of one line on standard input.
- * The script has a function {@code on_WORD} for the first word of each request.
+ * Carries out the actions of a fault-injection run on a real queue installation. Every action that
+ * starts or signals a process is a request to {@code tools/chaos.sh}: one line on standard output,
+ * with a reply of one line on standard input. The script has a function {@code on_WORD} for the
+ * first word of each request.
  *
  * <p>The loads run while this process locks {@code load.lock}, so they also end when it is killed.
  * The script passes that file to the loaders, and removes it.

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The environment that a fault-injection run ({@link ChaosRun}) acts on: the cell, the load
- * generators and the clock.
+ * The environment that a fault-injection run ({@link ChaosRun}) acts on: the queue installation,
+ * the load generators and the clock.
  */
 interface Stage {
   /**

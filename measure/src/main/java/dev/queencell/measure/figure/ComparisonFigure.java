@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 
-/** The charts of an A/B comparison by round, with a pane for each metric. */
+/**
+ * The charts of an A/B benchmark comparison by round (one run of each set-up), with a plot for each
+ * metric.
+ */
 public final class ComparisonFigure {
   /** The metrics that a report compares, with their display names. */
   public static final List<Measure> MEASURES =

@@ -10,7 +10,7 @@ import java.util.List;
  * @param title what it shows
  * @param subject the benchmark run that it is about; empty when it is about several
  * @param names the labels of the positions on a {@code NAMED} axis; else empty
- * @param steadyFrom start of the steady window on the axis; NaN when there is none
+ * @param steadyFrom start of the measured period on the axis; NaN when there is none
  */
 public record Figure(
     String id,

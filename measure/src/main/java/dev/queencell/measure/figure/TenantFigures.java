@@ -7,8 +7,8 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The charts of multi-tenant benchmarks: how many tenants fit in a cell, and the latency of quiet
- * tenants beside a noisy neighbour.
+ * The charts of multi-tenant benchmarks: how many tenants fit in a queue installation, and the
+ * latency of quiet tenants beside a noisy neighbour.
  */
 final class TenantFigures {
   private TenantFigures() {}

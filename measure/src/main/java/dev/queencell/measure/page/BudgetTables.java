@@ -18,9 +18,9 @@ import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The report's tables that compare the planned and the measured use of a cell's CPU and memory
- * limits (its cap), with one set of tables for each cap that runs were measured under. The plan is
- * recomputed from the cap, as {@code vm-cell.sh up} does it.
+ * The report's tables that compare the planned and the measured use of a queue installation's CPU
+ * and memory limits (its cap), with one set of tables for each cap that runs were measured under.
+ * The plan is recomputed from the cap, as {@code vm-cell.sh up} does it.
  */
 record BudgetTables(Cap cap, List<Point> points) {
   private static final double GIB = 1L << 30;

@@ -3,13 +3,13 @@ package dev.queencell.measure.point;
 import dev.queencell.measure.file.Numbers;
 
 /**
- * Whether the cell sustained the offered rate of a benchmark run. The verdict only says that no
- * message was lost, so every summary line shows this beside it. The loader's last line follows the
- * same rule.
+ * Whether the server sustained the offered rate of a benchmark run. The run's pass or fail verdict
+ * only says that no message was lost, so every summary line shows this beside it. The loader's last
+ * line follows the same rule.
  *
  * @param achievedShare the smaller of pushed and delivered messages, divided by the offered ones
  * @param shedShare the part of the offered messages that the loader dropped without sending
- * @param rampMaxMs the worst latency during the ramp; NaN without a ramp
+ * @param rampMaxMs the worst latency during the ramp-up; NaN without a ramp
  */
 public record HeldRate(double achievedShare, double shedShare, double p99Ms, double rampMaxMs) {
   public static final double ACHIEVED_SHARE_MIN = 0.97;

@@ -14,11 +14,11 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * A benchmark run's latency histograms: those of each interval, from the {@code .hlog}, and those
- * of the steady window, from the loader's JSON record. All hold microseconds.
+ * of the measured period, from the loader's JSON record. All hold microseconds.
  *
  * @param startEpochMs when the load began; NaN when no log has it
  * @param intervals the end-to-end latencies, in the order they were taken
- * @param steady by tag
+ * @param steady those of the measured period, by kind of latency
  */
 public record Latencies(double startEpochMs, List<Slice> intervals, Map<String, Histogram> steady) {
   /** From the scheduled instant to the first delivery. */

@@ -22,8 +22,9 @@ import tools.jackson.databind.JsonNode;
  * @param folder the folder of its files
  * @param summary empty when there is none
  * @param record the loader's JSON record; empty when there is none
- * @param sampler the sampler's report on itself; empty when it left none
- * @param shape the lines of {@code RUN-ID.shape.txt}, by section and name
+ * @param sampler the resource sampler's report on itself; empty when it left none
+ * @param shape the run's conditions (machine, limits, settings) from {@code RUN-ID.shape.txt}, by
+ *     section and name
  * @param metrics the largest value of each series of the services' own metrics
  * @param problems descriptions of what could not be read
  */

@@ -6,8 +6,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The time span of a benchmark run that its results are computed from, on the sampler's monotonic
- * clock.
+ * The time span of a benchmark run that its results are computed from, on the resource sampler's
+ * monotonic clock.
  *
  * @param startMs inclusive
  * @param endMs exclusive

@@ -4,8 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The sampler's two clocks. Durations and the schedule use the monotonic clock; the wall clock is
- * written beside it, so that a sample can be matched with logs. Thread-safe.
+ * The two clocks of the sampler, which records a benchmark's resource use. Durations and the
+ * schedule use the monotonic clock; the wall clock is written beside it, so that a sample can be
+ * matched with logs. Thread-safe.
  */
 record Clock(long startNanos) {
   Instant now() {

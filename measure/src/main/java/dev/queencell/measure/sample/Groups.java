@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The functions with which the sampler reads a Linux control group by its name: its usage, its
- * processes and its limits.
+ * The functions with which a benchmark's resource sampler reads a Linux control group by its name:
+ * its usage, its processes and its limits.
  */
 record Groups(
     int version,

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Scrapes the Prometheus metrics of the cell's services, and writes every series whose value
+ * Scrapes the Prometheus metrics of the benchmarked services, and writes every series whose value
  * changed since the last scrape, as {@code RUN-ID.metrics.csv}. Histogram buckets are left out;
  * they would be most of the file.
  */

@@ -12,9 +12,10 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Measures how much CPU other programs use on this machine, from two snapshots of {@code /proc}.
- * That is the machine's CPU time between them, less the cell's and the calling benchmark's own, so
- * it includes processes that are not visible (another container, the host). Also finds benchmark
- * runs of other cells, since two at a time disturb each other however small they are.
+ * That is the machine's CPU time between them, less the measured queue installation's and the
+ * calling benchmark's own, so it includes processes that are not visible (another container, the
+ * host). Also finds benchmark runs of other installations, since two at a time disturb each other
+ * however small they are.
  *
  * <p>Immutable.
  */

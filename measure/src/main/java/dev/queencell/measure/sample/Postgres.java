@@ -15,10 +15,11 @@ import java.util.regex.Pattern;
 import org.postgresql.PGConnection;
 
 /**
- * The sampler's connections to the cell's PostgreSQL. Counters are read through another database
- * ({@code postgres}), so that the sampler's commits do not count as the broker's. What is only
- * visible inside the broker's database is read there, and those commits are counted for the caller
- * to subtract. A broken connection is reopened at the next use.
+ * The connections over which a benchmark's resource sampler reads the broker's PostgreSQL server.
+ * Counters are read through another database ({@code postgres}), so that the sampler's commits do
+ * not count as the broker's. What is only visible inside the broker's database is read there, and
+ * those commits are counted for the caller to subtract. A broken connection is reopened at the next
+ * use.
  *
  * <p>Not thread-safe, except for {@link #sessionPids}.
  */

@@ -11,8 +11,8 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code measure.jar sample}: records the cell's resource use during a benchmark run, until SIGTERM
- * or SIGINT, or until the process that started it is gone.
+ * {@code measure.jar sample}: records a queue installation's resource use during a benchmark run,
+ * until SIGTERM or SIGINT, or until the process that started it is gone.
  */
 @Command(name = "sample", description = "Records what a cell uses, once a second, until SIGTERM.")
 public final class SampleCommand extends Subcommand implements Callable<Integer> {

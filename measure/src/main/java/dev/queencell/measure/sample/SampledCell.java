@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The sampler's access to the measured cell: its control groups, processes, PostgreSQL and metrics
- * endpoints.
+ * The resource sampler's access to the benchmarked queue installation: its control groups,
+ * processes, PostgreSQL and metrics endpoints.
  */
 record SampledCell(CellHome home, Groups groups, Path proc) {
   /** The whole cell as a unit. */

@@ -16,9 +16,9 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Records a cell's resource use during one benchmark run. Starts a thread for each kind of sample,
- * and at the end reports on the sampling itself in {@code RUN-ID.sample.json}. That file is first
- * written at the start, so that a killed sampler leaves a partial report.
+ * Records a queue installation's resource use during one benchmark run. Starts a thread for each
+ * kind of sample, and at the end reports on the sampling itself in {@code RUN-ID.sample.json}. That
+ * file is first written at the start, so that a killed sampler leaves a partial report.
  *
  * <p>{@link #stop} may be called from any thread, once.
  */

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Measures the resource use of one unit (a service, or the whole cell) from sample to sample: takes
- * a reading from a control group or from processes, and returns the columns of {@link
+ * Measures the resource use of one unit (a service, or the whole queue installation) from sample to
+ * sample: takes a reading from a control group or from processes, and returns the columns of {@link
  * SampleFile#USAGE}. When a sample fails halfway, its increases and any restart go into the next
  * line, whose span covers both. Not thread-safe.
  */

@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Samples the resource use of each of the cell's services, the whole cell, the load generator, this
- * sampler and the whole machine since the last sample. A service is measured by its control group
- * if it has one, else by its process tree; the whole cell by its group, else as the sum of its
- * services.
+ * Samples the resource use of each service, the whole queue installation (cell), the load
+ * generator, this sampler and the whole machine since the last sample. A service is measured by its
+ * control group if it has one, else by its process tree; the whole cell by its group, else as the
+ * sum of its services.
  */
 final class UsageProbe implements Sampling.Probe {
   private static final String POSTGRES = "pg";

@@ -29,9 +29,10 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code measure.jar capacity}: plans and evaluates the benchmark runs of {@code
- * tools/capacity.sh}, which finds how many tenants fit in a cell. Two runs for {@link TenantCosts}
- * come first, while the services' heaps are still small, and then a {@link TenantLadder} (runs with
- * rising numbers of tenants) for each target.
+ * tools/capacity.sh}, which finds how many tenants fit in a queue installation. Two runs that
+ * measure a tenant's resource use ({@link TenantCosts}) come first, while the services' heaps are
+ * still small, and then a {@link TenantLadder} (runs with rising numbers of tenants) for each
+ * target (proxy or broker).
  */
 @Command(name = "capacity", description = "Plans a ladder over tenants, and reports how many fit.")
 public final class CapacityCommand extends SeriesCommand<CapacityPlan> {

@@ -10,7 +10,7 @@ import java.util.List;
  * @param targets {@code proxy}, {@code broker} or both; the first one gives the main result
  * @param tenantCounts the steps, ascending
  * @param tenantRate messages a second of an active tenant; null to derive it from the tenants' plan
- * @param price the cell's price for a month; null when none was given
+ * @param price the installation's price for a month; null when none was given
  */
 record CapacityPlan(
     String tenantPlan,

@@ -4,8 +4,8 @@ import dev.queencell.measure.file.Numbers;
 import java.util.Optional;
 
 /**
- * The result of a capacity test through the proxy or at the broker: how many tenants the cell can
- * host for a year, and the first limit that they hit.
+ * The result of a capacity test through the proxy or at the broker: how many tenants a queue
+ * installation can host for a year, and the first limit that they hit.
  *
  * @param costs empty until a step has passed
  */

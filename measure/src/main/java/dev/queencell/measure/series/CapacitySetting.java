@@ -4,8 +4,8 @@ import java.util.StringJoiner;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The rates and limits that a capacity test (how many tenants fit in a cell) reads from the cell
- * before its first run. A bound that does not exist or is not known is null.
+ * The rates and limits that a capacity test (how many tenants fit in a queue installation) reads
+ * from the installation before its first run. A bound that does not exist or is not known is null.
  *
  * @param activePerSec messages that an active tenant sends
  * @param limitPerSec messages that a tenant at its plan's limit sends

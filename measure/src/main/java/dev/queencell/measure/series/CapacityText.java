@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Formats the tables and the advice of a capacity test (how many tenants fit in a cell), for a
- * terminal and for the report.
+ * Formats the tables and the advice of a capacity test (how many tenants fit in a queue
+ * installation), for a terminal and for the report.
  */
 final class CapacityText {
   /**

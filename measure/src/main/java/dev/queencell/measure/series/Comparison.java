@@ -7,11 +7,11 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * An A/B comparison of two set-ups at one rate, over several rounds. A round counts when the
- * messages of both its runs are verified. Differences are taken within a round, so that drift over
- * the rounds affects both sides alike.
+ * An A/B comparison of two set-ups at one rate, over several rounds of one benchmark run each. A
+ * round counts when the messages of both its runs are verified. Differences are taken within a
+ * round, so that drift over the rounds affects both set-ups alike.
  *
- * @param nameB names the side that is subtracted
+ * @param nameB names the set-up that is subtracted
  * @param rounds the rounds that count
  * @param discarded how many were measured and don't count
  * @param overQuota how many of those are verified, and don't count because of a quota

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Searches for a cell's highest sustainable message rate (its ceiling), with benchmark runs at
- * rising rates.
+ * Searches for a queue installation's highest sustainable message rate (its ceiling), with
+ * benchmark runs at rising rates.
  *
  * <p>A step passes when its messages are verified, at least 97% of the offered messages were pushed
  * and delivered, and p99 is within its limit. The climb ends at the first step that fails by

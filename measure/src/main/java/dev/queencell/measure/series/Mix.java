@@ -4,7 +4,8 @@ import java.util.HashMap;
 import java.util.List;
 
 /**
- * The workload mix of a capacity test: the percentages of tenants with each behaviour.
+ * The workload mix of a test of how many tenants fit in a queue installation: the percentages of
+ * tenants with each behaviour.
  *
  * @param silent exist, and have no connection
  * @param idle have a consumer that waits, and send nothing

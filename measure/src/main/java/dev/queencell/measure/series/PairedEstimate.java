@@ -11,8 +11,8 @@ import org.apache.commons.math3.stat.StatUtils;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The difference between two sides in one metric, with a 95% confidence interval, estimated from
- * rounds that each measured both sides.
+ * The difference between the two set-ups (sides) of an A/B benchmark in one metric, with a 95%
+ * confidence interval, estimated from rounds that each measured both sides.
  *
  * <p>The estimate is the 20% trimmed mean of the rounds' differences, so that a stall of the
  * machine in a few rounds does not decide it. The interval is Student's t on the winsorized

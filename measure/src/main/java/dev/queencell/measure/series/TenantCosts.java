@@ -9,11 +9,11 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * Estimates the resources that one tenant costs, from three benchmark runs: the cell with one
- * tenant, the cell with many idle tenants, and the passing run with the most tenants. The first
- * gives the fixed cost. The second exceeds the first by the cost of its idle tenants. What the
- * third uses beyond both is the cost of its messages. A negative difference is noise and counts as
- * zero; an unknown number is NaN.
+ * Estimates the resources that one tenant costs, from three benchmark runs: one with a single
+ * tenant, one with many idle tenants, and the passing run with the most tenants. The first gives
+ * the fixed cost. The second exceeds the first by the cost of its idle tenants. What the third uses
+ * beyond both is the cost of its messages. A negative difference is noise and counts as zero; an
+ * unknown number is NaN.
  *
  * @param idleTenants how many idle tenants the second run had
  * @param counts the tenants of the third run, by behaviour

@@ -6,9 +6,9 @@ import java.util.stream.LongStream;
  * Estimates the disk space that one tenant uses, per day and after a year. It does not grow
  * linearly: messages expire with their retention, and queue history and usage are downsampled with
  * age. A benchmark run is too short to show those time series, so their sizes are constants here,
- * which {@code YearIT} checks against a cell with a year's data.
+ * which {@code YearIT} checks against an installation with a year's data.
  *
- * @param rowBytes the size of the tenant's queue, groups and cursors
+ * @param rowBytes the size of the tenant's queue, consumer groups and their offsets
  * @param sends false for a tenant whose consumer only waits
  */
 record TenantDisk(

@@ -4,8 +4,8 @@ import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The bottleneck of a benchmark run (point), in a cell that may have a CPU limit (cap). The first
- * rule that holds decides:
+ * The bottleneck of a benchmark run (point), in a queue installation (cell) that may have a CPU
+ * limit (cap). The first rule that holds decides:
  *
  * <ol>
  *   <li>{@code quota}: less than 97% of the offered messages were delivered, and refusals by quota
@@ -17,9 +17,9 @@ import tools.jackson.databind.JsonNode;
  *   <li>{@code loader}: the loader reports that it was saturated.
  *   <li>{@code cpu-cap} again: without a cap, cell and loader used at least 90% of the machine.
  *   <li>{@code commits}: the cell had CPU to spare and still fell behind, so its requests were
- *       waiting for the shared commit.
- *   <li>{@code unknown}: enough was delivered, but late or with messages shed, and no rule explains
- *       it.
+ *       waiting for the broker's group commit.
+ *   <li>{@code unknown}: enough was delivered, but late or with messages that the loader dropped
+ *       unsent, and no rule explains it.
  * </ol>
  *
  * <p>A saturated loader adds to the latencies, which the record notes in any case. On a small

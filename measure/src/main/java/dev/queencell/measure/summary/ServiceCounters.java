@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads the counters of broker and proxy from the sampler's file, which has a line whenever a value
- * changed between two scrapes, one second apart. To bound the memory for a long run, only the
- * increases of three counters are held.
+ * Reads the counters of broker and proxy from a benchmark run's file of scraped metrics, which has
+ * a line whenever a value changed between two scrapes, one second apart. To bound the memory for a
+ * long run, only the increases of three counters are held.
  *
  * <p>Not thread-safe.
  */

@@ -7,8 +7,8 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Splits a benchmark run that alternates between the two sides of an A/B comparison into one result
- * ({@link Point}) for each time slice.
+ * Splits a benchmark run that alternates between the two set-ups (sides) of an A/B comparison into
+ * one result ({@link Point}) for each time slice.
  *
  * <p>A sample that spans the edge of a slice holds the CPU of both sides, and would shrink their
  * difference. So a slice is measured only from its first sample to its last.

@@ -9,7 +9,8 @@ import java.util.List;
  * not known. A thread and the PostgreSQL backend that it waits for are one stage. More CPUs speed
  * up neither stage, so the slower one bounds the rate on any machine.
  *
- * @param writer the stage that decides requests, and does a part of the compression
+ * @param writer the stage that computes the outcome of each request, and does a part of the
+ *     compression
  * @param journal the stage that writes the commits; 0 where the writer does that too
  */
 record Stages(double writer, double journal) {

@@ -14,12 +14,12 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Computes the summary of one benchmark run from the load generator's record and the resource
+ * Computes the summary of one benchmark run from the load generator's result file and the resource
  * samples. An unknown number is {@code null}, never 0.
  *
- * <p>Costs per message divide what the cell used in the steady window by the messages delivered in
- * it: CPU per second over messages per second, so that a sampler that missed a part of the window
- * changes the precision and not the result.
+ * <p>Costs per message divide what the queue installation used in the measured period by the
+ * messages delivered in it: CPU per second over messages per second, so that a sampler that missed
+ * a part of the period changes the precision and not the result.
  */
 final class Summary {
   static final List<String> UNITS = List.of("broker", "proxy", "state", "pg", "statepg");

@@ -7,8 +7,8 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * Gives the {@link TestSeed} to every jqwik property that has no seed of its own. jqwik has no
- * setting for that, and finds this hook on the class path.
+ * Gives the tests' common random seed ({@link TestSeed}) to every jqwik property that has no seed
+ * of its own. jqwik has no setting for that, and finds this hook on the class path.
  */
 public final class SeededProperties implements AroundPropertyHook {
   @Override

@@ -1,8 +1,8 @@
 package dev.queencell.testsupport;
 
 /**
- * Chooses how many seeds or variants a test covers: fewer in the quicker runs that skip the tests
- * marked {@link Breadth}.
+ * Chooses how many seeds or variants a test covers: fewer in the quicker runs that skip the slow,
+ * additional tests marked {@link Breadth}.
  */
 public final class TestSize {
   private TestSize() {}

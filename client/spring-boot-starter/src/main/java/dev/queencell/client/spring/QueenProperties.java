@@ -11,7 +11,7 @@ import org.springframework.core.io.Resource;
  * The starter's configuration properties, with the prefix {@code queen}.
  *
  * @param url address of the proxy or the broker
- * @param apiKey key of a cluster, for the proxy
+ * @param apiKey tenant's API key, for the proxy
  * @param tenant tenant's UUID, for a broker that is reached directly
  * @param host value of the Host header, where it differs from the URL's
  * @param trustedCertificates PEM file of certificates to trust in place of the JDK's authorities

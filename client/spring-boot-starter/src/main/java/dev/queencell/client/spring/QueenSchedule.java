@@ -7,16 +7,17 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A schedule that the application declares as a bean. Every instance sets it at its start, after
- * the {@link QueenQueue} beans, which needs a key with the scope {@code produce}. An unchanged
- * expression keeps its next time, so a deployment neither doubles nor skips a run. A refusal stops
- * the start. A schedule whose bean is removed keeps running until somebody cancels it.
+ * A cron schedule for pushing a message, which the application declares as a bean. Every instance
+ * sets it at its start, after the {@link QueenQueue} beans, which needs an API key with the scope
+ * {@code produce}. An unchanged expression keeps its next time, so a deployment neither doubles nor
+ * skips a run. A refusal stops the start. A schedule whose bean is removed keeps running until
+ * somebody cancels it.
  *
  * <p>At most one bean may name the same queue and key.
  *
  * @param key names the schedule within its queue
  * @param payload of each run's message; goes through the {@link PayloadCodecs}
- * @param partition null takes the queue's {@code Default}
+ * @param partition null takes the partition {@code Default}
  */
 public record QueenSchedule(
     String queue,
