@@ -22,9 +22,9 @@ import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
 /**
- * Packs the Python wheel and the npm tarball from the libraries' sources in the jar, so that the
- * build needs neither Python nor Node. Equal sources give equal bytes, as lock files require.
- * {@code libraries.bats} compares both packages with those that pip and npm build.
+ * Packs the Python wheel and the npm tarball of the client libraries from their sources in the jar,
+ * so that the build needs neither Python nor Node. Equal sources give equal bytes, as lock files
+ * require. {@code libraries.bats} compares both packages with those that pip and npm build.
  */
 final class LibraryPackages {
   private static final String PYTHON_FILES =

@@ -26,15 +26,16 @@ import java.util.stream.Collectors;
  * @param adminHost the address that serves the metrics, which name tenants and need no key
  * @param state the URL of the tenant-state service
  * @param edgeToken the proxy's token for that service; has no default
- * @param known how long cached clusters and keys are valid
- * @param spoolFolder holds unreported usage and the snapshot of the tenant directory; null for a
- *     temporary one
+ * @param known how long cached clusters (tenants' sets of queues) and API keys are valid
+ * @param spoolFolder holds unreported usage and the saved copy of that cache; null for a temporary
+ *     one
  * @param meterFlushMs the time between two batches of usage
  * @param batchRows the most rows in a batch of usage
  * @param drainMs how long a shutdown tries to report all usage
- * @param reconcileMs the time between two reads of the brokers' inventories
+ * @param reconcileMs the time between two reads of the brokers' inventories (queues and stored
+ *     bytes)
  * @param replicas the number of proxies that share their rate limits, including this one
- * @param links whether pushes, pops and acknowledgements go to brokers over multiplexed links
+ * @param links whether pushes, pops and acknowledgements go to brokers over multiplexed connections
  */
 record ProxyConfig(
     String host,

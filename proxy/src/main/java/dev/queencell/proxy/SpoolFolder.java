@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The proxy's working folder for unreported usage, and for the saved copy of its cache of clusters
- * and API keys. A file lock keeps other processes out until it is closed.
+ * (tenants' sets of queues) and API keys. A file lock keeps other processes out until it is closed.
  */
 record SpoolFolder(Path path, FileChannel lock, boolean isTemporary) implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SpoolFolder.class);

@@ -5,8 +5,9 @@ import dev.queencell.state.store.Database;
 
 /**
  * Polls the database for background work with a single query, and wakes the task concerned: the
- * change feed has advanced, a key has expired, a purge or a mail is due, or a move is running. This
- * is the only query of an idle service. Used by one thread.
+ * feed of changes for proxies has advanced, an API key has expired, a mail or the purge of a
+ * deleted tenant's data is due, or a tenant's queues are moving to another broker. This is the only
+ * query of an idle service. Used by one thread.
  */
 final class DueWork {
   private record Found(

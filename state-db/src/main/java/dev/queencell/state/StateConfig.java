@@ -21,12 +21,12 @@ import java.util.Optional;
  * @param sessions settings for sign-in sessions
  * @param sqsPairs derives the SQS credentials of API keys
  * @param smtp the server that sends mail, if any
- * @param links how one-time links are delivered
- * @param incidentSeconds how long a group must have stalled before its tenant is notified; 0 for
- *     never
+ * @param links how invitation and password reset links are delivered
+ * @param incidentSeconds how long a consumer group must have stalled before its tenant is notified;
+ *     0 for never
  * @param history the sources of the metrics that are sampled for the console
  * @param points the folder of benchmark results, or null
- * @param home the cell's home directory, or null
+ * @param home the installation's home directory, or null
  */
 record StateConfig(
     StateApi.Access access,

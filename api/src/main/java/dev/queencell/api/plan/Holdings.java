@@ -14,10 +14,11 @@ import tools.jackson.databind.JsonNode;
  * queue. The broker measures it and quotes it in refusals; the tenant-state service stores and
  * shows it.
  *
- * @param completedBytes of messages that every group has completed
+ * @param completedBytes of messages that every consumer group has completed
  * @param backlogBytes of all other messages
  * @param partitionBytes of the rows of the partitions beyond those that the plan includes
- * @param stateBytes of keys, the state of streams, and the deduplication ids of SQS
+ * @param stateBytes of key-value pairs, the state of stream queries, and the deduplication ids of
+ *     SQS
  * @param queues the {@value #QUEUES_MAX} largest queues, largest first
  */
 public record Holdings(

@@ -6,9 +6,10 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * The limits that a plan sets and that a cluster's overrides may replace: one row for each. A value
- * is a whole number from {@link #min()}. A limit without a value is unlimited, except for a burst,
- * which defaults to {@value #BURST_DEFAULT_SECONDS} seconds of its rate.
+ * The limits that a pricing plan sets, and that can be overridden for one cluster (a tenant's set
+ * of queues). A value is a whole number from {@link #min()}. A limit without a value is unlimited,
+ * except for a burst (a token bucket's capacity), which defaults to {@value #BURST_DEFAULT_SECONDS}
+ * seconds of its rate.
  *
  * <p>{@code docs/contributors/extending.md} lists the steps for adding a limit.
  */

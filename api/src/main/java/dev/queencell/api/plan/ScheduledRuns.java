@@ -4,9 +4,9 @@ import dev.queencell.platform.Json;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The running count of the messages that a tenant's recurring schedules have created. The broker
- * counts them, the proxy passes the count on, and the tenant-state service bills its increase, so a
- * lost or repeated report is harmless.
+ * The running count of the messages that a tenant's recurring (cron-like) schedules have created.
+ * The broker counts them, the proxy passes the count on, and the tenant-state service bills its
+ * increase, so a lost or repeated report is harmless.
  *
  * @param sinceMicros when the count began; a later value means that it was reset
  */

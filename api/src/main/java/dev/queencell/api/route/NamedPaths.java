@@ -5,10 +5,10 @@ import java.util.List;
 
 /**
  * Percent-encodes the slashes inside names in API paths. Client libraries put the names of queues,
- * partitions, groups, ids and traces into paths with their slashes unencoded, as in {@code
- * /api/v1/pop/queue/orders/eu}. The text in a name's position is one name, however many slashes it
- * has. An ambiguous path is read with the shorter names; a client can avoid that by encoding its
- * slashes.
+ * partitions, consumer groups, ids and message traces into paths with their slashes unencoded, as
+ * in {@code /api/v1/pop/queue/orders/eu}. The text in a name's position is one name, however many
+ * slashes it has. An ambiguous path is read with the shorter names; a client can avoid that by
+ * encoding its slashes.
  */
 public final class NamedPaths {
   private static final String ROOT = "/api/v1/";

@@ -4,10 +4,11 @@ package dev.queencell.api.route;
  * The description of one API route in the {@link RouteTable}: its permissions, billing class, retry
  * rule and size limits.
  *
- * @param path with <code>{name}</code> for one segment and {@code <name>} for the rest of a path
+ * @param path with <code>{name}</code> for one path segment and {@code <name>} for the rest of a
+ *     path
  * @param level what a token must allow at the broker
- * @param routeClass which keys and sessions the proxy admits
- * @param feature what the cluster's plan must include; null for nothing
+ * @param routeClass which API keys and user sessions the proxy admits
+ * @param feature what the tenant's plan must include; null for nothing
  * @param bodyBytesMax a larger body is refused before it is parsed; settings may lower the bound
  * @param responseBytesMax a response of stored items ends after the item that reaches this size; 0
  *     for a response that is not a page of payloads

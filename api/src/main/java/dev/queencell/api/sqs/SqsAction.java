@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The table of SQS actions: the scope that each one needs, how it is billed, and whether it may be
- * retried after its response was lost.
+ * The table of SQS actions: the permission (API key scope) that each one needs, how it is billed,
+ * and whether it may be retried after its response was lost.
  */
 public enum SqsAction {
   CREATE_QUEUE("CreateQueue", Access.WRITE, Billing.CONFIGURE, ALWAYS),

@@ -4,9 +4,9 @@ import dev.queencell.api.plan.PlanHeaders;
 
 /**
  * The names of the HTTP headers of SQS, and of the internal ones for SQS calls between proxy and
- * broker. The proxy sends the signer's data and the plan's limits; the broker returns the counts to
- * meter, so that the proxy never reads a response's body. No {@code x-queen-} header passes from or
- * to the client.
+ * broker. The proxy sends who signed the request, and the limits of the tenant's plan; the broker
+ * returns the counts to meter, so that the proxy never reads a response's body. No {@code x-queen-}
+ * header passes from or to the client.
  */
 public final class SqsHeaders {
   public static final String TARGET = "X-Amz-Target";

@@ -23,10 +23,11 @@ import java.util.stream.Collectors;
  * <p>Each selector has its own {@link SelectorClient}. Idle connections are watched, so a close by
  * the server is noticed at once, and are closed after a minute. When a call finds a server gone,
  * all idle connections to it are closed, since they are most likely dead too. A server can still
- * close a connection just as it is reused: a repeatable call that then gets no byte of a response
+ * close a connection just as it is reused: an idempotent call that then gets no byte of a response
  * is retried once, on a new connection.
  *
- * <p>Calls have no timers of their own: one sweep, four times a second, times out the overdue ones.
+ * <p>Calls have no timers of their own: one scan of all calls, four times a second, times out the
+ * overdue ones.
  *
  * <p>Thread-safe. Attach it to one server only.
  */

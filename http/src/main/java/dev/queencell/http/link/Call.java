@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * One outgoing HTTP request of an {@link AsyncClient}, with its timeout and the state of its
- * response.
+ * One outgoing HTTP request of the non-blocking {@link AsyncClient}, with its timeout and the state
+ * of its response.
  */
 public final class Call {
   private static final byte[] NO_BODY = new byte[0];

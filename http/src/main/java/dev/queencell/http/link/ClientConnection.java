@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One outgoing HTTP/1.1 connection of a {@link SelectorClient}, which carries one call at a time.
- * Only the selector's thread reads it, also while it is idle: any byte or end of stream then closes
- * the connection.
+ * One outgoing HTTP/1.1 connection of a selector thread's HTTP client ({@link SelectorClient}),
+ * which carries one request at a time. Only the selector's thread reads it, also while it is idle:
+ * any byte or end of stream then closes the connection.
  */
 final class ClientConnection extends AbstractConnection
     implements HttpParser.ResponseHandler, Transport {

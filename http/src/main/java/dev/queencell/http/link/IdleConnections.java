@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The pool of idle connections of a {@link SelectorClient}; the most recently used one is reused
- * first.
+ * The pool of idle outgoing connections of one selector thread's HTTP client ({@link
+ * SelectorClient}); the most recently used one is reused first.
  *
  * <p>Thread-safe.
  */

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The client side of a link, the multiplexed connection from proxy to broker: it sends requests as
- * frames, and passes each response to its call.
+ * length-prefixed frames, and passes each response to the call that awaits it.
  */
 final class LinkClient extends LinkEnd implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(LinkClient.class);

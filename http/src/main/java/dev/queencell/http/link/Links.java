@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens and keeps the multiplexed links of one {@link SelectorClient}, one to each server that
- * supports them. While a link is being opened, calls wait for it; otherwise the thousands that
- * arrive after a restart would each open a connection. After a failed attempt, calls use plain HTTP
- * for a while.
+ * Opens and keeps the links (connections that multiplex many requests) of one selector thread's
+ * HTTP client, one to each server that supports them. While a link is being opened, calls wait for
+ * it; otherwise the thousands that arrive after a restart would each open a connection. After a
+ * failed attempt, calls use plain HTTP for a while.
  *
  * <p>Confined to the selector's thread.
  */

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of the non-blocking {@link AsyncClient} that belongs to one selector thread: its
- * multiplexed links and its pool of idle HTTP connections.
+ * The part of the non-blocking HTTP client ({@link AsyncClient}) that belongs to one selector
+ * thread: its links (connections that multiplex many requests) and its pool of idle HTTP
+ * connections.
  */
 final class SelectorClient {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorClient.class);

@@ -2,7 +2,7 @@ package dev.queencell.http.link;
 
 /**
  * The connection over which an {@link AsyncClient} sends a call: either plain HTTP, with one call
- * at a time, or a multiplexed link, with many.
+ * at a time, or a link, a connection that multiplexes many.
  */
 sealed interface Transport permits ClientConnection, LinkClient {
   /** Resumes reading a call's response. */

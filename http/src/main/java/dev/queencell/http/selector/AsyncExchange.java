@@ -7,10 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * One HTTP request and its response, as the non-blocking {@link AsyncRoutes} see them. No method
- * blocks. Exactly one of {@link #send}, {@link #sendNothing} and {@link #abandon} must be called,
- * on any thread. As an executor it runs tasks on the selector thread of its connection, so all
- * responses that one commit completes are written there after a single wake-up.
+ * One HTTP request and its response, as the non-blocking handlers ({@link AsyncRoutes}) see them.
+ * No method blocks. Exactly one of {@link #send}, {@link #sendNothing} and {@link #abandon} must be
+ * called, on any thread. As an executor it runs tasks on the selector thread of its connection, so
+ * all responses that one database commit completes are written there after a single wake-up.
  */
 public interface AsyncExchange extends Executor {
   String method();

@@ -8,7 +8,8 @@ import java.util.function.Predicate;
  * be the main cost. Such a request begins on the selector thread that read it, and any thread may
  * send its response. All other requests go to Javalin's blocking routes.
  *
- * @param <E> the type of request: over HTTP alone, or also over a link
+ * @param <E> the type of request: over HTTP alone, or also over a link (the proxy's multiplexed
+ *     connection)
  */
 @FunctionalInterface
 public interface AsyncRoutes<E extends AsyncExchange> {

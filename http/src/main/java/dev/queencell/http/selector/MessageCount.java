@@ -3,8 +3,8 @@ package dev.queencell.http.selector;
 import java.util.Arrays;
 
 /**
- * The number of billable messages in a broker's response. The link to the proxy carries this count
- * beside the response, so that the proxy need not scan the body. Immutable.
+ * The number of billable messages in a broker's response. The multiplexed connection to the proxy
+ * carries this count beside the response, so that the proxy need not scan the body. Immutable.
  */
 public final class MessageCount {
   /** Null when the messages count however much of the response arrives. */

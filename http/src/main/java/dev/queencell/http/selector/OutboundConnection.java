@@ -9,8 +9,8 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 
 /**
- * The callbacks for registering an outgoing connection to another server with a {@link
- * SelectorConnector}, whose selector threads then serve it.
+ * The callbacks for registering an outgoing connection to another server with the HTTP server's
+ * Jetty connector ({@link SelectorConnector}), whose selector threads then serve it.
  */
 public interface OutboundConnection {
   int CONNECT_TIMEOUT_MS = 2_000;

@@ -15,10 +15,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One event loop of the HTTP server, built on Jetty's selector. A connection stays with its
- * selector, so its state needs no lock; only a socket that is upgraded to a link may move, and gets
- * a new connection object then. Jetty borrows the selector's thread from a pool, so each task or
- * callback is marked as a <em>turn</em>, which lets code check that it runs on this event loop. A
- * turn must not block.
+ * selector, so its state needs no lock; only a socket that is upgraded to the proxy's multiplexed
+ * protocol may move, and gets a new connection object then. Jetty borrows the selector's thread
+ * from a pool, so each task or callback is marked as a <em>turn</em>, which lets code check that it
+ * runs on this event loop. A turn must not block.
  */
 public final class SelectorThread extends ManagedSelector {
   private static final Logger LOG = LoggerFactory.getLogger(SelectorThread.class);

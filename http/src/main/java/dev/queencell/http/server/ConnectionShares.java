@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A tenant over its own limit loses idle connections. When the server is nearly full, tenants
  * with more than an equal share lose their idle connections first, then all tenants do, and only
- * then the largest loses connections with a request in flight. A {@code Budget} would refuse
- * instead, but a connection's tenant is known only after it was accepted.
+ * then the largest loses connections with a request in flight. A per-tenant quota ({@code Budget})
+ * would refuse instead, but a connection's tenant is known only after it was accepted.
  *
  * <p>Beyond twice a tenant's limit a connection is surplus: its refusal is sent without delay, and
  * it is closed. Thousands that stayed for a second or two would survive a garbage collection, which

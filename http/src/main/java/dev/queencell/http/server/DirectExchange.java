@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A request on the fast path: its {@link ServerConnection} reads it and writes its response
- * directly, without Jetty's request, response and channel objects. Any thread may respond; reading
- * and writing happen on the selector's thread.
+ * An HTTP request on the server's fast path: its connection ({@link ServerConnection}) reads it and
+ * writes its response directly, without Jetty's request, response and channel objects. Any thread
+ * may respond; reading and writing happen on the selector's thread.
  */
 final class DirectExchange extends ConnectionExchange {
   private static final Logger LOG = LoggerFactory.getLogger(DirectExchange.class);

@@ -21,10 +21,10 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable;
 
 /**
- * An adapter end point through which Jetty's own HTTP connection serves one request of a {@link
- * ServerConnection}, when the fast path can't. Jetty reads only the bytes of that request, and
- * writes straight to the client. When Jetty tries to read the next request, the {@code
- * ServerConnection} takes over again.
+ * An adapter end point through which Jetty's own HTTP connection serves one request of a client's
+ * {@link ServerConnection}, when that can't serve it on its own non-blocking fast path. Jetty reads
+ * only the bytes of that request, and writes straight to the client. When Jetty tries to read the
+ * next request, the {@code ServerConnection} takes over again.
  *
  * <p>A parser finds the end of the request. A malformed request has no end, so Jetty's response to
  * it is the last one of the connection. Thread-safe.

@@ -27,9 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Dispatches a server's requests and counts those in flight. A request from a connection or a link
- * is first offered to the non-blocking {@link AsyncRoutes}, on the selector's thread. Every request
- * that reaches Jetty gets its own virtual thread, on which handlers may block.
+ * Dispatches a server's requests and counts those in flight. A request from a plain or a
+ * multiplexed connection is first offered to the non-blocking handlers ({@link AsyncRoutes}), on
+ * the selector's thread. Every request that reaches Jetty gets its own virtual thread, on which
+ * handlers may block.
  */
 final class RequestDispatcher extends Handler.Wrapper implements LinkServer.Handler {
   private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);

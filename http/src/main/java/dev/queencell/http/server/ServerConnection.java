@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's HTTP connection, with or without TLS. It parses each request's head, and offers an
- * ordinary request to the non-blocking routes as a {@link DirectExchange}. Jetty serves every other
- * request through a {@link JettyBridge}. Either way the next request starts here.
+ * A client's HTTP connection, with or without TLS. It parses each request's line and headers, and
+ * offers an ordinary request (uncompressed, of known length) to the non-blocking handlers as a
+ * {@link DirectExchange}. Jetty serves every other request through a {@link JettyBridge}. Either
+ * way the next request starts here.
  *
  * <p>The connection keeps reading while a request is in flight, up to one buffer. So it notices a
  * disconnect, and the socket's registration with the selector never changes: a request costs one

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * HandshakeShare}. No API key is known yet, so handshakes are served round robin by client network:
  * a client that connects for each request waits behind its own handshakes.
  *
- * <p>Holds at most one step for each open connection. Thread-safe.
+ * <p>Holds at most one handshake step for each open connection. Thread-safe.
  */
 final class Handshakes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Handshakes.class);

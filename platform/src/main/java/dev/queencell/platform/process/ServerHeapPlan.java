@@ -3,7 +3,8 @@ package dev.queencell.platform.process;
 /**
  * Computes how many connections and concurrent requests an HTTP server can hold, from its heap size
  * and its limit on file descriptors. The tenant-state service has no other heap budget. In a
- * broker, connections have no reserved share, and use the heap that its budgets leave free.
+ * broker, connections have no reserved share, and use the heap that its other memory limits leave
+ * free.
  */
 public record ServerHeapPlan(long heapBytes) {
   public static final ServerHeapPlan OWN = new ServerHeapPlan(Runtime.getRuntime().maxMemory());

@@ -17,10 +17,11 @@ import java.util.function.LongSupplier;
  * arrive, so a client that declares a large body and sends little holds little. The memory is
  * released when the request ends.
  *
- * <p>Tenants share the memory as a {@link Budget}, so stalled uploads delay only their own tenant.
- * A body that gets no memory waits. Tenants take turns to let one waiting body reserve all that it
- * still needs from a separate <em>overflow</em> pool. So some body can always finish and free its
- * memory, and a slow one does not block the others. A stalled upload times out.
+ * <p>Tenants share the memory as a {@link Budget} (each may hold at most as much as stays free), so
+ * stalled uploads delay only their own tenant. A body that gets no memory waits. Tenants take turns
+ * to let one waiting body reserve all that it still needs from a separate <em>overflow</em> pool.
+ * So some body can always finish and free its memory, and a slow one does not block the others. A
+ * stalled upload times out.
  *
  * <p>Tiny bodies are not counted: the connection limit bounds them. Thread-safe.
  */

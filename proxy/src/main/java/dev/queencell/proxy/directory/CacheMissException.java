@@ -3,8 +3,8 @@ package dev.queencell.proxy.directory;
 import java.io.Serial;
 
 /**
- * Signals a cache miss in the tenant directory to a caller that may not block for a lookup at the
- * tenant-state service.
+ * Signals a miss in the proxy's cache of tenants, API keys and sessions to a caller that may not
+ * block for a lookup at the tenant-state service.
  */
 public final class CacheMissException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;

@@ -13,11 +13,11 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Keeps the proxy's cache of clusters and API keys (the {@link Directory}) up to date. It
- * long-polls the tenant-state service's change feed and rereads what has changed, and it loads all
- * entries page by page at start-up and after a gap in the feed. One thread does both in turn, so
- * updates are applied in the order in which they were read, and a revocation waits for one page at
- * most.
+ * Keeps the {@link Directory}, the proxy's cache of clusters (tenants' sets of queues) and API
+ * keys, up to date. It long-polls the tenant-state service's change feed and rereads what has
+ * changed, and it loads all entries page by page at start-up and after a gap in the feed. One
+ * thread does both in turn, so updates are applied in the order in which they were read, and a
+ * revocation waits for one page at most.
  *
  * <p>While the service is unavailable it keeps retrying. The feed retains the changes meanwhile, or
  * else reports {@code reset}. Each poll reports to the service how far the feed is applied.

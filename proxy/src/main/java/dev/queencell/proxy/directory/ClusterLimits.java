@@ -6,7 +6,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The effective values of a cluster's plan limits; {@link #UNLIMITED} for a limit that is not set.
- * Immutable.
+ * A cluster is a tenant's set of queues. Immutable.
  */
 public final class ClusterLimits {
   public static final long UNLIMITED = -1;

@@ -1,8 +1,8 @@
 package dev.queencell.proxy.directory;
 
 /**
- * Whether a cluster is active, may only consume, or is suspended; combines the cluster's own status
- * with its tenant's.
+ * Whether a cluster (a tenant's set of queues) is active, may only consume, or is suspended;
+ * combines the cluster's own status with its tenant's.
  */
 public enum ClusterStatus {
   ACTIVE,

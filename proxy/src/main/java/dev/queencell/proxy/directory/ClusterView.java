@@ -14,16 +14,16 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The proxy's immutable copy of one tenant's cluster: its ids, status, plan limits and features,
- * and the brokers that serve it.
+ * The proxy's immutable copy of one cluster (a tenant's set of queues): its ids, status, plan
+ * limits and features, and the brokers that serve it.
  *
  * @param brokerTenantUuid the tenant's id at the broker
  * @param planCode empty for a code that no header can carry
  * @param isMonthUsedUp whether the monthly quota blocks pushes
- * @param brokers the brokers of its cell
+ * @param brokers the brokers of its cell, the installation that hosts it
  * @param cellAuthorization the {@code Authorization} header for the broker, or null for none
- * @param terms the tenant-state service's JSON of everything but the ids and the slug; holds the
- *     cell's secret
+ * @param terms the tenant-state service's JSON of everything but the ids and the slug (short name);
+ *     holds the cell's secret
  */
 public record ClusterView(
     String id,

@@ -18,10 +18,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The proxy's cache of clusters, API keys and sessions, by the names that requests carry. Clusters
- * and keys are a {@link Replica} that the {@link ChangeFollower} loads and keeps up to date, so
- * they cost the tenant-state service nothing while they don't change. Sessions are looked up at
- * their first use, and cached for a time in {@link LookupCache}.
+ * The proxy's cache of clusters (tenants' sets of queues), API keys and sessions, by the names that
+ * requests carry. Clusters and keys are an in-memory copy ({@link Replica}) that the {@link
+ * ChangeFollower} loads and keeps up to date, so they cost the tenant-state service nothing while
+ * they don't change. Sessions are looked up at their first use, and cached for a time in {@link
+ * LookupCache}.
  *
  * <p>Thread-safe. A lookup that may block on the service can throw {@link
  * StateUnavailableException}; one that may not throws {@link CacheMissException} on a cache miss.

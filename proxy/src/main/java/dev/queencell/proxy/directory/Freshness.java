@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Decides whether the proxy's cached clusters and API keys are still valid. While the tenant-state
- * service's change feed is followed, an entry is fresh however old it is. When the feed is lost,
- * entries age from its last response: they stay fresh for the time to live, and then usable, though
- * stale, for a grace period. A gap in the feed begins a new generation, and entries of older
- * generations are usable but stale.
+ * Decides whether the proxy's cached clusters (tenants' sets of queues) and API keys are still
+ * valid. While the tenant-state service's change feed is followed, an entry is fresh however old it
+ * is. When the feed is lost, entries age from its last response: they stay fresh for the time to
+ * live, and then usable, though stale, for a grace period. A gap in the feed begins a new
+ * generation, and entries of older generations are usable but stale.
  *
  * <p>Thread-safe. Any thread may {@link #revise}; only the feed's thread makes the other changes.
  */

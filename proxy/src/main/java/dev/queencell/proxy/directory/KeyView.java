@@ -11,8 +11,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The proxy's copy of a valid API key's attributes: its cluster and its scopes. Does not contain
- * the key itself.
+ * The proxy's copy of a valid API key's attributes: its cluster (a tenant's set of queues) and its
+ * scopes. Does not contain the key itself.
  *
  * @param encodedName the key's name, URL-encoded for the header to the broker; empty when unknown
  * @param sqsSecret the secret of the key's SQS credentials; null when those are disabled

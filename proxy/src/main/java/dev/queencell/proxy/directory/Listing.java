@@ -9,9 +9,9 @@ import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * A batch of clusters and API keys, in the order in which the tenant-state service lists them, and
- * its JSON format. In JSON, clusters that differ only in their ids and slug share their other
- * attributes, as one entry of the array {@code terms}.
+ * A batch of clusters (tenants' sets of queues) and API keys, in the order in which the
+ * tenant-state service lists them, and its JSON format. In JSON, clusters that differ only in their
+ * ids and slug (short name) share their other attributes, as one entry of the array {@code terms}.
  *
  * <p>Not thread-safe.
  */

@@ -5,7 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Identifies the entries of the proxy's cache of clusters and API keys that are to be looked up or
- * have changed: sets of cluster slugs, cluster ids and key hashes. Thread-safe.
+ * have changed: sets of cluster slugs (short names), cluster ids and key hashes. A cluster is a
+ * tenant's set of queues. Thread-safe.
  */
 record Names(Set<String> slugs, Set<String> ids, Set<String> keyHashes) {
   Names() {

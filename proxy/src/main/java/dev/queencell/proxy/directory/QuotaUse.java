@@ -4,7 +4,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The fraction of one quota that a cluster has used, as counted by the tenant-state service.
+ * The fraction of one quota that a cluster (a tenant's set of queues) has used, as counted by the
+ * tenant-state service.
  *
  * @param tenant the cluster's id at the broker
  * @param ratio 1 at the limit

@@ -5,8 +5,8 @@ import dev.queencell.platform.token.Sha256;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A request to the tenant-state service to verify a session token, with the cluster on which the
- * session is to act.
+ * A request to the tenant-state service to verify a session token, with the cluster (a tenant's set
+ * of queues) on which the session is to act.
  *
  * @param clusterId the cluster of the host name, or null
  * @param actCluster the cluster named in a request header, or null

@@ -10,7 +10,8 @@ import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The result of verifying a user's session: its permissions on a cluster, or the refusal.
+ * The result of verifying a user's session: its permissions on a cluster (a tenant's set of
+ * queues), or the refusal.
  *
  * @param encodedName the user's email, URL-encoded for the header to the broker
  * @param scopes the scopes of the user's role on {@code cluster}

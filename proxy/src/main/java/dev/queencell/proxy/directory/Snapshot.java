@@ -22,13 +22,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Persists the proxy's cache of clusters and API keys, so that a proxy that restarts while the
- * tenant-state service is unavailable still serves its tenants, and still refuses the suspended
- * ones. The file holds hashes of keys, never keys. Since it also holds the cells' credentials and
- * SQS secrets, it is an encrypted {@link SealedLog}.
+ * Persists the proxy's cache of clusters (tenants' sets of queues) and API keys, so that a proxy
+ * that restarts while the tenant-state service is unavailable still serves its tenants, and still
+ * refuses the suspended ones. The file holds hashes of keys, never keys. Since it also holds the
+ * brokers' credentials and SQS secrets, it is an encrypted {@link SealedLog}.
  *
- * <p>A start reads only the position in the change feed, and the changes from there on keep the
- * file up to date. The entries are read only if the service fails before the cache is loaded.
+ * <p>A start reads only the position in the service's feed of changes, and the changes from there
+ * on keep the file up to date. The entries are read only if the service fails before the cache is
+ * loaded.
  *
  * <p>A write appends the changed clusters and keys, and then a record of the feed's position and of
  * when all entries were last known to be valid. The file is rewritten when it has doubled, or when

@@ -24,8 +24,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The proxy's HTTP client for the tenant-state service, which it authenticates to with the edge
- * token.
+ * The proxy's HTTP client for the tenant-state service, which it authenticates to with a shared
+ * secret (the edge token).
  *
  * <p>Thread-safe. Every failure to get a response is a {@link StateUnavailableException}.
  */

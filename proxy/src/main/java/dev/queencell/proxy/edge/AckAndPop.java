@@ -8,7 +8,7 @@ import dev.queencell.proxy.limit.Denial;
 
 /**
  * Applies plan limits to a combined request that {@linkplain Route#acksAndPops acknowledges and
- * pops}. The request counts as a pop while the cluster's limits allow one. If they would refuse or
+ * pops}. The request counts as a pop while the tenant's limits allow one. If they would refuse or
  * delay the pop, only the pop is dropped: the acknowledgements are forwarded at once, with a query
  * parameter that makes the broker pop nothing.
  */

@@ -23,7 +23,8 @@ import java.util.function.Supplier;
  * Decides whether the proxy accepts one request, and forwards it to the broker if so. The steps:
  *
  * <ol>
- *   <li>The {@link Gatekeeper} finds the tenant's cluster, and checks the API key or session.
+ *   <li>The {@link Gatekeeper} finds the tenant's cluster (its set of queues), and checks the API
+ *       key or session.
  *   <li>{@link #applyLimits} charges the request to the plan's limits, which may delay it.
  *   <li>{@link #inspected} checks the limits that depend on the body.
  *   <li>{@link #forward} hands the request to {@link Forwarding}.

@@ -34,8 +34,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Holds the components that all requests on the proxy's public port share, such as the tenant
- * directory, limits, meter and broker connections, and registers their metrics. Thread-safe.
+ * Holds the components that all requests on the proxy's public port share, such as the cache of
+ * tenants and API keys, rate limits, usage meter and broker connections, and registers their
+ * metrics. Thread-safe.
  */
 public final class Edge implements ChangeFollower.Listener {
   private static final int BUSIEST_CLUSTERS = 20;

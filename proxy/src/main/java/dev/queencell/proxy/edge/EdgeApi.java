@@ -27,7 +27,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * The proxy's public HTTP server, which tenants connect to. It serves health checks, sign-in and
- * the console, and passes all other requests through {@link Admission} to the brokers.
+ * the console, and passes all other requests through authentication and plan limits ({@link
+ * Admission}) to the brokers.
  */
 public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoCloseable {
   /**

@@ -13,8 +13,8 @@ import java.nio.ByteBuffer;
 
 /**
  * The state machine that forwards one admitted request to a broker. It sends and retries the
- * request as {@link Attempts} allows, and hands the outcome to {@link Reply}. While the broker is
- * unavailable, the request waits in the {@link OutageQueue}.
+ * request as its retry policy ({@link Attempts}) allows, and has {@link Reply} send the outcome to
+ * the client. While the broker is unavailable, the request waits in the {@link OutageQueue}.
  *
  * <p>If the client disconnects, the broker call is cancelled at the next write. For a pop, the
  * disconnect is passed to the broker at once, as a half-close: the broker then takes no more

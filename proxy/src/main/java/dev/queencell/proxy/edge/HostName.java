@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * Parses the {@code Host} header: its normalised host name, and that name's first label, which
- * identifies a tenant's cluster.
+ * identifies a cluster (a tenant's set of queues).
  */
 public final class HostName {
   private static final int LABEL_CHARS_MAX = 63;

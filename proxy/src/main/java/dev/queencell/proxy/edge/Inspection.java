@@ -10,7 +10,7 @@ import java.util.function.Supplier;
 
 /**
  * Inspects the JSON body of one request for what it would store, such as the number and size of its
- * messages, and checks that against the limits of the cluster's plan.
+ * messages, and checks that against the limits of the tenant's plan.
  */
 record Inspection(ProxyExchange exchange) {
   /** Whether a request of this operation can be a pure settlement, depending on its body. */

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Retries an acknowledgement in the background after its client has received an error because the
  * broker was unavailable. It is sent when the broker is back, so that its partition is not blocked
- * until the lease expires. It waits in the {@link OutageQueue}, and is dropped after a few minutes,
- * when most leases have expired anyway.
+ * until the consumer's lease (its timed claim on the popped messages) expires. It waits in the
+ * {@link OutageQueue}, and is dropped after a few minutes, when most leases have expired anyway.
  */
 final class LateAcknowledgement implements ResponseReceiver {
   private static final long WAIT_NANOS_MAX = TimeUnit.MINUTES.toNanos(5);

@@ -12,8 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Logs exceeded plan limits, and counts those that were let pass because enforcement is off (shadow
- * mode). Each combination of cluster and limit is logged at most once in ten seconds, so that a
- * flood of refusals does not flood the log.
+ * mode). Each combination of cluster (a tenant's set of queues) and limit is logged at most once in
+ * ten seconds, so that a flood of refusals does not flood the log.
  *
  * <p>Thread-safe.
  */

@@ -10,7 +10,10 @@ import dev.queencell.proxy.body.ResponseCount;
 import dev.queencell.proxy.directory.ClusterView;
 import java.util.function.Supplier;
 
-/** The {@link Wire} implementation for the native HTTP API, as opposed to SQS. Stateless. */
+/**
+ * The protocol-specific steps of serving a request ({@link Wire}) for the native HTTP API, as
+ * opposed to SQS. Stateless.
+ */
 enum NativeWire implements Wire {
   INSTANCE;
 

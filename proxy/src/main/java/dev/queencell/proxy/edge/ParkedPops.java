@@ -9,8 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
 /**
- * The registry of the long polls ("parked pops") that are waiting at a broker. When their cluster
- * or API key changes they are authorised again, and those that fail are ended with the refusal.
+ * The registry of the long polls ("parked pops") that are waiting at a broker. When their tenant's
+ * settings or their API key change, they are authorised again, and those that fail are ended with
+ * the refusal.
  *
  * <p>Thread-safe. Bounded by the limit on long polls, and for SQS receives that the proxy holds by
  * the connection limit.

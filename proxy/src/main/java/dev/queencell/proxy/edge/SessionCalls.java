@@ -10,10 +10,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes management calls to the audit trail before they are forwarded to the broker: every change
- * that a signed-in user makes to queues, groups or the cell, and, also with an API key, every
- * intervention on a single message or lease. While the tenant-state service is unavailable, a call
- * is only logged and still forwarded, because an outage is when people need to pause a queue.
- * Thread-safe.
+ * that a signed-in user makes to queues, consumer groups or the whole installation, and, also with
+ * an API key, every intervention on a single message or lease. While the tenant-state service is
+ * unavailable, a call is only logged and still forwarded, because an outage is when people need to
+ * pause a queue. Thread-safe.
  */
 record SessionCalls(Edge edge) {
   private static final Logger LOG = LoggerFactory.getLogger(SessionCalls.class);

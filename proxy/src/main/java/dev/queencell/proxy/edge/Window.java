@@ -32,8 +32,8 @@ import java.util.function.LongSupplier;
  *       that arrives after it has lost its place waits for another one.
  * </ul>
  *
- * <p>Each call also uses a broker connection or a slot of a link, so a {@link Budget} limits their
- * number. Thread-safe.
+ * <p>Each call also uses a broker connection or a share of a multiplexed one, so a per-tenant quota
+ * ({@link Budget}) limits their number. Thread-safe.
  */
 final class Window {
   /** The bytes of small requests that a tenant may have in flight per kind, beside the window. */

@@ -4,8 +4,8 @@ import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.process.ServerHeapPlan;
 
 /**
- * Divides the proxy's heap: a half for connections, a third for the cache of clusters and keys (the
- * directory), and an eighth for request bodies. An overflow pool for large bodies gets what
+ * Divides the proxy's heap: a half for connections, a third for the cache of tenants and API keys
+ * (the directory), and an eighth for request bodies. An overflow pool for large bodies gets what
  * connections, directory and rate limits leave unused.
  */
 public record ProxyHeapPlan(long heapBytes) {

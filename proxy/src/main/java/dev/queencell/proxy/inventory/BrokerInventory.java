@@ -31,7 +31,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Reads clusters' inventories (their queues, partition counts and stored bytes) from the brokers
- * over HTTP. A broker that lacks the batch call is called once for each cluster.
+ * over HTTP. A cluster is a tenant's set of queues. A broker that lacks the batch call is called
+ * once for each cluster.
  *
  * <p>Thread-safe.
  */

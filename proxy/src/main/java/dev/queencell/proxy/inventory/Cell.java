@@ -4,8 +4,8 @@ import dev.queencell.proxy.directory.ClusterView;
 import dev.queencell.proxy.upstream.CellBrokers;
 
 /**
- * The brokers of one cell and their credential; the key by which clusters are grouped for batched
- * inventory calls.
+ * The brokers of one cell (an installation of this system) and their credential. The proxy groups
+ * tenants by this key, to read the queues and stored bytes of many in one call.
  *
  * @param authorization the header for the brokers, or null
  */

@@ -30,10 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically reads from each cell's broker the inventories (queues and stored bytes) that have
+ * Periodically reads from each active broker the inventories (queues and stored bytes) that have
  * changed, and reports them to the tenant-state service, for bills, emails and the console. A
- * cluster is also read when its plan or status has changed, and when its last report did not
- * arrive. Any other cluster costs no call.
+ * cluster (a tenant's set of queues) is also read when its plan or status has changed, and when its
+ * last report did not arrive. Any other cluster costs no call.
  *
  * <p>Scheduled messages are created without a request that the proxy could refuse or bill. So the
  * inventory call also sends the broker whether the cluster is blocked, and returns the count of its

@@ -11,8 +11,8 @@ import java.util.Map;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Sends the inventories (queues and stored bytes) of many clusters to the tenant-state service, in
- * as few calls as its size limits allow.
+ * Sends the inventories (queues and stored bytes) of many clusters (tenants' sets of queues) to the
+ * tenant-state service, in as few calls as its size limits allow.
  */
 record Reports(StateClient state) {
   private static final int QUEUES_MAX = 10_000;

@@ -12,7 +12,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * Checks one request against the limits of its cluster's plan: request rate, size and rate of
+ * Checks one request against the limits of its tenant's plan: request rate, size and rate of
  * messages, byte rate, and the number of long polls. The methods take plain values, independent of
  * the wire protocol, and throw a {@link Denial} when a limit is exceeded. Size limits are always
  * enforced; the others only if the operator has switched enforcement on.

@@ -11,9 +11,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * The registry of every active cluster's rate-limit state ({@link ClusterUse}), and the count of
- * all long polls in the cell. A cluster that was idle for ten minutes is evicted, unless it has
- * long polls or its token buckets are not yet full: eviction must not give it extra tokens.
+ * The registry of the rate-limit state ({@link ClusterUse}) of every active cluster (a tenant's set
+ * of queues), and the count of all their long polls. A cluster that was idle for ten minutes is
+ * evicted, unless it has long polls or its token buckets are not yet full: eviction must not give
+ * it extra tokens.
  *
  * <p>Thread-safe.
  */

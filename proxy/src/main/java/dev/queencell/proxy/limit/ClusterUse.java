@@ -15,7 +15,8 @@ import java.util.function.LongSupplier;
 
 /**
  * One cluster's current use of its plan limits: token buckets for requests, messages and bytes, and
- * the count of its long polls. A limit that the plan does not set has no state and costs nothing.
+ * the count of its long polls. A cluster is a tenant's set of queues. A limit that the plan does
+ * not set has no state and costs nothing.
  *
  * <p>Thread-safe.
  */

@@ -3,10 +3,10 @@ package dev.queencell.proxy.limit;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps a cluster's producers from starving its consumers of rate-limit tokens. Pushes and pops
+ * Keeps a tenant's producers from starving its consumers of rate-limit tokens. Pushes and pops
  * share the token buckets, so producers that never pause would take every token. Each token that a
  * push takes therefore lets pops overdraw the bucket by one, up to the burst size. The overdraft
- * delays later pushes, so the plan's rates hold, and a cluster over its limit can still drain its
+ * delays later pushes, so the plan's rates hold, and a tenant over its limit can still drain its
  * queues.
  *
  * <p>Thread-safe.

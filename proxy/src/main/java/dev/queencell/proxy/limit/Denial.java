@@ -4,7 +4,7 @@ import java.io.Serial;
 import java.util.Locale;
 
 /**
- * Thrown when a request exceeds a limit of its cluster's plan. Each protocol, native or SQS,
+ * Thrown when a request exceeds a limit of its tenant's plan. Each protocol, native or SQS,
  * translates it into its own error response.
  */
 public final class Denial extends RuntimeException {

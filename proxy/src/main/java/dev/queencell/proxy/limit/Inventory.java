@@ -8,8 +8,8 @@ import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Looks up a queue's options at its cluster's broker, for checks of plan limits. Each lookup costs
- * a call to the broker. Thread-safe.
+ * Looks up a queue's options at its tenant's broker, for checks of plan limits. Each lookup costs a
+ * call to the broker. Thread-safe.
  */
 public interface Inventory {
   /**

@@ -3,7 +3,7 @@ package dev.queencell.proxy.limit;
 import dev.queencell.platform.share.Throttle;
 
 /**
- * Guarantees a cluster's producers a part of the rate limit that they share with its consumers.
+ * Guarantees a tenant's producers a part of the rate limit that they share with its consumers.
  * Consumers may overdraw the token bucket, so workers with a backlog would keep it empty and block
  * every push. Producers that stay within a quarter of the rate may therefore overdraw it too. The
  * overdraft delays later pops, so the total keeps the plan's rate. The counterpart of {@link

@@ -18,18 +18,19 @@ import java.util.stream.Stream;
 
 /**
  * Counts each cluster's usage for billing, and delivers it to the tenant-state service exactly
- * once.
+ * once. A cluster is a tenant's set of queues.
  *
  * <p>{@link #add} writes to a memory-mapped file, so the counts survive a crash of the process.
  * Callers add before they respond, so a client never sees a message that was not counted. At each
- * interval the file is sealed as a batch and sent under an id that was drawn when the file was
+ * interval the file is closed as a batch and sent under an id that was drawn when the file was
  * created. The service deduplicates by that id, whether this process or the next one resends the
  * batch. While the service is unavailable, one file keeps filling and is synced to disk at each
  * interval; afterwards the batches are sent one by one. {@link UsageSender} handles refused
  * batches.
  *
  * <p>Rows beyond a batch's capacity go into further files, which all stay open until the interval
- * ends. So a cluster has one row for each class in an interval, however many clusters there are.
+ * ends. So a cluster has one row for each usage category in an interval, however many clusters
+ * there are.
  *
  * <p>Thread-safe. Adding holds a lock for a few memory writes.
  */

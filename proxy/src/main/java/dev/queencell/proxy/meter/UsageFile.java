@@ -22,13 +22,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The usage counters of one batch, in a memory-mapped file. Adding takes a few memory writes, and
- * the counts survive any crash of the process; a power cut loses those added since the last {@link
- * #force()}.
+ * One batch of the proxy's usage counters for billing, in a memory-mapped file. Adding takes a few
+ * memory writes, and the counts survive any crash of the process; a power cut loses those added
+ * since the last {@link #force()}.
  *
- * <p>The file has a header, then slots of eight longs: class (0 while free), cluster (2), minute,
- * requests, messages, bytes in, bytes out. The class is written last, so a slot is either complete
- * or free.
+ * <p>The file has a header, then slots (rows) of eight longs: usage class (0 while free), UUID of
+ * the billed cluster of queues (2), minute, requests, messages, bytes in, bytes out. The class is
+ * written last, so a slot is either complete or free.
  *
  * <p>Not thread-safe; the caller holds a lock.
  */

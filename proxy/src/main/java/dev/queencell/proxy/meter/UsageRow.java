@@ -4,7 +4,8 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * One cluster's usage in one minute and one usage class: its requests, messages and bytes.
+ * The usage of one cluster (a tenant's set of queues) in one minute and one category, such as
+ * pushes: its requests, messages and bytes.
  *
  * @param minute the start of the minute
  */

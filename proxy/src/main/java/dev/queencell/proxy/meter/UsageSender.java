@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the spooled usage batches to the tenant-state service, and handles failures so that no
- * batch blocks those behind it.
+ * Sends the batches of usage counts that wait on disk to the tenant-state service, and handles
+ * failures so that no batch blocks those behind it.
  *
  * <p>While the service is unavailable, all batches wait. A refused batch is resent row by row, and
  * only the rows that are refused again are set aside in a file. A batch that fails goes to the end

@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * The proxy's Prometheus metrics: requests by route class and status, refusals by error code, and
- * gauges of every bounded resource.
+ * The proxy's Prometheus metrics: requests by the route's authorisation class and status, refusals
+ * by error code, and gauges of every bounded resource.
  *
  * <p>Thread-safe. Recording a request is two map lookups and a few adds.
  */

@@ -35,12 +35,12 @@ import java.util.regex.Pattern;
 
 /**
  * The protocol-specific steps of serving one SQS call in the proxy. The client's body is forwarded
- * to the broker, with the signer and the plan's limits in {@link SqsHeaders}; the response's
- * headers carry the counts to meter.
+ * to the broker, with the signer's identity and the plan's limits in {@link SqsHeaders}; the
+ * response's headers carry the counts to meter.
  *
  * <p>A receive is never refused for a temporary cause, such as a rate limit or an unavailable
- * broker, because after one refusal a Celery worker stops consuming for good. It becomes a {@link
- * HeldReceive} instead.
+ * broker, because after one refusal a Celery worker stops consuming for good. It is held and then
+ * answered as empty instead ({@link HeldReceive}).
  *
  * <p>Not thread-safe; one instance per request.
  */

@@ -5,8 +5,8 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The addresses of the brokers of one cell, as the tenant-state service lists them. Any of them may
- * be the active one (the owner); the others are standbys.
+ * The addresses of the brokers of one cell (an installation of this system), as the tenant-state
+ * service lists them. Any of them may be the active one (the owner); the others are standbys.
  *
  * @param all at least one
  */

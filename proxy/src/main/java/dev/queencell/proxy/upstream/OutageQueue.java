@@ -23,13 +23,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Queues requests while their broker is unavailable, as during a restart or a failover. One thread
- * for each such cell probes whether a broker is back, and which: see {@link Owners}. The requests
- * are then released in batches, round robin by tenant and oldest first. A request that fails again
- * is queued again, and the probes back off, so that a broker that reports health but still refuses
- * is not flooded.
+ * for each affected cell (a group of active and standby brokers) probes whether a broker is back,
+ * and which: see {@link Owners}. The requests are then released in batches, round robin by tenant
+ * and oldest first. A request that fails again is queued again, and the probes back off, so that a
+ * broker that reports health but still refuses is not flooded.
  *
- * <p>Thread-safe. Bounded by a number of requests and of bytes, each a {@link Budget}; long polls
- * have their own limit and don't count.
+ * <p>Thread-safe. Bounded by a number of requests and of bytes, each shared among tenants as a
+ * {@link Budget}; long polls have their own limit and don't count.
  */
 public final class OutageQueue implements AutoCloseable {
   /**

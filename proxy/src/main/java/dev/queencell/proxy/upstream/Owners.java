@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the active broker (the owner) among the brokers of a cell, by probing their health. A cell
- * with several brokers is probed twice a second while it is in use, because requests alone would
- * not reveal a failover: calls to a dead machine hang for long, and a standby forwards them
- * silently. A single broker is probed only while requests wait for it.
+ * Finds the active broker (the owner) among the brokers of a cell (an installation of this system),
+ * by probing their health. A cell with several brokers is probed twice a second while it is in use,
+ * because requests alone would not reveal a failover: calls to a dead machine hang for long, and a
+ * standby forwards them silently. A single broker is probed only while requests wait for it.
  *
  * <p>Thread-safe. Bounded by the number of cells.
  */

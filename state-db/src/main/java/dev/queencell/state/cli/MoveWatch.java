@@ -3,7 +3,10 @@ package dev.queencell.state.cli;
 import java.io.PrintStream;
 import tools.jackson.databind.JsonNode;
 
-/** Starts the move of a cluster to another cell, and polls its progress until it ends. */
+/**
+ * Starts the move of a cluster to another cell (installation), and polls its progress until it
+ * ends. A cluster is a tenant's set of queues.
+ */
 final class MoveWatch {
   private static final long POLL_INTERVAL_MS = 250;
 

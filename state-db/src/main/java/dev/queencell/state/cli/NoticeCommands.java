@@ -10,7 +10,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** The commands of {@code tools/tenant.sh} for mail and for a cluster's incidents. */
+/**
+ * The commands of {@code tools/tenant.sh} for mail and for a tenant's incidents, such as stalled
+ * consumer groups.
+ */
 final class NoticeCommands {
   private NoticeCommands() {}
 

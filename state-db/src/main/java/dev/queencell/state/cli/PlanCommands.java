@@ -9,7 +9,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** The commands of {@code tools/tenant.sh} that list, create, change and delete plans. */
+/**
+ * The commands of {@code tools/tenant.sh} that list, create, change and delete plans (named sets of
+ * tenant limits and features).
+ */
 final class PlanCommands {
   private PlanCommands() {}
 

@@ -14,9 +14,9 @@ import picocli.CommandLine.ParentCommand;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Restores a cluster from a backup into a new cluster of the same tenant. {@code tools/tenant.sh}
- * first starts a broker on the backup. The new cluster's pushes are blocked, which also makes its
- * schedules skip their runs.
+ * Restores a cluster (a tenant's set of queues) from a backup into a new cluster of the same
+ * tenant. {@code tools/tenant.sh} first starts a broker on the backup. The new cluster's pushes are
+ * blocked, which also makes its recurring message schedules skip their runs.
  */
 @Command(name = "restore")
 final class RestoreCommand implements Runnable {

@@ -9,8 +9,8 @@ import java.util.UUID;
  * @param passwordHash null while the account has no password
  * @param passwordAtMs sessions that were opened before this time are invalid
  * @param verified whether the account is known to belong to the owner of its email address
- * @param seenByOthers whether an admin or operator saw its link or set its password, and so may
- *     control it
+ * @param seenByOthers whether an admin or operator saw its invitation or reset link or set its
+ *     password, and so may control it
  */
 public record Account(
     UUID id,

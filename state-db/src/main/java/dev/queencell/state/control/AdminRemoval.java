@@ -9,9 +9,10 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The side effects of removing a user's admin role on a cluster, or a user's operator rights. An
- * admin who was shown another account's one-time link may have used it, so the passwords of such
- * accounts are revoked. API keys are only listed, not revoked, because programs depend on them.
+ * The side effects of removing a user's admin role on a cluster (a tenant's set of queues), or a
+ * user's operator rights. An admin who was shown another account's one-time link (invitation or
+ * password reset) may have used it, so the passwords of such accounts are revoked. API keys are
+ * only listed, not revoked, because programs depend on them.
  *
  * @param revokedPasswords the addresses of the accounts that now need a reset link
  * @param keys the live API keys that the user or one of those accounts created

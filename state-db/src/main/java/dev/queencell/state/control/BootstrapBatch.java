@@ -10,12 +10,12 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Runs {@link Provisioning#bootstrap} for many tenants at once, each with one cluster of the same
- * slug and without a user. New tenants are inserted by shared statements; existing ones are
- * bootstrapped one by one.
+ * Sets up many tenants at once, as {@link Provisioning#bootstrap} does for one: each gets an API
+ * key and one cluster (set of queues) with the tenant's slug (short name), but no user. New tenants
+ * are inserted by shared statements; existing ones are bootstrapped one by one.
  *
  * @param plan the plan of new clusters; null for the free plan
- * @param cell slug or id
+ * @param cell the slug or id of the installation that hosts them
  */
 public record BootstrapBatch(List<String> slugs, String plan, String cell, String keyName) {
   public static final int TENANTS_MAX = 100;

@@ -12,8 +12,8 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Registers and looks up cells (the installations that host clusters), and chooses the cell for a
- * new cluster.
+ * Registers and looks up cells (the installations that host clusters, which are tenants' sets of
+ * queues), and chooses the cell for a new cluster.
  */
 public final class Cells {
   /**

@@ -9,8 +9,9 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Creates, finds and updates clusters. A cluster is a tenant's set of queues: it has one slug, one
- * plan, one cell, and one namespace at that cell's broker.
+ * Creates, finds and updates clusters. A cluster is a tenant's set of queues: it has one slug
+ * (short name), one plan, one cell (the installation that hosts it), and one namespace at that
+ * cell's broker.
  */
 public final class Clusters {
   /**

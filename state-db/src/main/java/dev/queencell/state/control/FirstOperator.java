@@ -6,9 +6,9 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Creates the initial operator account, with which the owner of a cell first signs in. The account
- * has a tenant of its own, whose cluster shows the queues that clients create directly at the
- * broker without naming a tenant.
+ * Creates the initial operator account, with which the owner of an installation first signs in. The
+ * account has a tenant of its own, whose console shows the queues that clients create directly at
+ * the broker without naming a tenant.
  */
 public final class FirstOperator {
 

@@ -17,7 +17,7 @@ import java.util.UUID;
  * is issued, and again when it is used.
  *
  * @param address the proxy's public URL, from the settings; empty if none is set
- * @param mails whether the cell has an SMTP server
+ * @param mails whether the installation has an SMTP server
  */
 public record Links(String address, boolean mails) {
   /** A valid one-time link. Only an invitation has a role, and only a reset link has an account. */

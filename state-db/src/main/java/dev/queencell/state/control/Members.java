@@ -9,12 +9,13 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Manages users' roles on clusters. {@link #setRole} refuses to remove a cluster's last admin;
- * {@link Provisioning} stores any role, since the external system that calls it manages the roles.
+ * Manages users' roles on clusters (tenants' sets of queues). {@link #setRole} refuses to remove a
+ * cluster's last admin; {@link Provisioning} stores any role, since the external system that calls
+ * it manages the roles.
  *
- * <p>{@link #store} maintains an invariant: anyone who saw the one-time link of an unverified
- * account is an admin of every cluster on which that account has a role, and so gains nothing by
- * taking the account over.
+ * <p>{@link #store} maintains an invariant: anyone who saw the invitation or reset link of an
+ * unverified account is an admin of every cluster on which that account has a role, and so gains
+ * nothing by taking the account over.
  */
 public final class Members {
 

@@ -11,7 +11,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Creates, changes and deletes plans (named sets of limits and features). A change applies to all
- * clusters of the plan at once.
+ * clusters (tenants' sets of queues) of the plan at once.
  */
 public final class Plans {
   /** Every plan is a column of the console's table, and a choice in its dialogs. */

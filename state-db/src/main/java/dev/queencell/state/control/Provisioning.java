@@ -6,9 +6,9 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Sets up a tenant with its cluster, admin user and API key in one transaction. Concurrent calls
- * for the same slugs are serialised by the lock on the tenant's row: both return the same ids, and
- * only one returns the key.
+ * Sets up a tenant with its cluster (set of queues), admin user and API key in one transaction.
+ * Concurrent calls for the same slugs (short names) are serialised by the lock on the tenant's row:
+ * both return the same ids, and only one returns the key.
  */
 public final class Provisioning {
 

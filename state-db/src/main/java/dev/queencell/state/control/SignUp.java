@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Self-service sign-up. A request stores only a one-time link; the tenant is created when that link
- * is used. The service chooses the tenant's slug, so that nobody can take a host name of the
- * operator.
+ * Self-service sign-up. A request stores only a one-time confirmation link; the tenant is created
+ * when that link is used. The service chooses the tenant's slug (the short name in its host name),
+ * so that nobody can take a host name of the operator.
  */
 public final class SignUp {
   /** The operator's sign-up settings. In an update, null keeps the current value. */

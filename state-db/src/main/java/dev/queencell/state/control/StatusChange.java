@@ -5,8 +5,8 @@ import java.sql.SQLException;
 import java.util.Objects;
 
 /**
- * An operator's change to the status of a tenant or a cluster, which is audited and mailed to the
- * admins.
+ * An operator's change to the status of a tenant or a cluster (a tenant's set of queues), which is
+ * audited and mailed to the admins.
  *
  * @param reason the explanation that the tenant is shown, or null
  */

@@ -3,8 +3,8 @@ package dev.queencell.state.control;
 import java.util.UUID;
 
 /**
- * The object of an audited action, by slug or id, with the tenant and the cluster whose audit
- * trails show the action.
+ * The object of an audited action, by short name or id, with the tenant and the cluster (a tenant's
+ * set of queues) whose audit trails show the action.
  */
 public record Target(UUID tenantId, UUID clusterId, Object name) {
   public static Target of(ClusterRow cluster) {

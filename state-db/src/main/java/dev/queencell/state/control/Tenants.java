@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Creates tenants and sets their status. A tenant is an organisation that owns clusters and users.
+ * Creates tenants and sets their status. A tenant is an organisation that owns clusters (sets of
+ * queues) and users.
  */
 public final class Tenants {
   /** A tenant as it is stored in the database. */

@@ -9,8 +9,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Runs the transactions on the tenant state; every change goes through this class. Each call is one
- * transaction that includes its audit rows and change-feed rows. After the commit, the proxies that
- * wait on the change feed are woken.
+ * transaction that includes its audit rows and its rows for the change feed, from which proxies
+ * update their caches. After the commit, the proxies that wait on the change feed are woken.
  *
  * <p>Thread-safe.
  */

@@ -18,9 +18,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The feed of changes to clusters, keys and sessions, in commit order. Proxies (the followers)
- * long-poll it to invalidate their caches. A commit in this process wakes them at once ({@link
- * #committed}); a change made by another process or by hand is found by the next {@link #wake}.
+ * The feed of changes to clusters (tenants' sets of queues), keys and sessions, in commit order.
+ * Proxies (the followers) long-poll it to invalidate their caches. A commit in this process wakes
+ * them at once ({@link #committed}); a change made by another process or by hand is found by the
+ * next {@link #wake}.
  *
  * <p>Thread-safe.
  */

@@ -15,8 +15,8 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads clusters and API keys in the form that the proxy enforces, with plan limits, overrides and
- * statuses already merged.
+ * Reads clusters (tenants' sets of queues) and API keys in the form that the proxy enforces, with
+ * plan limits, overrides and statuses already merged.
  */
 public final class EdgeViews {
   public static final int PAGE_ROWS_MAX = 200;

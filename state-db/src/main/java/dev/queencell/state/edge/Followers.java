@@ -7,9 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tracks how far each proxy has applied the change feed, as of its last poll. A call that changes a
- * cluster or revokes a key waits here for the proxies, so that the caller's next request sees the
- * change. A proxy that delays a call for too long is not waited for until it polls again.
+ * Tracks how far each proxy has applied the feed of changes to tenants and API keys, as of its last
+ * poll. A call that changes a tenant's settings or revokes a key waits here for the proxies, so
+ * that the caller's next request sees the change. A proxy that delays a call for too long is not
+ * waited for until it polls again.
  *
  * <p>Thread-safe. Tracks only the proxies that poll this process.
  */

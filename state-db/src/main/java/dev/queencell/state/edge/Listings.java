@@ -11,10 +11,10 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads many clusters and API keys for one response to the proxy. Most clusters differ only in
- * their names, so a listing holds the rest of a cluster's view, the <i>terms</i>, once for all
- * clusters that share it. A listing is read in one snapshot, and must be the first statement of its
- * transaction.
+ * Reads many clusters (tenants' sets of queues) and API keys for one response to the proxy. Most
+ * clusters differ only in their names, so a listing holds the rest of a cluster's attributes, the
+ * <i>terms</i>, once for all clusters that share it. A listing is read in one snapshot, and must be
+ * the first statement of its transaction.
  */
 public final class Listings {
   /** The most clusters in a page or a look-up, and the most keys. */

@@ -19,10 +19,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The billing routes. {@code /api/cp/usage} exports one month's usage of all clusters, deleted ones
- * too, as pages of one CSV file, with the numbers of each cluster's invoice. {@code
- * /api/cp/records} returns the tenants' billing contacts, and the terms of service that they
- * accepted.
+ * The billing routes. {@code /api/cp/usage} exports one month's usage of all clusters (tenants'
+ * sets of queues), deleted ones too, as pages of one CSV file, with the numbers of each cluster's
+ * invoice. {@code /api/cp/records} returns the tenants' billing contacts, and the terms of service
+ * that they accepted.
  */
 record BillingRoutes(TransactionRunner transactions) {
   private static final int PAGE_ROWS = 200;

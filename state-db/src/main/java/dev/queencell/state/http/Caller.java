@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The credential, addressed cluster and client address of a user's request, as the proxy forwards
- * them.
+ * The credential, addressed cluster (a tenant's set of queues) and client address of a user's
+ * request, as the proxy forwards them.
  *
  * <p>To prevent cross-site request forgery, a cookie is only accepted where one of our own pages
  * can have sent it: not on a navigation to an API path, and not on a call from another site's page.

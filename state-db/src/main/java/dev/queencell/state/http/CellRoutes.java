@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The routes under {@code /api/cp} for cells and their brokers, and for moving clusters between
- * cells.
+ * The routes under {@code /api/cp} for cells (installations of this system) and their brokers, and
+ * for moving clusters (tenants' sets of queues) between cells.
  */
 record CellRoutes(TransactionRunner transactions) {
 

@@ -11,7 +11,7 @@ import io.javalin.http.Context;
 
 /**
  * The routes that show a closed tenant's pending deletion to its members, and let an admin of any
- * of its clusters, or an operator, reopen the tenant.
+ * of its clusters (sets of queues), or an operator, reopen the tenant.
  */
 record ClosingRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   void addTo(RoutesConfig routes) {

@@ -29,8 +29,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The routes under {@code /api/cp} for clusters, with their keys, members, limits, usage and
- * queues, and for the proxies' live settings.
+ * The routes under {@code /api/cp} for clusters (tenants' sets of queues), with their keys,
+ * members, limits, usage and queues, and for the proxies' live settings.
  */
 record ClusterRoutes(
     TransactionRunner transactions, MonthlyQuotas quotas, CellBroker broker, SqsPairs sqsPairs) {

@@ -7,9 +7,10 @@ import io.javalin.http.Context;
 import io.javalin.http.Handler;
 
 /**
- * Authenticates requests to {@code /api/cp}: accepts the admin token, or an operator's session that
- * a proxy forwards. A session can't create operators or change a cell's address and secret, because
- * either would give a stolen session access beyond its expiry. Thread-safe.
+ * Authenticates requests to {@code /api/cp}, the operator's API: accepts the admin token, or an
+ * operator's session that a proxy forwards. A session can't create operators or change the address
+ * and secret of an installation's brokers, because either would give a stolen session access beyond
+ * its expiry. Thread-safe.
  */
 record ControlGuard(TokenGuard admin, TokenGuard edge, Sessions sessions) implements Handler {
 

@@ -33,9 +33,9 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The routes under {@code /api/edge}, which only proxies call: look-ups of clusters and keys, the
- * change feed, reports of usage and stored bytes, and reservations of shared rate-limit tokens.
- * {@link StateApi} checks the proxy's token first.
+ * The routes under {@code /api/edge}, which only proxies call: look-ups of clusters (tenants' sets
+ * of queues) and keys, the change feed, reports of usage and stored bytes, and reservations of
+ * shared rate-limit tokens. {@link StateApi} checks the proxy's token first.
  */
 record EdgeRoutes(
     TransactionRunner transactions,

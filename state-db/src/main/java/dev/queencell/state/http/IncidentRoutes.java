@@ -10,8 +10,9 @@ import io.javalin.http.Context;
 import java.util.UUID;
 
 /**
- * The routes that show a cluster's open incidents and change the settings of their mails, for its
- * members and for operators.
+ * The routes that show the open incidents (such as stalled consumer groups) of a cluster (a
+ * tenant's set of queues) and change the settings of their mails, for its members and for
+ * operators.
  */
 record IncidentRoutes(TransactionRunner transactions, ConsoleRoutes console) {
   private static final String OF_MEMBERS = Caller.FRONT + "/api/console/incidents";

@@ -10,8 +10,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Parses and validates a cluster's overrides of its plan: known limits as whole numbers or null,
- * and features as true or false.
+ * Parses and validates the values that override the plan for one cluster (a tenant's set of
+ * queues): known limits as whole numbers or null, and features as true or false.
  */
 final class LimitOverrides {
   private LimitOverrides() {}

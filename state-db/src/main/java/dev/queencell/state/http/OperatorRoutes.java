@@ -18,9 +18,9 @@ import io.javalin.http.Context;
 import java.io.IOException;
 
 /**
- * The operator's routes under {@code /api/cp} for the cell as a whole: the broker's runtime
- * switches (such as maintenance mode), the status of processes, the last hour's metrics, benchmark
- * results, and the initial operator account.
+ * The operator's routes under {@code /api/cp} for the installation (cell) as a whole: the broker's
+ * runtime switches (such as maintenance mode), the status of processes, the last hour's metrics,
+ * benchmark results, and the initial operator account.
  */
 record OperatorRoutes(
     TransactionRunner transactions,

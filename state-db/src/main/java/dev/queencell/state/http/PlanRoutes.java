@@ -11,7 +11,10 @@ import io.javalin.http.Context;
 import java.util.List;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code /api/cp/plans}: lists, creates, changes and deletes plans. */
+/**
+ * {@code /api/cp/plans}: lists, creates, changes and deletes plans (named sets of tenant limits and
+ * features).
+ */
 record PlanRoutes(TransactionRunner transactions, MonthlyQuotas quotas) {
   /** A push, a pop and an acknowledgement. */
   private static final double REQUESTS_PER_SINGLE_MESSAGE = 3;

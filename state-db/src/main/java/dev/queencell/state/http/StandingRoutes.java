@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code /api/cp/standings}: the operator's overview of all clusters, with their traffic, backlog,
- * refusals and storage. One SQL statement searches, sorts and pages it. A tenant without a cluster
- * has a row too.
+ * {@code /api/cp/standings}: the operator's overview of all clusters (tenants' sets of queues),
+ * with their traffic, backlog, refusals and storage. One SQL statement searches, sorts and pages
+ * it. A tenant without a cluster has a row too.
  */
 record StandingRoutes(TransactionRunner transactions, Backlogs backlogs) {
   private static final int ROWS_DEFAULT = 50;

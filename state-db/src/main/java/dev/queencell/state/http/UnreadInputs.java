@@ -10,8 +10,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * Reports the query parameters and top-level body fields that a route has ignored, in the same
- * response header that the broker uses. One instance per request.
+ * Reports the query parameters and top-level body fields that a route has ignored, in the response
+ * header {@code x-queen-ignored}, as the broker does. One instance per request.
  */
 final class UnreadInputs {
   private static final String HEADER = "x-queen-ignored";

@@ -28,8 +28,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * {@code /api/v1/account}, which the proxy forwards here: the plan, limits, usage and refusals of
- * an API key's cluster. The route also works for a cluster that is suspended or rate-limited, which
- * is when users need it.
+ * an API key's cluster (a tenant's set of queues). The route also works for a cluster that is
+ * suspended or rate-limited, which is when users need it.
  */
 record UseRoutes(TransactionRunner transactions, int warnPercent) {
   /**

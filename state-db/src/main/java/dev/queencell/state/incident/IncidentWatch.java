@@ -17,15 +17,16 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Polls the brokers for tenants' incidents, such as stalled consumer groups and dead letters, in
- * two steps. One call per cell returns the totals of all tenants, unloaded ones too. Only a tenant
- * whose totals have changed is then checked in detail, at most once within the threshold, because a
- * check loads the tenant into the broker's memory. So an abandoned tenant is loaded once, and then
- * only for the daily reminder of an open incident.
+ * two steps. One call per active broker returns the totals of all tenants, also of those not in its
+ * memory. Only a tenant whose totals have changed is then checked in detail, at most once within
+ * the threshold, because a check loads the tenant into the broker's memory. So an abandoned tenant
+ * is loaded once, and then only for the daily reminder of an open incident.
  *
- * <p>Only a check opens or ends an incident, so a restart or a move repeats no notice. Thread-safe;
- * several processes share the checks.
+ * <p>Only a check opens or ends an incident, so neither a restart nor a tenant's move to another
+ * broker repeats a mail. Thread-safe; several processes share the checks.
  *
- * @param thresholdSeconds how long a group must have stalled, or a schedule have skipped
+ * @param thresholdSeconds how long a group must have stalled, or a recurring schedule have skipped
+ *     its runs
  */
 public record IncidentWatch(TransactionRunner transactions, int thresholdSeconds) {
   private record Found(List<ObjectNode> incidents, Long recheckInSeconds) {}

@@ -17,9 +17,9 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Stores each cluster's open incidents (such as stalled consumer groups), and decides which are
- * mailed. An incident is mailed when it opens or becomes worse, together with the others of the
- * same check. Beyond the daily limit it waits for the next day. One reminder a day repeats all that
- * are still open.
+ * mailed. A cluster is a tenant's set of queues. An incident is mailed when it opens or becomes
+ * worse, together with the others of the same check. Beyond the daily limit it waits for the next
+ * day. One reminder a day repeats all that are still open.
  */
 public final class Incidents {
   /**

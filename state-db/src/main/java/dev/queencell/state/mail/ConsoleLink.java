@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Builds the link from a notification mail to the relevant console page. The link names the
- * cluster, since a user can belong to several.
+ * Builds the link from a notification mail to the relevant console page. The link names the cluster
+ * (a tenant's set of queues), since a user can belong to several.
  */
 final class ConsoleLink {
   private ConsoleLink() {}

@@ -5,8 +5,8 @@ import java.time.temporal.ChronoUnit;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Composes the mail about a cluster's incidents. The names of queues, groups and schedules are kept
- * out of its subject.
+ * Composes the mail about incidents in a tenant's queues, such as stalled consumer groups. The
+ * names of queues, groups and schedules are kept out of its subject.
  */
 final class IncidentMails {
   static final String KIND = "incidents";

@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 
 /**
  * The subject and the plain text of a mail. A subject contains no user-supplied text, except for a
- * slug, or a tenant's quoted name in a mail to its own members.
+ * slug (a short name for URLs), or a tenant's quoted name in a mail to its own members.
  */
 record Mail(String subject, String text) {
   Mail withConsole(String address, String screen) {

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Moves clusters from a source cell to a target cell, by driving each move through these states.
+ * Moves clusters (tenants' sets of queues) from a source cell (installation) to a target cell, by
+ * driving each move through these states.
  *
  * <pre>
  * waiting     nothing has been done yet

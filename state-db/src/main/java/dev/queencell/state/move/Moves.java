@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 
-/** Starts moves of clusters between cells, and reads their progress; {@link Mover} runs them. */
+/**
+ * Starts moves of clusters between cells (installations), and reads their progress; {@link Mover}
+ * runs them. A cluster is a tenant's set of queues.
+ */
 public final class Moves {
   /**
    * The state of a cluster's move to another cell.

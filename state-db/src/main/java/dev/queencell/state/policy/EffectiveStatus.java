@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * The access that results from a tenant's status and its cluster's status: the more restrictive one
- * applies.
+ * applies. A cluster is a tenant's set of queues.
  */
 public enum EffectiveStatus {
   /** All requests are allowed. */

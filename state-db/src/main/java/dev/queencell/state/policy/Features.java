@@ -5,7 +5,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Merges a plan's features (the groups of routes that it enables) with one cluster's overrides. */
+/**
+ * Merges a plan's features (the groups of routes that it enables) with one cluster's overrides. A
+ * cluster is a tenant's set of queues.
+ */
 public final class Features {
   public static final List<String> NAMES =
       List.of("streams", "traces", "kv", "timers", "ephemeral", "sqs");

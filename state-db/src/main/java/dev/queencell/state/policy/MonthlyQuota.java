@@ -4,7 +4,8 @@ import java.util.Locale;
 
 /**
  * The level of a cluster's monthly message count against its quota: below the warning threshold,
- * warned, or blocked. Without a quota the level is always {@code NONE}.
+ * warned, or blocked. A cluster is a tenant's set of queues. Without a quota the level is always
+ * {@code NONE}.
  */
 public enum MonthlyQuota {
   /** Below the warning threshold. */

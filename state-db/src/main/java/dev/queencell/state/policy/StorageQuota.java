@@ -1,9 +1,9 @@
 package dev.queencell.state.policy;
 
 /**
- * Decides whether a cluster is reported as over its storage quota, in the console and in mails.
- * Like the broker's refusals, that state begins above the quota and ends when the stored bytes are
- * down to 90% of it. Pure functions.
+ * Decides whether a cluster (a tenant's set of queues) is reported as over its storage quota, in
+ * the console and in mails. Like the broker's refusals, that state begins above the quota and ends
+ * when the stored bytes are down to 90% of it. Pure functions.
  */
 public final class StorageQuota {
   private static final long RELEASE_PARTS = 9;

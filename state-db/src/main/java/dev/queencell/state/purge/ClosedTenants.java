@@ -9,13 +9,13 @@ import dev.queencell.state.control.TransactionRunner;
 import java.sql.SQLException;
 
 /**
- * Deletes the closed tenants whose deletion date has come, and reopens tenants that were closed for
- * inactivity and are used again. In a cell with mail, a tenant whose notice was never sent gets a
- * new date and a new notice.
+ * Deletes the closed tenants (suspended, with their data kept) whose deletion date has come, and
+ * reopens tenants that were closed for inactivity and are used again. Where mail is configured, a
+ * tenant whose closing notice was never sent gets a new date and a new notice.
  *
  * <p>Thread-safe; each step is decided under the lock of its tenant.
  *
- * @param mails whether the cell has an SMTP server
+ * @param mails whether the installation has an SMTP server
  */
 public record ClosedTenants(TransactionRunner transactions, boolean mails) {
   private static final int ROUND_TENANTS_MAX = 200;

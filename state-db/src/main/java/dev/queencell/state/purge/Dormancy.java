@@ -18,17 +18,18 @@ import java.util.UUID;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Warns the tenants whose clusters have all been idle for their {@code max_idle_days}, and closes
- * those that stay idle for {@code max_dormant_days} after the warning.
+ * Warns the tenants whose clusters (sets of queues) have all been idle for their {@code
+ * max_idle_days}, and closes (suspends for later deletion) those that stay idle for {@code
+ * max_dormant_days} after the warning.
  *
- * <p>A closing needs a warning that named its date, and whose date has come. In a cell with mail,
- * the SMTP server must also have accepted the warning; otherwise the tenant is warned again.
- * Activity cancels a warning. Operators' tenants are exempt, as are tenants that are suspended or
- * have the status {@code grace} (pushes blocked).
+ * <p>A closing needs a warning that named its date, and whose date has come. Where mail is
+ * configured, the SMTP server must also have accepted the warning; otherwise the tenant is warned
+ * again. Activity cancels a warning. Operators' tenants are exempt, as are tenants that are
+ * suspended or have the status {@code grace} (pushes blocked).
  *
  * <p>Thread-safe; each step is decided under the lock of its tenant.
  *
- * @param mails whether the cell has an SMTP server
+ * @param mails whether the installation has an SMTP server
  */
 public record Dormancy(TransactionRunner transactions, boolean mails) {
   /**

@@ -15,7 +15,10 @@ import dev.queencell.state.control.Tenants;
 import java.sql.SQLException;
 import java.util.UUID;
 
-/** Deletes accounts, and closes tenants at the request of their own admins. */
+/**
+ * Deletes user accounts, and closes tenants (suspends them for later deletion) at the request of
+ * their own admins.
+ */
 public final class Leaving {
 
   /** Each closing mails all admins and operators. */

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the data of deleted tenants at their brokers, with one call per namespace in each round.
- * The broker tracks what is left, so an interrupted round is simply followed by another. Completion
- * is audited.
+ * Deletes the data of deleted tenants at their brokers, with one call per namespace (set of queues)
+ * in each periodic round. The broker tracks what is left, so an interrupted round is simply
+ * followed by another. Completion is audited.
  *
  * <p>A purge only counts as complete some time after its start, when all requests that the proxy
  * admitted before it saw the deletion have arrived. Thread-safe; several processes share the work.

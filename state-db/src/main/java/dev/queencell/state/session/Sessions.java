@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Signs users in and out, and authorises their sessions on clusters. A token only names a user;
- * whether the session has ended, whether the account still exists, and its role are looked up on
- * every request.
+ * Signs users in and out, and authorises their sessions on clusters (tenants' sets of queues). A
+ * token only names a user; whether the session has ended, whether the account still exists, and its
+ * role are looked up on every request.
  *
  * <p>Thread-safe.
  */

@@ -15,10 +15,10 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Checks clusters' message counts against their quotas for the current month (UTC), and announces
- * warnings and blocks. Whether a cluster is blocked is always computed from its count and its
- * quota; only the announcements are stored. Each level is announced once per cluster and month,
- * rising only, in the mail outbox, and a block also on the change feed, both in the transaction
- * that changed the count. Thread-safe.
+ * warnings and blocks. A cluster is a tenant's set of queues. Whether a cluster is blocked is
+ * always computed from its count and its quota; only the announcements are stored. Each level is
+ * announced once per cluster and month, rising only, in the mail outbox, and a block also on the
+ * proxies' feed of changes, both in the transaction that changed the count. Thread-safe.
  */
 public final class MonthlyQuotas {
   private record Standing(

@@ -21,8 +21,9 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Records each cluster's storage at its broker, as a proxy last reported it: its queues, and
- * whether its bytes exceed its quota. This is only for bills, emails and the console; the broker
- * enforces the quota. Reports are serialised, so several proxies may send them.
+ * whether its bytes exceed its quota. A cluster is a tenant's set of queues. This is only for
+ * bills, emails and the console; the broker enforces the quota. Reports are serialised, so several
+ * proxies may send them.
  */
 public final class Storage {
   /** A queue and how many partitions it has. */

@@ -11,9 +11,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Usage figures other than requests and messages: refusals, waiting time, scanned bytes, and stored
- * bytes over time. The first three come as rows of the proxy's usage batches, and are stored apart
- * from the other rows, so that a refusal is not billed as a request.
+ * Usage figures other than requests and messages: refusals, waiting time, bytes that searches
+ * scanned, and stored bytes over time. The first three come as rows of the proxy's usage batches,
+ * and are stored apart from the other rows, so that a refusal is not billed as a request.
  */
 public final class Tallies {
   private static final String SCANNED = "scanned";

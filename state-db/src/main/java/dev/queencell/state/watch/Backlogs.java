@@ -13,10 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import tools.jackson.core.JacksonException;
 
 /**
- * Caches the backlogs of all tenants, which are fetched from the brokers with one call per cell. A
- * cell is queried only on an operator's request, and at most once in {@link #FRESH}, however many
- * requests there are. A frozen broker delays a reader by at most {@link #WAIT}; its backlogs are
- * unknown then. Thread-safe.
+ * Caches the message backlogs of all tenants, which are fetched from the brokers with one call per
+ * cell (installation). A cell is queried only on an operator's request, and at most once in {@link
+ * #FRESH}, however many requests there are. A frozen broker delays a reader by at most {@link
+ * #WAIT}; its backlogs are unknown then. Thread-safe.
  */
 public final class Backlogs {
   private static final Duration FRESH = Duration.ofSeconds(10);

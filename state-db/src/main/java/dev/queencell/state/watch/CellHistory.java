@@ -17,9 +17,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Keeps recent samples of the cell's metrics in memory, for the console's charts. A periodic sample
- * reads a few kernel files and the counters of broker and proxy, so the cost does not depend on the
- * number of viewers. An unavailable value is null.
+ * Keeps recent samples of this installation's metrics in memory, for the console's charts. A
+ * periodic sample reads a few kernel files and the counters of broker and proxy, so the cost does
+ * not depend on the number of viewers. An unavailable value is null.
  *
  * <p>One thread samples; any thread reads.
  */

@@ -22,9 +22,10 @@ import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Builds the table of {@code vm-cell.sh status} for the console: each process of the cell on this
- * machine, its health, and the free disk space. The processes are queried only on an operator's
- * request, and at most once in {@link #FRESH}. An unavailable value is null. Thread-safe.
+ * Builds the table of {@code vm-cell.sh status} for the console: each process of the installation
+ * on this machine, its health, and the free disk space. The processes are queried only on an
+ * operator's request, and at most once in {@link #FRESH}. An unavailable value is null.
+ * Thread-safe.
  */
 public final class CellProcesses {
   private static final Duration FRESH = Duration.ofSeconds(3);

@@ -5,8 +5,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Reads the cell's CPU and memory use and limits from its Linux control group (cgroup v1 or v2).
- * The files need no privileges.
+ * Reads this installation's CPU and memory use and limits from its Linux control group (cgroup v1
+ * or v2). The files need no privileges.
  *
  * @param mount where the hierarchies are mounted
  * @param name the group's name below the top of a hierarchy

@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * Looks up the process id and the restart count of the cell's processes: from systemd if the cell's
- * control group is a slice, else from the files that the cell's own supervisor scripts keep in its
- * home directory.
+ * Looks up the process id and the restart count of the processes of the cell (this installation):
+ * from systemd if the cell's control group is a systemd slice, else from the files that the cell's
+ * own supervisor scripts keep in its home directory.
  *
  * @param home the cell's home directory; null if there is none, and then no process is known
  * @param cgroup the cell's control group, or null
