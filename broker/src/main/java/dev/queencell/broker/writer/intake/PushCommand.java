@@ -129,7 +129,7 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
     Map<OwnKey, PushOutcome> own = new HashMap<>(0);
     Partition previous = null;
     // A request counts once for each of its queues, which most often is one.
-    Map<Queue, Integer> counts = new HashMap<>(0);
+    Map<Queue, Integer> earlier = new HashMap<>(0);
     int run = 0;
     for (int i = 0; i < outcomes.length; i++) {
       var item = items.get(i);
@@ -140,16 +140,18 @@ public final class PushCommand extends WriterCommand<List<PushOutcome>> {
       var partition = directory.partition(tenant, item, previous);
       outcomes[i] = append(appends, reader, partition, item, own, i);
       if (previous != null && partition.queue != previous.queue) {
-        counts.merge(previous.queue, run, Integer::sum);
+        earlier.merge(previous.queue, run, Integer::sum);
         run = 0;
       }
       run++;
       previous = partition;
     }
-    if (previous != null) {
-      counts.merge(previous.queue, run, Integer::sum);
+    if (!earlier.isEmpty()) {
+      earlier.merge(previous.queue, run, Integer::sum);
+      earlier.forEach(appends::count);
+    } else if (previous != null) {
+      appends.count(previous.queue, run);
     }
-    counts.forEach(appends::count);
 
     finish(Arrays.asList(outcomes));
   }
