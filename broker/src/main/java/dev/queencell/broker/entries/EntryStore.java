@@ -68,7 +68,7 @@ public final class EntryStore {
    * @param tenant whose place in the writer's inbox it takes; null for the broker's own
    */
   public boolean ride(UUID tenant, TransactionParticipant participant) {
-    return transactions.ride(tenant, participant);
+    return ride(tenant, participant, QueueCaps.NONE);
   }
 
   /** Runs a participant as a transaction, under the caps of a request. */

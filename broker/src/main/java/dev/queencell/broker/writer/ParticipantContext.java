@@ -296,9 +296,4 @@ public final class ParticipantContext {
   Queue queue(String name) {
     return parts.directory.find(tenant, name);
   }
-
-  /** Whether the entries of all keys are cached; if not, the transaction waits for a read. */
-  boolean knows(List<EntryKey> keys) {
-    return parts.entries.knows(keys, command);
-  }
 }

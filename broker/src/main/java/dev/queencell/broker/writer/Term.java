@@ -4,13 +4,11 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Journal;
 import dev.queencell.broker.journal.ScratchStorage;
 import dev.queencell.broker.journal.Snapshot.StoredTime;
 import dev.queencell.broker.journal.Storage;
 import dev.queencell.broker.share.Permits;
-import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.FencedSession;
 import dev.queencell.broker.store.Ring;
@@ -60,8 +58,7 @@ public final class Term {
 
   final ProcessSampler sampler;
 
-  private final Database database;
-  private final Host host;
+  private final EngineConfig config;
   private final CountDownLatch ended = new CountDownLatch(1);
 
   /** An empty term on temporary tables. No owner has its epoch. */
@@ -88,9 +85,8 @@ public final class Term {
     this.epoch = epoch;
     this.clock = config.clock();
     this.sampler = new ProcessSampler(clock, this::sessions);
-    this.database = config.database();
-    this.disk = isScratch() ? database.scratchDisk() : database.disk();
-    this.host = config.host();
+    this.config = config;
+    this.disk = isScratch() ? config.database().scratchDisk() : config.database().disk();
     this.counters = counters;
 
     this.parts = new WriterParts(this, storage, journal, ids, time, config);
@@ -106,7 +102,7 @@ public final class Term {
   /** Submits a command to the writer; it is refused at once if the term is over. */
   public void post(Command command) {
     if (parts.inbox.put(command)) {
-      host.workArrived();
+      config.host().workArrived();
     } else {
       command.refuse(EngineUnavailableException.termOver());
     }
@@ -161,7 +157,7 @@ public final class Term {
 
   /** A session that may write for as long as this term owns the database. */
   public Connection openFenced(String duty) throws SQLException {
-    return FencedSession.enter(database, duty, epoch);
+    return FencedSession.enter(config.database(), duty, epoch);
   }
 
   void readFailed(Exception cause) {

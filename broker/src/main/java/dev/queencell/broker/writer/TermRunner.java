@@ -93,7 +93,7 @@ public final class TermRunner {
   public void serve() {
     int tenants = current.term.unloadedTenants();
     repeated.handOver(current.term);
-    current.startWriter();
+    current.thread.start();
     admitRequests();
     LOG.info("owner in epoch {}: {} tenants", current.term.epoch, tenants);
   }

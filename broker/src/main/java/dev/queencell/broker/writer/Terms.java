@@ -42,7 +42,7 @@ public final class Terms {
   private static final String STOPPING = "the broker is stopping";
   private static final String FULL = "too many requests are waiting for the broker";
 
-  private final Clock clock;
+  final Clock clock;
 
   public final EngineCounters counters = new EngineCounters();
 
@@ -81,10 +81,6 @@ public final class Terms {
 
   public Terms(Clock clock) {
     this.clock = clock;
-  }
-
-  public Clock clock() {
-    return clock;
   }
 
   private static EngineUnavailableException refusal(String why) {

@@ -147,7 +147,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
     requireStorage(parts.appends.quota());
     var context = new ParticipantContext(parts, this);
     var step =
-        parts.capCheck.admit(this, caps, destinations)
+        parts.capCheck.admit(this, caps, destinations) && parts.entries.knows(entryKeys, this)
             ? prepareParticipants(context)
             : Step.READING;
     if (step == Step.READY) {
@@ -217,9 +217,6 @@ public final class TransactionCommand extends WriterCommand<Outcome> {
   }
 
   private Step prepareParticipants(ParticipantContext context) {
-    if (!context.knows(entryKeys)) {
-      return Step.READING;
-    }
     for (var participant : participants) {
       if (!participant.isReady(context)) {
         return Step.READING;

@@ -47,7 +47,9 @@ public interface TransactionParticipant {
   }
 
   /** Every key that the participant reads or changes. */
-  List<EntryKey> keys();
+  default List<EntryKey> keys() {
+    return List.of();
+  }
 
   /** Names every partition that the participant reads or appends to, by name or by id. */
   default void partitions(BiConsumer<String, String> named, Consumer<PartitionId> numbered) {}

@@ -3,10 +3,6 @@ package dev.queencell.broker.writer;
 import dev.queencell.broker.journal.Commit;
 import dev.queencell.broker.writer.inbox.Command;
 import dev.queencell.broker.writer.inbox.CommitPace;
-import dev.queencell.broker.writer.inbox.Inbox;
-import dev.queencell.broker.writer.residency.Residency;
-import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.WriterClock;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -33,13 +29,6 @@ final class Writer {
 
   private final WriterParts parts;
 
-  private final WriterClock clock;
-  private final Inbox inbox;
-  private final OpenCommit commit;
-  private final JournalStage stage;
-  private final CommandDispatcher dispatcher;
-  private final Committer committer;
-  private final Residency residency;
   private final List<Command> gathered = new ArrayList<>();
 
   /** Index of the gathered command that is being processed; the list's size once all are done. */
@@ -49,13 +38,6 @@ final class Writer {
 
   Writer(WriterParts parts) {
     this.parts = parts;
-    clock = parts.clock;
-    inbox = parts.inbox;
-    commit = parts.commit;
-    stage = parts.stage;
-    dispatcher = parts.dispatcher;
-    committer = parts.committer;
-    residency = parts.residency;
   }
 
   /** Runs passes until {@link #stop}. An exception ends the term; see {@link #unfinished()}. */
@@ -74,66 +56,65 @@ final class Writer {
     try {
       if (stopping) {
         stopInOrder();
-      } else if (committer.rollsForward()) {
-        committer.writeRolledForward();
+      } else if (parts.committer.rollsForward()) {
+        parts.committer.writeRolledForward();
         goesOn = true;
       } else {
         gather(waits);
         pass();
         if (parts.eviction.review(parts.accounting.takeLack())) {
-          committer.flush();
+          parts.committer.flush();
         }
-        residency.loadNext(stage::whenDurable);
+        parts.residency.loadNext(parts.stage::whenDurable);
         goesOn = true;
       }
       return goesOn;
     } catch (RuntimeException e) {
       // The commands of the commit in flight get their responses by its outcome.
-      stage.await();
+      parts.stage.await();
       throw e;
     } finally {
       if (!goesOn) {
         parts.appendWatch.wakeIf(_ -> true);
-        stage.close();
+        parts.stage.close();
         parts.sealer.close();
       }
     }
   }
 
   private void gather(boolean waits) throws SQLException, InterruptedException {
-    if (waits && stage.pending() != null) {
-      inbox.awaitEnough(stage.pending().responses().size(), stage::isWritten);
+    if (waits && parts.stage.pending() != null) {
+      parts.inbox.awaitEnough(parts.stage.pending().responses().size(), parts.stage::isWritten);
     }
-    if (stage.isWritten()) {
-      stage.await();
+    if (parts.stage.isWritten()) {
+      parts.stage.await();
     }
-    var again = dispatcher.takeRepeated();
+    var again = parts.dispatcher.takeRepeated();
     if (again != null) {
-
       gathered.add(again);
-    } else if (waits && stage.pending() == null) {
-      inbox.pause(parts.pace);
-      inbox.gather(gathered, untilAlarmNanos(), COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
+    } else if (waits && parts.stage.pending() == null) {
+      parts.inbox.pause(parts.pace);
+      parts.inbox.gather(gathered, untilAlarmNanos(), COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
     } else {
-      inbox.gather(gathered, 0, COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
+      parts.inbox.gather(gathered, 0, COMMIT_COMMANDS_MAX, COMMIT_BYTES_MAX);
     }
   }
 
   /** How long the writer has nothing to do, unless a command arrives; between two steps. */
   long idleNanos() {
-    return !committer.rollsForward()
-            && dispatcher.nextRepeated(tenant -> !residency.isAwaited(tenant)) == null
-            && inbox.isEmpty()
-            && !stage.isWritten()
+    return !parts.committer.rollsForward()
+            && parts.dispatcher.nextRepeated(tenant -> !parts.residency.isAwaited(tenant)) == null
+            && parts.inbox.isEmpty()
+            && !parts.stage.isWritten()
         ? untilAlarmNanos()
         : 0;
   }
 
   private long untilAlarmNanos() {
-    long now = clock.nanoTime();
-    return residency.hasNews() || parts.pager.isDue()
+    long now = parts.clock.nanoTime();
+    return parts.residency.hasNews() || parts.pager.isDue()
         ? 0
-        : clock.untilAlarmNanos(now, committer.untilCheckpointNanos(now));
+        : parts.clock.untilAlarmNanos(now, parts.committer.untilCheckpointNanos(now));
   }
 
   /**
@@ -155,12 +136,12 @@ final class Writer {
   /** The failed pass; call this after the writer's loop has ended. */
   Unfinished unfinished() {
     var commands = List.copyOf(gathered);
-    var decided = List.copyOf(commit.responses);
-    var failed = stage.pending();
+    var decided = List.copyOf(parts.commit.responses);
+    var failed = parts.stage.pending();
     if (failed == null) {
-      return new Unfinished(commands, turn, decided, commit.rows(), List.of());
+      return new Unfinished(commands, turn, decided, parts.commit.rows(), List.of());
     }
-    if (!stage.isOverlapping()) {
+    if (!parts.stage.isOverlapping()) {
       return new Unfinished(commands, turn, failed.responses(), failed.rows(), List.of());
     }
     var dropped = new LinkedHashSet<>(decided);
@@ -171,53 +152,53 @@ final class Writer {
 
   /** One pass of the loop: decides the gathered commands, and sends their commit. */
   private void pass() throws SQLException {
-    long now = clock.nanoTime();
-    commit.stamp(clock, now);
+    long now = parts.clock.nanoTime();
+    parts.commit.stamp(parts.clock, now);
     for (turn = 0; turn < gathered.size(); turn++) {
-      dispatcher.process(gathered.get(turn));
+      parts.dispatcher.process(gathered.get(turn));
     }
-    boolean builds = residency.isBuilding();
-    residency.build(parts.loadStepRows);
+    boolean builds = parts.residency.isBuilding();
+    parts.residency.build(parts.loadStepRows);
     // What has fallen due while a tenant was unloaded comes before the tenant's requests.
-    clock.runDueAlarms(builds ? clock.nanoTime() : now);
+    parts.clock.runDueAlarms(builds ? parts.clock.nanoTime() : now);
     parts.sealer.seal();
     parts.match.run(now);
     parts.pager.run();
     // A retried command must be alone in its commit, in case that is refused again.
-    committer.flush(now, gathered.size() != 1 || gathered.getFirst().strikes == 0);
+    parts.committer.flush(now, gathered.size() != 1 || gathered.getFirst().strikes == 0);
     gathered.clear();
   }
 
   private void stopInOrder() throws SQLException {
-    long now = clock.nanoTime();
+    long now = parts.clock.nanoTime();
     parts.history.flush();
     parts.parked.endEmpty(parts.parkedPops());
     parts.leases.writeAll();
 
-    commit.stamp(clock, now);
+    parts.commit.stamp(parts.clock, now);
     if (parts.disk.marksPassed() == 0) {
       parts.eviction.saveForStop();
     }
-    committer.flushLast(now);
+    parts.committer.flushLast(now);
   }
 
   /** Ends the loop after its pass, with a last commit and a response to each parked pop. */
   void stop() {
     stopping = true;
-    inbox.wake();
+    parts.inbox.wake();
   }
 
   /** Closes reader and inbox after the thread has ended, and returns all waiting commands. */
   List<Command> close() {
     parts.reader.close();
-    residency.close();
+    parts.residency.close();
     parts.shares.pushHolds.freeAll();
-    var waiting = dispatcher.waiting();
+    var waiting = parts.dispatcher.waiting();
     for (var pop : parts.parkedPops()) {
       parts.parked.leave(pop);
       waiting.add(pop);
     }
-    waiting.addAll(inbox.close());
+    waiting.addAll(parts.inbox.close());
     return waiting;
   }
 }

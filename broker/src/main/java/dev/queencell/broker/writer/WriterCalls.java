@@ -44,13 +44,13 @@ public final class WriterCalls {
   public static final long RESPONSE_NANOS_MAX = 28_000_000_000L;
 
   public final Clock clock;
-  private final Metering metering;
+  public final Metering metering;
   public final Terms terms;
   private final ReadSessions reads;
 
   public WriterCalls(Terms terms, ReadSessions reads) {
-    this.clock = terms.clock();
-    this.metering = new WriterMetering(terms.counters, this, reads);
+    this.clock = terms.clock;
+    this.metering = new WriterMetering(this, reads);
     this.terms = terms;
     this.reads = reads;
   }
@@ -87,10 +87,6 @@ public final class WriterCalls {
         : new IllegalStateException("a read failed", e);
   }
 
-  public Metering metering() {
-    return metering;
-  }
-
   public Timeline timeline() {
     return terms.timeline();
   }
@@ -123,14 +119,6 @@ public final class WriterCalls {
     tell(tenant, writer -> writer.commit.change(statements, name, parameters));
   }
 
-  /** Refuses a tenant that moves or has moved. Does not block. */
-  public void requireHere(UUID tenant) {
-    var refusal = terms.tenants().moveRefusal(tenant);
-    if (refusal != null) {
-      throw refusal;
-    }
-  }
-
   /** The requests that wait for a term, parked pops aside. */
   public BudgetUse waitingRequests() {
     return terms.waitingRequests();
@@ -152,12 +140,15 @@ public final class WriterCalls {
   }
 
   /**
-   * Lets a tenant's request in like {@link #requireHere}, and notes its limits.
+   * Refuses a request of a tenant that moves or has moved; else notes its limits. Does not block.
    *
    * @param limits null when the request names none
    */
   public void admit(UUID tenant, TenantLimits limits) {
-    requireHere(tenant);
+    var refusal = terms.tenants().moveRefusal(tenant);
+    if (refusal != null) {
+      throw refusal;
+    }
     if (limits != null) {
       terms.nameLimits(tenant, limits);
     }

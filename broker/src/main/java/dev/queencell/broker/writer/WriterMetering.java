@@ -5,7 +5,6 @@ import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.Metering;
 import dev.queencell.broker.store.Database;
 import dev.queencell.broker.store.ReadSessions;
-import dev.queencell.broker.writer.state.EngineCounters;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,21 +14,19 @@ final class WriterMetering implements Metering {
   /** Settings change with a restart, or by hand: they need not be read for every page. */
   private static final long SERVER_NANOS_MAX = 300_000_000_000L;
 
-  private final EngineCounters counters;
   private final WriterCalls calls;
   private final ReadSessions reads;
   private Server server;
   private long serverReadNanos;
 
-  WriterMetering(EngineCounters counters, WriterCalls calls, ReadSessions reads) {
-    this.counters = counters;
+  WriterMetering(WriterCalls calls, ReadSessions reads) {
     this.calls = calls;
     this.reads = reads;
   }
 
   @Override
   public Commands commands(CommandKind kind) {
-    return counters.commands.read(kind);
+    return calls.terms.counters.commands.read(kind);
   }
 
   @Override
@@ -53,12 +50,13 @@ final class WriterMetering implements Metering {
 
   @Override
   public Autopilot autopilot(boolean applied) {
-    return (applied ? counters.autopilotOn : counters.autopilotShadow).read();
+    return (applied ? calls.terms.counters.autopilotOn : calls.terms.counters.autopilotShadow)
+        .read();
   }
 
   @Override
   public Map<String, TenantCounts> tenants() {
-    return counters.tenants.read();
+    return calls.terms.counters.tenants.read();
   }
 
   @Override
@@ -79,17 +77,13 @@ final class WriterMetering implements Metering {
     long now = calls.clock.nanoTime();
     if (server == null || now - serverReadNanos > SERVER_NANOS_MAX) {
       serverReadNanos = now;
-      server = readServer();
+      try {
+        var settings = calls.read(Database::settings);
+        server = new Server(settings.get("server_version"), settings);
+      } catch (EngineUnavailableException e) {
+        server = null;
+      }
     }
     return server;
-  }
-
-  private Server readServer() {
-    try {
-      var settings = calls.read(Database::settings);
-      return new Server(settings.get("server_version"), settings);
-    } catch (EngineUnavailableException e) {
-      return null;
-    }
   }
 }

@@ -195,7 +195,8 @@ public final class WriterParts {
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
     overload = newOverload(term, config);
 
-    var deadLetters = newDeadLetterFiling();
+    var deadLetters =
+        new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
     var errors = new RecentErrors(commit, history);
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
     leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
@@ -231,10 +232,6 @@ public final class WriterParts {
   private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
     return new Acknowledgements(
         commit, directory, cursors, reader, leases, ended, history, errors, deadLetters, responses);
-  }
-
-  private DeadLetterFiling newDeadLetterFiling() {
-    return new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
   }
 
   private RetentionSchedule newRetention(int cleanupDays) {

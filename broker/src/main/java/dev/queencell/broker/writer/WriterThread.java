@@ -27,7 +27,7 @@ final class WriterThread {
   final Term term;
 
   private final RepeatedCommands repeated;
-  private final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
+  final Thread thread = Thread.ofPlatform().name("writer").unstarted(this::run);
   private final Set<PopCommand> leftPops = Collections.synchronizedSet(new LinkedHashSet<>());
 
   private volatile boolean refusal;
@@ -58,10 +58,6 @@ final class WriterThread {
   WriterThread(Term term, RepeatedCommands repeated) {
     this.term = term;
     this.repeated = repeated;
-  }
-
-  void startWriter() {
-    thread.start();
   }
 
   private void run() {

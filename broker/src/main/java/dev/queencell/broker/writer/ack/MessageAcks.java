@@ -45,7 +45,6 @@ final class MessageAcks implements Acks {
   private final TenantShares responses;
   private final RecentErrors errors;
   private final DeadLetterFiling deadLetters;
-  private final List<AckItem> items;
   private final UUID[] leaseIds;
 
   /** For each acknowledgement its open message, or null. */
@@ -98,13 +97,12 @@ final class MessageAcks implements Acks {
     this.errors = errors;
     this.deadLetters = deadLetters;
     this.batch = batch;
-    this.items = batch.items;
-    this.leaseIds = new UUID[items.size()];
-    this.messages = new OpenMessage[items.size()];
-    this.verdicts = new Verdict[items.size()];
+    this.leaseIds = new UUID[batch.items.size()];
+    this.messages = new OpenMessage[batch.items.size()];
+    this.verdicts = new Verdict[batch.items.size()];
     for (int i = 0; i < leaseIds.length; i++) {
-      var text = items.get(i).leaseId();
-      boolean same = i > 0 && Objects.equals(text, items.get(i - 1).leaseId());
+      var text = batch.items.get(i).leaseId();
+      boolean same = i > 0 && Objects.equals(text, batch.items.get(i - 1).leaseId());
       leaseIds[i] = same ? leaseIds[i - 1] : AckBatch.LeaseRule.of(text).id();
     }
   }
@@ -162,7 +160,7 @@ final class MessageAcks implements Acks {
     var offsets = new TreeSet<Long>();
     var byKey = new ArrayList<Integer>(0);
     for (int i = 0; i < messages.length; i++) {
-      long offset = items.get(i).offset();
+      long offset = batch.items.get(i).offset();
       boolean mayBeInRow =
           offset >= 0 ? cursor.offloaded().contains(offset) : !notInRows.get(i) && isNotInMemory(i);
       if (mayBeInRow && !isOver(leaseIds[i], now)) {
@@ -204,15 +202,15 @@ final class MessageAcks implements Acks {
   }
 
   private AckStatus status(int index) {
-    return items.get(index).status();
+    return batch.items.get(index).status();
   }
 
   /** The open message that an acknowledgement may act on, or null. */
   private OpenMessage find(int index, Map<Name, OpenMessage> named, long now) {
     var key = batch.keys[index];
     var leaseId = leaseIds[index];
-    if (items.get(index).offset() >= 0) {
-      var message = cursor.open.at(items.get(index).offset());
+    if (batch.items.get(index).offset() >= 0) {
+      var message = cursor.open.at(batch.items.get(index).offset());
       return message != null && message.hasKey(key) && mayActOn(message, leaseId, now)
           ? message
           : null;
@@ -248,7 +246,7 @@ final class MessageAcks implements Acks {
   /** Why an ack matches no open message; null when only a search in the segments can decide. */
   private Verdict whyNot(int index, AckLookup lookup, long now) {
     var key = batch.keys[index];
-    long offset = items.get(index).offset();
+    long offset = batch.items.get(index).offset();
     var atOffset = offset < 0 ? cursor.open.withKey(key, -1) : cursor.open.at(offset);
     if (atOffset != null) {
       boolean unseen = leaseIds[index] == null && atOffset.deliveries == 0;
@@ -302,7 +300,7 @@ final class MessageAcks implements Acks {
         && (cursor.options().retryLimit() > 0 || fate(message) != AckStatus.FAILED)
         && countsAsFailure(message)
         && cursor.singlesOut()
-        && batch.failedBatches.contains(items.get(deciding.get(message)), message);
+        && batch.failedBatches.contains(batch.items.get(deciding.get(message)), message);
   }
 
   private boolean countsAsFailure(OpenMessage message) {
@@ -417,7 +415,7 @@ final class MessageAcks implements Acks {
           } else if (fate(message) == AckStatus.GIVE_BACK) {
             cursor.giveBack(message);
           } else if (verdicts[index] == Verdict.DONE) {
-            fail(message, items.get(index));
+            fail(message, batch.items.get(index));
           }
         });
     cursor.group.acknowledged();

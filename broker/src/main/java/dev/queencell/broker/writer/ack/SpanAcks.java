@@ -1,6 +1,5 @@
 package dev.queencell.broker.writer.ack;
 
-import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.TransactionKey;
@@ -36,7 +35,6 @@ final class SpanAcks implements Acks {
   private final QueueMinutes history;
   private final RecentErrors errors;
   private final DeadLetterFiling deadLetters;
-  private final List<AckItem> items;
   private final TransactionKey[] keys;
   private final AckStatus[] statuses;
 
@@ -71,11 +69,10 @@ final class SpanAcks implements Acks {
     this.errors = errors;
     this.deadLetters = deadLetters;
     this.batch = batch;
-    this.items = batch.items;
     this.keys = batch.keys;
     this.offsets = new long[keys.length];
     this.statuses = new AckStatus[keys.length];
-    Arrays.setAll(statuses, i -> items.get(i).status());
+    Arrays.setAll(statuses, i -> batch.items.get(i).status());
     this.rule = ruleOf(batch);
   }
 
@@ -128,7 +125,7 @@ final class SpanAcks implements Acks {
     boolean completes = false;
     for (int i = 0; cursor.retries > 0 && i < offsets.length; i++) {
       if (statuses[i] != AckStatus.COMPLETED) {
-        return completes && items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
+        return completes && batch.items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
       }
       completes |= i == 0 && offsets[i] > cursor.committed;
     }
@@ -276,7 +273,7 @@ final class SpanAcks implements Acks {
     if (changed || released) {
       cursor.markDirty();
     }
-    var outcomes = new AckOutcome[items.size()];
+    var outcomes = new AckOutcome[batch.items.size()];
     for (int i = 0; i < outcomes.length; i++) {
       var verdict = verdict(i);
       boolean isDead = dead >= 0 && offsets[i] == dead && verdict.isDone();
@@ -293,7 +290,7 @@ final class SpanAcks implements Acks {
     long millis = cursor.options().retryDelayMs(cursor.attempts);
     for (int i = 0; i < offsets.length; i++) {
       if (offsets[i] == decision.signalAt() && offsets[i] > decision.committed()) {
-        millis = items.get(i).backoffMs(millis);
+        millis = batch.items.get(i).backoffMs(millis);
       }
     }
     if (millis > 0) {
@@ -349,7 +346,7 @@ final class SpanAcks implements Acks {
         cursor.group.conflation
             && decision.batchCompleted()
             && decision.committed() == cursor.leaseEnd()
-            && items.stream().allMatch(item -> item.status() == AckStatus.COMPLETED);
+            && batch.items.stream().allMatch(item -> item.status() == AckStatus.COMPLETED);
     return clean ? decision.committed() - cursor.nextWanted() : -1;
   }
 
@@ -357,15 +354,15 @@ final class SpanAcks implements Acks {
   public Verdict verdict(int index) {
     return lateVerdicts != null && lateVerdicts[index] != null
         ? lateVerdicts[index]
-        : decision.verdict(offsets[index], items.get(index).status());
+        : decision.verdict(offsets[index], statuses[index]);
   }
 
   /** The error that was sent for a message, else the first error of the call; or null. */
   private String error(long offset) {
     String first = null;
     for (int i = 0; i < offsets.length; i++) {
-      var error = items.get(i).error();
-      if (error != null && offsets[i] == offset && items.get(i).status() != AckStatus.COMPLETED) {
+      var error = batch.items.get(i).error();
+      if (error != null && offsets[i] == offset && statuses[i] != AckStatus.COMPLETED) {
         return error;
       }
       if (first == null) {

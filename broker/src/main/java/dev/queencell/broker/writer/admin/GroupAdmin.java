@@ -93,7 +93,6 @@ public record GroupAdmin(
     return partition == null ? null : cursors.need(partition, key.group());
   }
 
-  /** Changes since when a group wants messages; returns on how many queues. */
   public int resubscribe(UUID tenant, String name, Instant from) {
     var subscribed = directory.groupsOf(tenant, name).filter(group -> group.registered).toList();
     subscribed.forEach(group -> cursors.resubscribe(group, from));

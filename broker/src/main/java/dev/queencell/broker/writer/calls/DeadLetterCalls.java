@@ -6,7 +6,6 @@ import dev.queencell.broker.engine.DeadLetterCommands.Step;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Transactions;
-import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.ReplayJob;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.ParticipantContext;
@@ -58,10 +57,6 @@ public record DeadLetterCalls(Term term) {
     var request = new Transactions.Request(tenant, List.of(push), List.of(), caps);
     var removal =
         new TransactionParticipant() {
-          @Override
-          public List<EntryKey> keys() {
-            return List.of();
-          }
 
           @Override
           public boolean decide(ParticipantContext context) {

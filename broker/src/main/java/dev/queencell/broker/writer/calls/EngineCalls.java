@@ -35,7 +35,6 @@ import dev.queencell.broker.writer.admin.QueueViews;
 import dev.queencell.broker.writer.intake.CapCheck;
 import dev.queencell.broker.writer.intake.PushCommand;
 import dev.queencell.broker.writer.pop.PopCommand;
-import dev.queencell.broker.writer.state.EngineCounters;
 import dev.queencell.broker.writer.state.StorageQuota;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,7 +60,6 @@ public abstract class EngineCalls implements Engine {
 
   private final WriterCalls calls;
   private final Terms terms;
-  private final EngineCounters counters;
   private final PopCalls pops;
 
   private record Key(String partitionId, String leaseId) {}
@@ -69,8 +67,7 @@ public abstract class EngineCalls implements Engine {
   protected EngineCalls(WriterCalls calls) {
     this.calls = calls;
     this.terms = calls.terms;
-    this.counters = terms.counters;
-    this.pops = new PopCalls(terms, calls);
+    this.pops = new PopCalls(calls);
   }
 
   /** Access to the writer for the calls that {@link Engine} does not declare. */
@@ -95,7 +92,7 @@ public abstract class EngineCalls implements Engine {
 
   @Override
   public Metering metering() {
-    return calls.metering();
+    return calls.metering;
   }
 
   @Override
@@ -118,7 +115,7 @@ public abstract class EngineCalls implements Engine {
   public CompletableFuture<List<PushOutcome>> startPush(
       UUID tenant, List<PushItem> items, QueueCaps caps) {
     var term = terms.required();
-    counters.pushRequests.increment();
+    terms.counters.pushRequests.increment();
     var response = term.start(new PushCommand(tenant, items, caps, terms.repeatedPushes));
     // The timeout is removed only after the response, so it must not reference the payloads.
     var clock = term.clock;
@@ -126,7 +123,7 @@ public abstract class EngineCalls implements Engine {
         clock, response, WriterCalls.deadlineNanos(clock), () -> response.complete(null));
     return response.thenApply(
         outcomes -> {
-          counters.pushMessages.add(items.size());
+          terms.counters.pushMessages.add(items.size());
           return outcomes == null ? PushCommand.failed(items, PushOutcome.IN_DOUBT) : outcomes;
         });
   }
@@ -187,12 +184,13 @@ public abstract class EngineCalls implements Engine {
   /** Starts a pop. Between terms it waits for the next one. */
   @Override
   public PopTicket pop(PopRequest request) {
-    counters.popRequests.increment();
+    terms.counters.popRequests.increment();
     if (terms.role() == Role.STANDBY) {
       throw terms.refusal();
     }
     // Beyond the bound of parked pops, a long poll returns at once; its client polls again.
-    boolean waits = request.waitMs() > 0 && counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
+    boolean waits =
+        request.waitMs() > 0 && terms.counters.parked.sum() < Limits.PARKED_CONSUMERS_MAX;
     var command = new PopCommand(request, waits, pops);
     pops.enter(command);
     return command;
@@ -215,13 +213,16 @@ public abstract class EngineCalls implements Engine {
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
       UUID tenant, String group, List<AckItem> items) {
-    counters.ackRequests.increment();
-    counters.ackMessages.add(items.size());
+    terms.counters.ackRequests.increment();
+    terms.counters.ackMessages.add(items.size());
     var outcomes = new AckOutcome[items.size()];
     var parts = new ArrayList<CompletableFuture<EngineUnavailableException>>();
     var failed = FailedBatches.of(items);
     for (var places : together(items)) {
-      var own = places.stream().map(items::get).toList();
+      var own = new ArrayList<AckItem>(places.size());
+      for (int place : places) {
+        own.add(items.get(place));
+      }
       var text = own.getFirst().partitionId();
       var id = PartitionId.parse(text);
       if (id == null) {
@@ -231,16 +232,26 @@ public abstract class EngineCalls implements Engine {
         parts.add(decided.handle((known, failure) -> place(places, known, failure, outcomes)));
       }
     }
-    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-        .thenApply(done -> joined(parts, outcomes));
+    CompletableFuture<?> all =
+        parts.size() == 1
+            ? parts.getFirst()
+            : CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new));
+    return all.thenApply(_ -> joined(parts, outcomes));
   }
 
   /** Joins the parts' outcomes. If no part was done, throws, so that the call may be repeated. */
   private List<AckOutcome> joined(
       List<CompletableFuture<EngineUnavailableException>> parts, AckOutcome[] outcomes) {
-    var refusals = parts.stream().map(CompletableFuture::join).filter(Objects::nonNull).toList();
-    var last = refusals.isEmpty() ? null : refusals.getLast();
-    if (last != null && refusals.size() == parts.size()) {
+    EngineUnavailableException last = null;
+    int refused = 0;
+    for (var part : parts) {
+      var refusal = part.join();
+      if (refusal != null) {
+        last = refusal;
+        refused++;
+      }
+    }
+    if (last != null && refused == parts.size()) {
       throw last;
     }
     if (last != null && last.isForMove()) {
@@ -252,7 +263,7 @@ public abstract class EngineCalls implements Engine {
         outcomes[i] = AckOutcome.refused(AckOutcome.FLUSH_FAILED);
       }
       if (!outcomes[i].success()) {
-        counters.ackFailed.increment();
+        terms.counters.ackFailed.increment();
       }
     }
     return Arrays.asList(outcomes);

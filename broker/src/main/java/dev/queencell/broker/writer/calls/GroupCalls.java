@@ -82,11 +82,7 @@ public record GroupCalls(WriterCalls calls) {
         });
   }
 
-  /**
-   * The backlogs of all tenants, for the metrics page.
-   *
-   * @param all lists every group
-   */
+  /** For the metrics page; see {@code BacklogRanking.list}. */
   public static ListedBacklogs listedBacklogs(Term term, boolean all) {
     return term.call(null, writer -> writer.backlogs.list(all));
   }

@@ -192,11 +192,9 @@ public record LogCalls(WriterCalls calls) {
 
   /** A partition with its readers; empty when it is gone or another tenant's. */
   public Optional<PartitionState.WithReaders> partition(UUID tenant, PartitionId id) {
-    return ofEach(tenant, List.of(id), LogCalls::withReaders).stream().findAny();
-  }
-
-  private static PartitionState.WithReaders withReaders(WriterParts writer, Partition partition) {
-    return new PartitionState.WithReaders(stateOf(partition), readersOf(writer, partition));
+    BiFunction<WriterParts, Partition, PartitionState.WithReaders> view =
+        (writer, one) -> new PartitionState.WithReaders(stateOf(one), readersOf(writer, one));
+    return ofEach(tenant, List.of(id), view).stream().findAny();
   }
 
   public boolean exists(UUID tenant, PartitionId id) {

@@ -1,7 +1,6 @@
 package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.host.Clock;
-import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterParts;
 import dev.queencell.broker.writer.pop.PopCommand;
@@ -13,16 +12,16 @@ import java.util.function.Consumer;
  * Submits pops to the current writer, or to the next one during a reload, and releases the leases
  * of responses that did not reach their consumer. Thread-safe.
  */
-record PopCalls(Terms terms, WriterCalls calls) implements PopCommand.Calls {
+record PopCalls(WriterCalls calls) implements PopCommand.Calls {
 
   @Override
   public Clock clock() {
-    return terms.clock();
+    return calls.clock;
   }
 
   @Override
   public void enter(PopCommand pop) {
-    var term = terms.now();
+    var term = calls.termNow();
     if (term == null) {
       pop.waitForTerm();
     } else {
@@ -33,14 +32,14 @@ record PopCalls(Terms terms, WriterCalls calls) implements PopCommand.Calls {
   @Override
   public CompletableFuture<?> nextTerm(PopCommand pop) {
     return pop.waits
-        ? terms.servingParked(pop.tenant)
-        : terms.serving(pop.tenant, pop.cameNanos + WriterCalls.RESPONSE_NANOS_MAX);
+        ? calls.terms.servingParked(pop.tenant)
+        : calls.terms.serving(pop.tenant, pop.cameNanos + WriterCalls.RESPONSE_NANOS_MAX);
   }
 
   @Override
   public void forget(PopCommand pop) {
     pop.stopWaitingForTerm();
-    var term = terms.now();
+    var term = calls.termNow();
     if (term != null) {
       var _ = term.tell(pop.tenant, writer -> writer.parked.leave(pop));
     }

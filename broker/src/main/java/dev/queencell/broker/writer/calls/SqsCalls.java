@@ -51,7 +51,6 @@ public record SqsCalls(WriterCalls calls) {
         });
   }
 
-  /** Whether a term serves now. */
   public boolean isServing() {
     return calls.termNow() != null;
   }

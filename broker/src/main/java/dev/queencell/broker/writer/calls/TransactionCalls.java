@@ -118,11 +118,6 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   /** Runs a participant as a transaction of its own; false when the participant has refused. */
-  public boolean ride(UUID tenant, TransactionParticipant participant) {
-    return ride(tenant, participant, QueueCaps.NONE);
-  }
-
-  /** The same under the caps of a request. */
   public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     return WriterCalls.joined(start(tenant, participant, caps));
   }

@@ -124,7 +124,6 @@ public final class Entries {
     return stored == null ? null : stored.on(commit.timeline());
   }
 
-  /** Whether an entry that was read outside the writer is unchanged since. */
   public boolean isCurrent(Entry read) {
     var now = cache.get(read.key());
     return now != null
@@ -132,7 +131,6 @@ public final class Entries {
         && now.dueAtMicros() == read.dueAtMicros();
   }
 
-  /** Makes or replaces an entry. */
   public Entry put(EntryKey key, long dueAtMicros, String attributes, byte[] value) {
     var before = get(key);
     long now = commit.nowMicros();
@@ -174,7 +172,6 @@ public final class Entries {
     return entry;
   }
 
-  /** Removes the entry of a key, if it has one. */
   public void remove(EntryKey key) {
     var before = get(key);
     if (before != null) {
@@ -248,7 +245,7 @@ public final class Entries {
 
   /** Read from anywhere. */
   public long cacheBytes() {
-    return cache.bytes();
+    return cache.bytesAtCommit;
   }
 
   private void count(UUID tenant, EntryKey.Kind kind, EntrySum more) {

@@ -68,7 +68,7 @@ public final class EntryCache {
   private final Map<UUID, Long> sqsEntries = new HashMap<>();
 
   private long bytes;
-  private volatile long bytesAtCommit;
+  volatile long bytesAtCommit;
 
   private record PendingRead(List<EntryKey> keys, WriterCommand<?> command) {}
 
@@ -267,10 +267,5 @@ public final class EntryCache {
           }
           then.run();
         });
-  }
-
-  /** As of the last commit; read from anywhere. */
-  long bytes() {
-    return bytesAtCommit;
   }
 }

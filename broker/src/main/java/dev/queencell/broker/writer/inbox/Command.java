@@ -28,28 +28,18 @@ public abstract class Command {
   /** When the command entered the inbox. */
   long arrivedNanos;
 
-  private final CommandKind kind;
+  /** The kind under which the metrics count the command. */
+  final CommandKind kind;
+
+  /** The messages that the command stores, delivers or acknowledges, once it is decided. */
   protected int messages;
+
+  /** The heap of the waiting command in bytes, which limits the size of a commit. */
   protected long bytes;
 
   public Command(UUID tenant, CommandKind kind) {
     this.tenant = tenant;
     this.kind = kind;
-  }
-
-  /** The kind under which the metrics count the command. */
-  public final CommandKind kind() {
-    return kind;
-  }
-
-  /** The messages that the command stores, delivers or acknowledges, once it is decided. */
-  public final int messages() {
-    return messages;
-  }
-
-  /** The heap of the waiting command in bytes, which limits the size of a commit. */
-  public final long bytes() {
-    return bytes;
   }
 
   /**

@@ -33,28 +33,28 @@ public final class CommandMeters {
 
   void arrived(Command command, long nanoTime) {
     command.arrivedNanos = nanoTime;
-    byKind.get(command.kind()).arrived.increment();
+    byKind.get(command.kind).arrived.increment();
   }
 
   /** Counts a command that the writer has taken from the inbox. */
   void admitted(Command command, long nanoTime) {
-    var counters = byKind.get(command.kind());
+    var counters = byKind.get(command.kind);
     counters.admitted.increment();
     counters.waitNanos.add(Math.max(0, nanoTime - command.arrivedNanos));
   }
 
   /** Counts a command that was left in a closed inbox. */
   void refused(Command command) {
-    byKind.get(command.kind()).refused.increment();
+    byKind.get(command.kind).refused.increment();
   }
 
   public void committed(List<Command> commands) {
     var kinds = EnumSet.noneOf(CommandKind.class);
     for (var command : commands) {
-      var counters = byKind.get(command.kind());
+      var counters = byKind.get(command.kind);
       counters.requests.increment();
-      counters.messages.add(command.messages());
-      kinds.add(command.kind());
+      counters.messages.add(command.messages);
+      kinds.add(command.kind);
     }
     kinds.forEach(kind -> byKind.get(kind).commits.increment());
   }

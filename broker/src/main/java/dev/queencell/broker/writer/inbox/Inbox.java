@@ -115,7 +115,7 @@ public final class Inbox {
         turns.add(command.tenant);
       }
       queue.add(command);
-      bytes += command.bytes();
+      bytes += command.bytes;
       commands++;
       note(command);
       if (openBursts == 0 && shouldWakeWriter()) {
@@ -131,13 +131,12 @@ public final class Inbox {
   }
 
   private void note(Command command) {
-    var kind = command.kind();
-    if (kind == CommandKind.PUSH || kind == CommandKind.ACK) {
+    if (command.kind == CommandKind.PUSH || command.kind == CommandKind.ACK) {
       lastWriteNanos = command.arrivedNanos;
     }
-    if (kind == CommandKind.MAINT) {
+    if (command.kind == CommandKind.MAINT) {
       urgent = true;
-    } else if (kind != CommandKind.PUSH) {
+    } else if (command.kind != CommandKind.PUSH) {
       var untilNanos = expedited.get(command.tenant);
       urgent |= untilNanos != null && command.arrivedNanos - untilNanos < 0;
     }
@@ -258,7 +257,7 @@ public final class Inbox {
       long now = into.isEmpty() ? 0 : clock.nanoTime();
       for (var command : into) {
         commands--;
-        bytes -= command.bytes();
+        bytes -= command.bytes;
         meters.admitted(command, now);
       }
       urgent = commands > 0;
@@ -276,13 +275,11 @@ public final class Inbox {
       return 0;
     }
     long taken = 0;
-    for (int i = 0; i < TURN_COMMANDS && taken < TURN_BYTES && into.size() < commandsMax; i++) {
-      var command = queue.poll();
-      if (command == null) {
-        break;
-      }
+    int end = Math.min(into.size() + TURN_COMMANDS, commandsMax);
+    while (!queue.isEmpty() && taken < TURN_BYTES && into.size() < end) {
+      var command = queue.remove();
       into.add(command);
-      taken += command.bytes();
+      taken += command.bytes;
     }
     endTurn(tenant, queue);
     return taken;
@@ -313,7 +310,7 @@ public final class Inbox {
     var all = new ArrayList<Command>();
     queue.addAllTo(all);
     commands += sign * all.size();
-    bytes += sign * all.stream().mapToLong(Command::bytes).sum();
+    bytes += sign * all.stream().mapToLong(command -> command.bytes).sum();
   }
 
   /** Gives a tenant that was not admitted its next turn. For the writer's thread. */

@@ -19,7 +19,7 @@ final class TenantCommands {
   private long pushBytesInLine;
 
   void add(Command command) {
-    if (command.kind() == CommandKind.PUSH) {
+    if (command.kind == CommandKind.PUSH) {
       aside.add(command);
       lineUpPushes();
     } else {
@@ -27,13 +27,10 @@ final class TenantCommands {
     }
   }
 
-  /** Takes the next command; null when there is none. */
-  Command poll() {
-    var command = line.poll();
-    if (command != null) {
-      countOut(command);
-      lineUpPushes();
-    }
+  Command remove() {
+    var command = line.remove();
+    countOut(command);
+    lineUpPushes();
     return command;
   }
 
@@ -47,12 +44,12 @@ final class TenantCommands {
     int end = into.size() + commandsMax;
     for (var commands = line.iterator(); commands.hasNext() && into.size() < end; ) {
       var command = commands.next();
-      isBodyLeft |= taken + command.bytes() > bytesMax;
-      if (!isBodyLeft || command.kind() == CommandKind.POP || command.kind() == CommandKind.ACK) {
+      isBodyLeft |= taken + command.bytes > bytesMax;
+      if (!isBodyLeft || command.kind == CommandKind.POP || command.kind == CommandKind.ACK) {
         commands.remove();
         countOut(command);
         into.add(command);
-        taken += command.bytes();
+        taken += command.bytes;
       }
     }
     lineUpPushes();
@@ -60,9 +57,9 @@ final class TenantCommands {
   }
 
   private void countOut(Command command) {
-    if (command.kind() == CommandKind.PUSH) {
+    if (command.kind == CommandKind.PUSH) {
       pushesInLine--;
-      pushBytesInLine -= command.bytes();
+      pushBytesInLine -= command.bytes;
     }
   }
 
@@ -73,7 +70,7 @@ final class TenantCommands {
       var push = aside.remove();
       line.add(push);
       pushesInLine++;
-      pushBytesInLine += push.bytes();
+      pushBytesInLine += push.bytes;
     }
   }
 

@@ -85,7 +85,7 @@ public abstract class WriterCommand<T> extends Command {
   /** Refused rows of a management command are the broker's fault, so the error is not retryable. */
   @Override
   public void fail() {
-    if (kind() == CommandKind.MAINT) {
+    if (kind == CommandKind.MAINT) {
       future.completeExceptionally(
           new IllegalStateException("the database has refused the commit"));
     } else {

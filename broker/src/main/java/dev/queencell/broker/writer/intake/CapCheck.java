@@ -83,7 +83,9 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
     int cap = growth.partitionsMax(queue, caps.partitionsMax);
     // The names of paged-out partitions are unknown, so they lower the cap.
     int pagedOut = queue == null ? 0 : queue.pagedOut.withWork();
-    var names = countedPartitions(queue);
+    Stream<Partition> inMemory =
+        queue == null ? Stream.empty() : queue.partitions.values().stream();
+    var names = inMemory.filter(Partition::hasWork).map(one -> one.name);
     var verdict =
         check(command, queueName, withWork - pagedOut, names, added, Math.max(0, cap - pagedOut));
     if (verdict == Verdict.EXCEEDS) {
@@ -118,13 +120,6 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
         .max(Map.Entry.comparingByValue())
         .map(lag -> " (consumer group \"%s\" lags most)".formatted(lag.getKey()))
         .orElse(" (no consumer group reads them)");
-  }
-
-  /** The names of the partitions that count against the cap; none for a missing queue. */
-  private static Stream<String> countedPartitions(Queue queue) {
-    return queue == null
-        ? Stream.empty()
-        : queue.partitions.values().stream().filter(Partition::hasWork).map(one -> one.name);
   }
 
   /**

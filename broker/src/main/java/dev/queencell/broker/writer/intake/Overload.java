@@ -83,7 +83,6 @@ public final class Overload {
     this.holdNanosMax = pace.pushHoldMs() * 1_000_000L;
   }
 
-  /** Counts a new segment of a queue. */
   public void appended(Queue queue, Segment segment) {
     if (!watched.isEmpty()) {
       weights.merge(queue, (long) segment.frames().length + SEGMENT_WEIGHT_BYTES, Long::sum);
@@ -137,7 +136,7 @@ public final class Overload {
           boolean holding = wasSlowed && holds.isHolding(queue.key.tenant(), queue.key.name());
           flow.review(seconds, now, full, shares.fillsCell(queue), holding);
           if (flow.isSlowed()) {
-            holds.slow(queue.key.tenant(), queue.key.name(), flow.limit(), holdNanosMax, now);
+            holds.slow(queue.key.tenant(), queue.key.name(), flow.limit, holdNanosMax, now);
           } else if (wasSlowed) {
             freed.addAll(holds.free(queue.key.tenant(), queue.key.name()));
           }

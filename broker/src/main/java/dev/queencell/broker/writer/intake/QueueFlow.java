@@ -84,7 +84,10 @@ final class QueueFlow {
   private final Map<Group, Reader> readers = new HashMap<>(2);
   private long appended;
   private double appendedPerSecond = Double.NaN;
-  private double limit = UNLIMITED;
+
+  /** The messages a second that producers may push. */
+  double limit = UNLIMITED;
+
   private int unsaturatedReviews;
 
   void appended(int messages) {
@@ -137,11 +140,6 @@ final class QueueFlow {
 
   boolean isSlowed() {
     return limit != UNLIMITED;
-  }
-
-  /** The messages a second that producers may push. */
-  double limit() {
-    return limit;
   }
 
   /** Whether nothing is left to watch. */

@@ -58,11 +58,11 @@ public final class ReplayCommand extends WriterCommand<Step> {
           return;
         }
         growth.requireCapacity(tenant, growth.bytesToMake(tenant, job.order().destination()));
-      }
-      if (job.isRunning() && source.options.encryptionEnabled()) {
-        directory.queueForEncrypted(tenant, job.order().destination());
-      } else if (job.isRunning()) {
-        directory.queue(tenant, job.order().destination());
+        if (source.options.encryptionEnabled()) {
+          directory.queueForEncrypted(tenant, job.order().destination());
+        } else {
+          directory.queue(tenant, job.order().destination());
+        }
       }
       commit.rows().replayJobs.add(job);
     } else if (destination == null) {

@@ -84,10 +84,6 @@ public final class GroupPops implements Group.Consumers {
     return all;
   }
 
-  boolean hasWaiting() {
-    return !parked.isEmpty() || !pinned.isEmpty();
-  }
-
   void park(PopCommand pop) {
     touched.add(this);
     if (pop.request.partition() == null) {

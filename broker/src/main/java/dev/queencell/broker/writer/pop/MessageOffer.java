@@ -176,7 +176,7 @@ public final class MessageOffer implements PopClaims.Offer {
       boolean near = message.offset - segment.base() < WALK_FRAMES_MAX;
       add(new Piece(message, near ? segment : walk.only(segment, message.offset), false));
       if (alone) {
-        claims.close();
+        claims.closed = true;
         return End.COMPLETE;
       }
     }
@@ -198,14 +198,14 @@ public final class MessageOffer implements PopClaims.Offer {
   /** While a pop waits for the read of a message that comes alone, it tries no other partition. */
   private void closeIfAlone(OpenMessage message) {
     if (message != null && comesAlone(message) && claims.waitsForReads()) {
-      claims.close();
+      claims.closed = true;
     }
   }
 
   /** Ends the pop's search here, and leaves the partition at the front of the ready list. */
   private void keepTurn() {
     cursor.lineUp(true);
-    claims.close();
+    claims.closed = true;
   }
 
   private void add(Piece piece) {
@@ -306,7 +306,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private End addNew() {
     places = available();
-    if (!autoAck && claims.coming() > 0 && places <= claims.coming()) {
+    if (!autoAck && claims.coming > 0 && places <= claims.coming) {
       // Only the results of the pop's other reads can show whether any capacity is left.
       keepTurn();
       return End.COMPLETE;
@@ -373,16 +373,14 @@ public final class MessageOffer implements PopClaims.Offer {
         if (starved) {
           return;
         }
-        opens(autoAck ? 0 : 1);
+        if (!autoAck) {
+          places--;
+          claims.opening++;
+        }
         claims.count(frame.sizeBytes());
         add(new Piece(message, segment, true));
       }
     }
-  }
-
-  private void opens(int messages) {
-    places -= messages;
-    claims.opening += messages;
   }
 
   /**
@@ -481,7 +479,7 @@ public final class MessageOffer implements PopClaims.Offer {
     message.leasedAtMicros = now;
     message.holder = claims.pop.request.caller();
     message.popNumber = claims.pop.number;
-    message.leaseSize = claims.messages();
+    message.leaseSize = claims.messages;
     if (isNew) {
       cursor.add(message, State.LEASED, claims.leaseId, due);
     } else {

@@ -113,7 +113,6 @@ public final class ParkedPops {
     }
   }
 
-  /** Marks a parked pop for the next match. */
   private void markForMatch(PopCommand pop) {
     if (pop.group == null) {
       discovery.mark(pop);
@@ -167,7 +166,6 @@ public final class ParkedPops {
     }
   }
 
-  /** Ends waiting pops with empty responses. */
   public void endEmpty(List<PopCommand> pops) {
     for (var pop : pops) {
       leave(pop);

@@ -58,14 +58,16 @@ public final class PopClaims {
   private int longReads;
 
   /** The wanted messages that the reads under way will bring. */
-  private int coming;
+  int coming;
 
   /** The partitions that autopilot has chosen; 0 without autopilot. */
   int width;
 
   private final Map<Group, Integer> widths = new HashMap<>(0);
 
-  private int messages;
+  /** The messages of all offers. */
+  int messages;
+
   private long bytes;
 
   /** The bytes that the tenant's heap budget allows this response; 0 when it is used up. */
@@ -75,7 +77,9 @@ public final class PopClaims {
   private long bytesMax;
 
   private boolean lacksCapacity;
-  private boolean closed;
+
+  /** No further partition is claimed in this round. */
+  boolean closed;
 
   /** Messages of one partition that the pop may take, and that are not leased yet. */
   sealed interface Offer permits SpanOffer, MessageOffer {
@@ -210,16 +214,6 @@ public final class PopClaims {
     return wanted - coming;
   }
 
-  /** The messages of all offers. */
-  int messages() {
-    return messages;
-  }
-
-  /** The most messages that the reads under way will bring. */
-  int coming() {
-    return coming;
-  }
-
   /** Whether other partitions have offered messages, or are being read for the pop. */
   boolean hasOthers() {
     return messages + coming > 0;
@@ -249,11 +243,6 @@ public final class PopClaims {
       taken++;
     } while (taken < count && bytes < bytesMax);
     return taken;
-  }
-
-  /** Claims no further partition in this round. */
-  void close() {
-    closed = true;
   }
 
   void offer(Offer offer) {

@@ -74,7 +74,7 @@ public final class PopCommand extends Command implements PopTicket {
   private final Calls calls;
   private volatile boolean cancelled;
   private volatile boolean waitEnded;
-  private volatile boolean mayHold;
+  volatile boolean mayHold;
 
   /** The pop was served by a commit whose outcome is unknown. */
   private volatile boolean inDoubt;
@@ -86,7 +86,7 @@ public final class PopCommand extends Command implements PopTicket {
   private PopResult served;
 
   /** The messages' share of the tenant's heap budget; null until the pop is served. */
-  private volatile Share share;
+  volatile Share share;
 
   public PopCommand(PopRequest request, boolean waits, Calls calls) {
     super(request.tenant(), CommandKind.POP);
@@ -109,8 +109,9 @@ public final class PopCommand extends Command implements PopTicket {
       alarm = null;
       served = null;
       closeShare();
+      boolean isLate = waits && calls.clock().nanoTime() - deadlineNanos >= 0;
       next =
-          isLate()
+          isLate
               ? CompletableFuture.failedFuture(EngineUnavailableException.termOver())
               : calls.nextTerm(this);
       nextTerm = next;
@@ -123,24 +124,12 @@ public final class PopCommand extends Command implements PopTicket {
               }
               if (refusal == null) {
                 calls.enter(this);
+              } else if (waits) {
+                endEmpty();
               } else {
-                endWithoutTerm(refusal);
+                reject(refusal);
               }
             });
-  }
-
-  /** Ends a pop that gets no term: a long poll without messages, any other with the refusal. */
-  private void endWithoutTerm(Throwable why) {
-    if (waits) {
-      endEmpty();
-    } else {
-      reject(why);
-    }
-  }
-
-  /** Whether the pop is a long poll whose deadline has passed. */
-  private boolean isLate() {
-    return waits && calls.clock().nanoTime() - deadlineNanos >= 0;
   }
 
   public void stopWaitingForTerm() {
@@ -210,11 +199,6 @@ public final class PopCommand extends Command implements PopTicket {
     messages = count;
     served = result;
     state.set(State.SERVED);
-  }
-
-  /** Keeps the messages' share of the tenant's heap budget until the response. */
-  void holds(Share messagesShare) {
-    share = messagesShare;
   }
 
   private void closeShare() {
@@ -304,10 +288,6 @@ public final class PopCommand extends Command implements PopTicket {
   @Override
   public void allowHold() {
     mayHold = true;
-  }
-
-  boolean mayHold() {
-    return mayHold;
   }
 
   @Override

@@ -100,19 +100,14 @@ public final class PopMatch {
       return;
     }
     var group = directory.group(queue, request.group());
+    forgetAbandonedDeletion(group);
     // Conflation is stored with the subscription, so a pinned pop that requests it subscribes.
     if (request.partition() == null || request.conflation()) {
-      register(group, pop);
+      cursors.register(group, request);
     } else {
-      forgetAbandonedDeletion(group);
       cursors.seedPinned(group, request);
     }
     parked.park(pop, group);
-  }
-
-  private void register(Group group, PopCommand pop) {
-    forgetAbandonedDeletion(group);
-    cursors.register(group, pop.request);
   }
 
   /** A group that still pops completes the messages that its unfinished deletion requeued. */
@@ -169,10 +164,8 @@ public final class PopMatch {
       var groups = new ArrayList<>(touched);
       touched.clear();
       for (var pops : groups) {
-        if (pops.hasWaiting()) {
-          matchPinned(pops, nanoTime);
-          matchParked(pops, nanoTime);
-        }
+        matchPinned(pops, nanoTime);
+        matchParked(pops, nanoTime);
       }
     }
     discovery.takeDue(pop -> serveDiscovery(pop, nanoTime));
@@ -243,7 +236,7 @@ public final class PopMatch {
       }
       boolean reads = refills || group.fetching > 0;
       boolean foundNothing = !pop.isOver() && !reads && !parked.awaitsCapacity(pop);
-      if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold()) {
+      if (foundNothing && pops.polls.holds(nanoTime, pollHoldNanos) && pop.mayHold) {
         pops.impatient.remove(pop);
         parked.endAt(pop, nanoTime + pollHoldNanos);
       } else if (reads && givesUpSearch(pop, group, nanoTime)) {
@@ -337,7 +330,8 @@ public final class PopMatch {
     for (var queue : List.copyOf(directory.queuesOf(pop.tenant))) {
       if (mayServe(queue, pop.request)) {
         var group = directory.group(queue, pop.request.group());
-        register(group, pop);
+        forgetAbandonedDeletion(group);
+        cursors.register(group, pop.request);
         group.popped();
         pop.asks(group);
         fetching |= queue.pagedOut.pagesInFor(group) || group.fetching > 0;

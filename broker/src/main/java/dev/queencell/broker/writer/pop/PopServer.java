@@ -56,13 +56,13 @@ public record PopServer(
     if (result.sharedBytes() > 0) {
       var share = responses.open(pop.tenant);
       share.resize(result.sharedBytes());
-      pop.holds(share);
+      pop.share = share;
     }
-    pop.serve(result, claims.messages());
+    pop.serve(result, claims.messages);
     if (claims.width > 0) {
       (claims.isShadow() ? counters.autopilotShadow : counters.autopilotOn).chose(claims.width);
     }
-    counters.popMessages.add(claims.messages());
+    counters.popMessages.add(claims.messages);
     commit.respond(pop);
     return true;
   }

@@ -47,9 +47,6 @@ public final class PopRepeat extends WriterCommand<Repeated> {
   /** The segments of the messages that were not in the cache. */
   private final Map<OpenMessage, Segment> read = new HashMap<>();
 
-  /**
-   * @param share takes the messages' bytes; the caller closes it
-   */
   public PopRepeat(SqsQueue queue, UUID leaseId, int leaseSeconds, int withinSeconds, Share share) {
     super(queue.tenant(), CommandKind.POP);
     this.queueName = queue.name();

@@ -66,7 +66,6 @@ public record SqsQueues(
     return new EntryKey(tenant, EntryKey.Kind.SQS, "", name);
   }
 
-  /** Compare-and-set of a queue's options; false when they have changed or the queue is gone. */
   public boolean change(SqsQueue seen, Change change) {
     var queue = directory.find(seen);
     if (queue == null || !queue.options.sqs().equals(seen.sqs())) {

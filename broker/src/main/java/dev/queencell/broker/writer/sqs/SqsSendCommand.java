@@ -66,9 +66,6 @@ public final class SqsSendCommand extends WriterCommand<List<Sent>> {
   }
 
   /**
-   * Prepares a send.
-   *
-   * @param groupsMax the partitions that the tenant's FIFO queues may have together
    * @param stored the ids of the messages that an earlier attempt has stored, by their tags
    */
   public SqsSendCommand(
