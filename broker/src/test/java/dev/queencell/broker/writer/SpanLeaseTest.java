@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.writer.calls.MoveCalls;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -89,6 +90,19 @@ class SpanLeaseTest {
     queue.configure("'leaseDurability':'relaxed'").push("job");
     queue.pop(1);
 
+    simulation.restart();
+
+    assertEquals(List.of(), queue.pop(1));
+  }
+
+  @Test
+  void aYoungRelaxedLeaseIsStoredWhenItsTenantIsClosedForAMove() {
+    queue.configure("'leaseDurability':'relaxed'").push("job");
+    queue.pop(1);
+
+    new MoveCalls(simulation.engine().calls().term()).shut(queue.tenant(), false);
+    // A move copies only what is stored, which is also what a crash leaves.
+    simulation.kill();
     simulation.restart();
 
     assertEquals(List.of(), queue.pop(1));

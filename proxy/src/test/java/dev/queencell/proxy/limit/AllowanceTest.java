@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -166,6 +167,24 @@ class AllowanceTest implements Allowance.Notes {
   }
 
   @Test
+  void aPushEarnsOnePopForEachOfItsMessages() {
+    var push = request();
+    push.takeRequest(Purpose.PRODUCE);
+    push.takeMessages(10);
+    assertEquals(24, passing(Purpose.OTHER), "the rest of the burst");
+
+    assertEquals(10, passing(Purpose.CONSUME));
+  }
+
+  @Test
+  void acknowledgementsThatEmptyTheBucketLeaveAProducerItsShare() {
+    assertEquals(100, passing(Purpose.SETTLE));
+
+    assertTrue(passes(Purpose.PRODUCE));
+    assertFalse(passes(Purpose.OTHER), "the bucket is empty");
+  }
+
+  @Test
   void messagesThatNoWaitAdmitsGetNoRetryAdvice() {
     for (int burst : List.of(0, 100)) {
       var cluster =
@@ -308,6 +327,11 @@ class AllowanceTest implements Allowance.Notes {
   private Allowance request(ClusterView cluster) {
     var rules = new Allowance.Rules(1_000, 10, () -> true, null, this);
     return new Allowance(rules, cluster, cell.of(cluster), () -> leftMs);
+  }
+
+  /** Sends 100 requests at one instant, and returns how many pass. */
+  private long passing(Purpose purpose) {
+    return IntStream.range(0, 100).filter(_ -> passes(purpose)).count();
   }
 
   private boolean passes(Purpose purpose) {

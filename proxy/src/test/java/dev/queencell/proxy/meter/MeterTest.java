@@ -142,6 +142,30 @@ class MeterTest {
   }
 
   @Test
+  void aFullSpoolLosesOnlyTheUsageThatNeedsAnotherFile() throws IOException {
+    var ledger = new Ledger();
+    ledger.there = false;
+    try (var earlier = meter(ledger, NEVER_MS)) {
+      push(earlier, 1);
+    }
+    // Links fill the spool without filling the disk; they share a batch id, so they count once.
+    var batch = onlyFile(".usage");
+    for (int i = 1; i < UsageSpool.WAITING_MAX; i++) {
+      Files.createLink(folder.resolve("meter-1-" + i + ".usage"), batch);
+    }
+
+    try (var meter = new Meter(folder, ledger, () -> NOW, NEVER_MS, 1, DRAIN_MS)) {
+      push(meter, 2);
+      meter.add(new UUID(9, 9), UsageClass.PUSH, 1, 100, 0, 0);
+      push(meter, 4);
+      assertEquals(100, meter.lost());
+      ledger.there = true;
+    }
+
+    assertEquals(1 + 2 + 4, ledger.messages());
+  }
+
+  @Test
   void aLostResponseCountsOnce() {
     var ledger = new Ledger();
     ledger.responses.add(UsageSink.Outcome.UNAVAILABLE);
