@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.RecountedCharge;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -135,7 +136,7 @@ final class Invariants {
     writer.directory.groups().forEach(group -> queues.add(group.queue));
     long bytes = writer.leases.recounted();
     for (var queue : queues) {
-      require(queue.charge.bytes() == queue.charge.recounted(), "a charge adds up", queue.key);
+      require(queue.charge.bytes() == RecountedCharge.of(queue), "a charge adds up", queue.key);
       bytes += queue.charge.bytes();
       checkWindows(queue);
     }

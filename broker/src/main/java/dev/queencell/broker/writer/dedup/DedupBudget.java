@@ -34,8 +34,6 @@ public final class DedupBudget {
   private long bytes;
 
   /**
-   * Creates an empty budget.
-   *
    * @param sinceMicros gives the start of a partition's window
    * @param forgot is called when a window has evicted its keys from an offset on
    */

@@ -69,9 +69,15 @@ final class DedupRead {
   private final long sinceMicros;
   private final TimeShift timeShift;
   private final ArrayDeque<Step> steps = new ArrayDeque<>();
-  private final Map<TransactionKey, Seen> found = new HashMap<>();
-  private DedupWindow window;
-  private long deferredKeys;
+
+  /** The newest occurrence of each key that the searches found. */
+  final Map<TransactionKey, Seen> found = new HashMap<>();
+
+  DedupWindow window;
+
+  /** The most keys of a window that waits for {@link #planDeferred}; 0 for any other. */
+  long deferredKeys;
+
   private StoredKeys keys;
   private StoredSegments segments;
 
@@ -90,11 +96,6 @@ final class DedupRead {
    */
   void planWindow(long keysMax) {
     steps.add(() -> readWindow(keysMax));
-  }
-
-  /** The most keys of a window that waits for {@link #planDeferred}; 0 for any other. */
-  long deferredKeys() {
-    return deferredKeys;
   }
 
   void planDeferred() {
@@ -135,10 +136,6 @@ final class DedupRead {
     return steps.isEmpty();
   }
 
-  DedupWindow window() {
-    return window;
-  }
-
   /** Reads many partitions' windows at once, instead of in steps; empty for a long one. */
   static List<Optional<DedupWindow>> shortWindows(Storage.Reader stored, List<DedupRead> reads)
       throws SQLException {
@@ -164,11 +161,6 @@ final class DedupRead {
 
   private static StoredKeys.Visitor into(DedupWindow window) {
     return (high, low, offset, at) -> window.add(new TransactionKey(high, low), offset, at);
-  }
-
-  /** The newest occurrence of each key that the searches found. */
-  Map<TransactionKey, Seen> found() {
-    return found;
   }
 
   private void readWindow(long keysMax) throws SQLException {

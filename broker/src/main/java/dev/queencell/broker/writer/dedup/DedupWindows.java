@@ -173,17 +173,17 @@ public final class DedupWindows {
   private void readAlone(Partition partition, DedupRead read) {
     Runnable admit =
         () -> {
-          wholeReads.leave(read.deferredKeys());
-          admit(partition, read.window());
+          wholeReads.leave(read.deferredKeys);
+          admit(partition, read.window);
         };
     run(
         read,
         () -> {
-          if (read.deferredKeys() == 0) {
+          if (read.deferredKeys == 0) {
             admit.run();
           } else {
             read.planDeferred();
-            wholeReads.enter(read.deferredKeys(), () -> run(read, admit));
+            wholeReads.enter(read.deferredKeys, () -> run(read, admit));
           }
         });
   }
@@ -216,7 +216,7 @@ public final class DedupWindows {
     run(
         read,
         () -> {
-          read.found().forEach((key, seen) -> asked.get(key).saw(seen));
+          read.found.forEach((key, seen) -> asked.get(key).saw(seen));
           asked.values().forEach(verdict -> verdict.knownSinceMicros = since);
           resume(partition);
         });

@@ -30,7 +30,7 @@ public record CursorLag(MessageCursor cursor) {
     if (first != null) {
       return newDueMicros != 0 && newDueMicros <= since(first) ? null : first;
     }
-    first = cursor.open.waiting().isEmpty() ? null : cursor.open.waiting().first();
+    first = cursor.open.waiting.isEmpty() ? null : cursor.open.waiting.first();
     if (first == null || (deferred != null && deferred.dueMicros < first.dueMicros)) {
       first = deferred;
     }

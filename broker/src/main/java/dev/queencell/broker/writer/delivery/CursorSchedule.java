@@ -8,9 +8,6 @@ import dev.queencell.broker.writer.state.ColdReader;
  * delayed ones aside ({@link LookAhead}). Created on demand, so it costs no lasting heap.
  */
 record CursorSchedule(MessageCursor cursor) {
-  /** The wait between two steps of offloading, and for the end of a read. */
-  private static final long OFFLOAD_PAUSE_MICROS = 20_000;
-
   /**
    * Returns the earliest time at which something changes by itself; {@link Long#MAX_VALUE} for
    * never. Also drops the cursor's empty sets of offloaded messages, and starts its look-ahead.
@@ -32,8 +29,8 @@ record CursorSchedule(MessageCursor cursor) {
     }
     long at = cursor.deferred == null ? Long.MAX_VALUE : cursor.deferred.dueMicros(now);
     if (!cursor.awaitsRead
-        && !cursor.open.waiting().isEmpty()
-        && MessageCursor.waitsLong(cursor.open.waiting().last(), now)) {
+        && !cursor.open.waiting.isEmpty()
+        && MessageCursor.waitsLong(cursor.open.waiting.last(), now)) {
       at = Math.min(at, cursor.defersFromMicros);
     }
     if (cursor.lookAhead == null && cursor.options().delaysMessages()) {
@@ -45,12 +42,12 @@ record CursorSchedule(MessageCursor cursor) {
   /** When visible messages are next to be offloaded, or the offloaded ones reviewed. */
   private long offloadDueMicros() {
     cursor.offloadsAtMicros =
-        cursor.open.visible().isEmpty()
+        cursor.open.visible.isEmpty()
             ? Long.MAX_VALUE
             : Math.min(
                 cursor.offloadsAtMicros, cursor.nowMicros() + DeferredMessages.WAIT_MICROS_MIN);
     if (cursor.redeliveries != null
-        && cursor.redeliveries.count() == 0
+        && cursor.redeliveries.count == 0
         && !cursor.redeliveries.isReading()) {
       cursor.redeliveries = null;
     }
@@ -89,10 +86,5 @@ record CursorSchedule(MessageCursor cursor) {
     if (cursor.lookAhead != null) {
       cursor.lookAhead.look(reader);
     }
-  }
-
-  /** Postpones the next step of offloading, after one has been tried. */
-  void pauseOffloading() {
-    cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
   }
 }

@@ -57,8 +57,8 @@ public final class DeferredMessages {
   private final Roaring64NavigableMap offsets = new Roaring64NavigableMap(false, false);
 
   private final List<Read> reads = new ArrayList<>(0);
-  private int count;
-  private long bytes;
+  int count;
+  long bytes;
   private int additions;
 
   /** The {@link #bytes} charged to queue and budget; 0 while the partition is paged out. */
@@ -132,10 +132,6 @@ public final class DeferredMessages {
     this.reader = reader;
   }
 
-  int count() {
-    return count;
-  }
-
   /** The messages that are known to be due. */
   int dueCount() {
     return dueCount + (upcomingIsDue ? 1 : 0);
@@ -148,10 +144,6 @@ public final class DeferredMessages {
   /** Whether nothing is deferred and no read is under way. */
   boolean isIdle() {
     return count == 0 && reads.isEmpty();
-  }
-
-  long bytes() {
-    return bytes;
   }
 
   /** Whether no read is under way or needed, so that the counts and first rows are exact. */

@@ -49,9 +49,6 @@ public final class MessageCursor extends GroupCursor {
   /** No new message is due before this time; 0 when nothing is known. */
   public long headDueMicros;
 
-  /** New messages wait for capacity in the {@link OpenBudget}. */
-  public boolean starved;
-
   /** {@link MessageTimeouts} is reading messages of this cursor, and starts no second read. */
   boolean awaitsRead;
 
@@ -145,7 +142,7 @@ public final class MessageCursor extends GroupCursor {
 
   /** Whether new messages may follow, once all {@link #returned} ones are taken. */
   public boolean admitsNew() {
-    return offloaded().redeliveryCount() == 0 && (!ordered || open.visible().size() == open.size());
+    return offloaded().redeliveryCount() == 0 && (!ordered || open.visible.size() == open.size());
   }
 
   /** Whether no message may overtake another, and no lease act after its deadline. */
@@ -236,7 +233,7 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long nextDeferredMicros() {
     return Math.min(
-        open.waiting().isEmpty() ? Long.MAX_VALUE : open.waiting().first().dueMicros,
+        open.waiting.isEmpty() ? Long.MAX_VALUE : open.waiting.first().dueMicros,
         deferred == null ? Long.MAX_VALUE : deferred.upcomingMicros());
   }
 
@@ -249,7 +246,7 @@ public final class MessageCursor extends GroupCursor {
   @Override
   public long deferredBytes() {
     long others = (long) openCount() - offloaded().deferredCount();
-    return others * DeferredMessages.ROW_OVERHEAD_BYTES + (deferred == null ? 0 : deferred.bytes());
+    return others * DeferredMessages.ROW_OVERHEAD_BYTES + (deferred == null ? 0 : deferred.bytes);
   }
 
   /** Whether the look-ahead has yet to decide on the first new message, which may be delayed. */
@@ -302,12 +299,12 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public int waitingCount() {
-    return open.waiting().size() + offloaded().deferredCount() - offloaded().dueDeferredCount();
+    return open.waiting.size() + offloaded().deferredCount() - offloaded().dueDeferredCount();
   }
 
   @Override
   public long processing() {
-    return open.leasedCount();
+    return open.leased.size();
   }
 
   @Override
@@ -355,9 +352,9 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long deliverable() {
-    long messages = returned().hasNext() ? open.visible().size() : 0;
+    long messages = returned().hasNext() ? open.visible.size() : 0;
     if (redeliveries != null && !starved && (messages > 0 || reachesRedeliveries(-1))) {
-      messages += redeliveries.count();
+      messages += redeliveries.count;
     }
     messages += starved ? 0 : offloaded().dueDeferredCount();
     if (!starved && headDueMicros == 0 && admitsNew()) {
@@ -376,7 +373,7 @@ public final class MessageCursor extends GroupCursor {
   /** How many more messages {@code partitionConcurrency} lets be leased. */
   public int concurrencyLeft() {
     int limit = options().partitionConcurrency();
-    return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - open.leasedCount());
+    return limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - open.leased.size());
   }
 
   /** How many deliveries {@code partitionRate} allows now; at 0 the partition is suspended. */
@@ -458,11 +455,6 @@ public final class MessageCursor extends GroupCursor {
   void deleteRow(long offset) {
     commit.rows().open.closed.add(new OpenKey(partition.id, group.id, offset));
     markDirty();
-  }
-
-  @Override
-  protected boolean isStarved() {
-    return starved;
   }
 
   /** Ends the wait for capacity in the {@link OpenBudget}. */

@@ -81,7 +81,7 @@ public final class MessageTimeouts {
     if (cursor.awaitsRead || cursor.open.size() == 0) {
       return Long.MAX_VALUE;
     }
-    return cursor.open.spent().isEmpty()
+    return cursor.open.spent.isEmpty()
         ? Math.min(copyDue(cursor, cursor.open.at(cursor.committed + 1)), copyEnd(cursor))
         : 0;
   }
@@ -200,7 +200,7 @@ public final class MessageTimeouts {
       return;
     }
     var due = new ArrayList<OpenMessage>();
-    cursor.open.spent().stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
+    cursor.open.spent.stream().limit(ScatteredRead.MESSAGES_MAX).forEach(due::add);
     BiConsumer<OpenMessage, Segment> action = (message, alone) -> giveUp(cursor, message, alone);
     if (due.isEmpty() && cursor.defers() && cursor.defersFromMicros <= now) {
       action = (message, alone) -> defer(cursor, message, alone);
@@ -216,7 +216,7 @@ public final class MessageTimeouts {
     }
     if (!due.isEmpty()) {
       cursor.awaitsRead = true;
-      var redrive = cursor.open.spent().isEmpty() ? null : DeadLetterFiling.policyOf(cursor);
+      var redrive = cursor.open.spent.isEmpty() ? null : DeadLetterFiling.policyOf(cursor);
       read(cursor, due, redrive, action, () -> cursor.awaitsRead = false);
     }
   }
@@ -272,7 +272,7 @@ public final class MessageTimeouts {
 
   /** Collects some of the messages that wait longest, by offset. */
   private static void collectLongWaits(MessageCursor cursor, long now, List<OpenMessage> into) {
-    cursor.open.waiting().descendingSet().stream()
+    cursor.open.waiting.descendingSet().stream()
         .takeWhile(message -> MessageCursor.waitsLong(message, now))
         .limit(ScatteredRead.MESSAGES_MAX)
         .forEach(into::add);

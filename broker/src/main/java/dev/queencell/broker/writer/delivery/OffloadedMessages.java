@@ -25,8 +25,11 @@ public record OffloadedMessages(MessageCursor cursor) {
   /** A page-in takes the waiting messages of a cursor into memory, whatever the budget says. */
   private static final int WAITING_PAGED_MAX = 16;
 
+  /** The wait between two steps of offloading, and for the end of a read. */
+  private static final long OFFLOAD_PAUSE_MICROS = 20_000;
+
   public int deferredCount() {
-    return cursor.deferred == null ? 0 : cursor.deferred.count();
+    return cursor.deferred == null ? 0 : cursor.deferred.count;
   }
 
   /** The deferred messages that are known to be due. */
@@ -60,7 +63,7 @@ public record OffloadedMessages(MessageCursor cursor) {
     return cursor.processing() == 0
         && !cursor.awaitsRead
         && !cursor.overdue
-        && cursor.open.waiting().size() <= WAITING_PAGED_MAX
+        && cursor.open.waiting.size() <= WAITING_PAGED_MAX
         && cursor.open.all().stream()
             .allMatch(message -> message.copyBytes == 0 && message.state() != State.SPENT)
         && (cursor.redeliveries == null
@@ -69,7 +72,7 @@ public record OffloadedMessages(MessageCursor cursor) {
   }
 
   public int redeliveryCount() {
-    return cursor.redeliveries == null ? 0 : cursor.redeliveries.count();
+    return cursor.redeliveries == null ? 0 : cursor.redeliveries.count;
   }
 
   /** The first offloaded redelivery from an offset on; {@link Long#MAX_VALUE} for none. */
@@ -141,11 +144,11 @@ public record OffloadedMessages(MessageCursor cursor) {
 
   /** Offloads some of the visible messages that a commit has taken, unless a read is under way. */
   void offloadReturned() {
-    new CursorSchedule(cursor).pauseOffloading();
+    cursor.offloadsAtMicros = cursor.nowMicros() + OFFLOAD_PAUSE_MICROS;
     if (cursor.gone || cursor.fetching || cursor.redeliveries().isReading()) {
       return;
     }
-    var durable = cursor.open.visible().stream().filter(message -> !message.dirty);
+    var durable = cursor.open.visible.stream().filter(message -> !message.dirty);
     for (var message : durable.limit(MessageTimeouts.COMMIT_MESSAGES_MAX).toList()) {
       cursor.redeliveries.add(message.toRow(cursor));
       cursor.release(message);

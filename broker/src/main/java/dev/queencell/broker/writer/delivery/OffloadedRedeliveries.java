@@ -54,7 +54,7 @@ public final class OffloadedRedeliveries {
   /** The runs by their last offsets. */
   private final TreeMap<Long, Run> runs = new TreeMap<>();
 
-  private int count;
+  int count;
   private int reads;
   private long copyBytes;
 
@@ -68,10 +68,6 @@ public final class OffloadedRedeliveries {
     this.cursor = cursor;
     this.commit = commit;
     this.reader = reader;
-  }
-
-  int count() {
-    return count;
   }
 
   long heapBytes() {

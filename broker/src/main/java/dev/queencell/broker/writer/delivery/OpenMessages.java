@@ -9,7 +9,6 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -35,12 +34,12 @@ public final class OpenMessages {
 
   private final TreeMap<Long, OpenMessage> byOffset = new TreeMap<>();
   private final TreeSet<OpenMessage> byKey = new TreeSet<>(OpenMessages::byKey);
-  private final TreeSet<OpenMessage> leased = new TreeSet<>(OpenMessages::byLease);
+  final TreeSet<OpenMessage> leased = new TreeSet<>(OpenMessages::byLease);
 
   private final TreeSet<OpenMessage> deadlines = new TreeSet<>(OpenMessages::byDueTime);
-  private final TreeSet<OpenMessage> waiting = new TreeSet<>(OpenMessages::byDueTime);
-  private final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::byOffset);
-  private final TreeSet<OpenMessage> spent = new TreeSet<>(OpenMessages::byOffset);
+  final TreeSet<OpenMessage> waiting = new TreeSet<>(OpenMessages::byDueTime);
+  final TreeSet<OpenMessage> visible = new TreeSet<>(OpenMessages::byOffset);
+  final TreeSet<OpenMessage> spent = new TreeSet<>(OpenMessages::byOffset);
 
   private static int byOffset(OpenMessage a, OpenMessage b) {
     return Long.compare(a.offset, b.offset);
@@ -113,18 +112,9 @@ public final class OpenMessages {
     return size() == 0 ? 0 : OWN_BYTES + (long) size() * QueueCharge.OPEN_MESSAGE_BYTES;
   }
 
-  int leasedCount() {
-    return leased.size();
-  }
-
   /** All messages by offset; a view. */
   public Collection<OpenMessage> all() {
     return byOffset.values();
-  }
-
-  /** The visible messages by offset; a view. */
-  Collection<OpenMessage> visible() {
-    return visible;
   }
 
   /**
@@ -144,11 +134,6 @@ public final class OpenMessages {
     return Stream.iterate(after(-1), isVisible, one -> after(one.offset)).iterator();
   }
 
-  /** The spent messages by offset; a view. */
-  Collection<OpenMessage> spent() {
-    return spent;
-  }
-
   /** The message at an offset, or null. */
   public OpenMessage at(long offset) {
     return byOffset.get(offset);
@@ -166,11 +151,6 @@ public final class OpenMessages {
     return waiting.isEmpty() || (lease != null && byDueTime(lease, waiting.first()) < 0)
         ? lease
         : waiting.first();
-  }
-
-  /** The waiting messages by due time; a view. */
-  NavigableSet<OpenMessage> waiting() {
-    return waiting;
   }
 
   /** The first message that is leased or may be delivered, or null. */

@@ -86,7 +86,7 @@ public final class PagedQueue implements PagedOut {
   long epoch = 1;
 
   /** The partitions of earlier epochs are empty, whatever their rows say. */
-  long purgedEpoch;
+  public long purgedEpoch;
 
   /** The time of that purge; 0 once retention has seen all its partitions. */
   long purgedAtMicros;
@@ -153,10 +153,6 @@ public final class PagedQueue implements PagedOut {
     return epoch;
   }
 
-  public long purgedEpoch() {
-    return purgedEpoch;
-  }
-
   @Override
   public long newestMicros() {
     return newestMicros;
@@ -168,7 +164,7 @@ public final class PagedQueue implements PagedOut {
 
   /** Whether a read is under way, or waits for its turn. */
   public boolean isReading() {
-    return reads.isBusy();
+    return reads.isUnderWay || !reads.lookups.isEmpty() || !reads.listings.isEmpty();
   }
 
   @Override
@@ -282,7 +278,7 @@ public final class PagedQueue implements PagedOut {
 
   @Override
   public long backlogAtLeast() {
-    return isCounting() ? recount.backlogSoFar() : sums.backlog().messages();
+    return (isCounting() ? recount.counted : sums).backlog.messages();
   }
 
   void beginRecount(boolean countsBytes) {
@@ -304,7 +300,7 @@ public final class PagedQueue implements PagedOut {
 
   /** Discards the read under way, whose result would undo a change. */
   void discardRead() {
-    reads.discard();
+    reads.isDiscarded = true;
     changed();
   }
 

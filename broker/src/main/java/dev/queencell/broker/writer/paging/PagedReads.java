@@ -51,8 +51,8 @@ public final class PagedReads {
 
   final ArrayDeque<Lookup> lookups = new ArrayDeque<>(0);
   final ArrayDeque<Waiting> listings = new ArrayDeque<>(0);
-  private boolean isUnderWay;
-  private boolean isDiscarded;
+  boolean isUnderWay;
+  boolean isDiscarded;
 
   /** The length of the next scan. Scans grow while they leave few partitions to be read. */
   int scanRows;
@@ -63,22 +63,10 @@ public final class PagedReads {
   /** The partitions that have lost dead letters during the read. */
   private final Set<Long> outdated = new HashSet<>();
 
-  boolean isBusy() {
-    return isUnderWay || !lookups.isEmpty() || !listings.isEmpty();
-  }
-
-  boolean isUnderWay() {
-    return isUnderWay;
-  }
-
   /** Begins the queue's one read. */
   void begin() {
     isUnderWay = true;
     isDiscarded = false;
-  }
-
-  void discard() {
-    isDiscarded = true;
   }
 
   void lostDeadLetter(long partitionId) {

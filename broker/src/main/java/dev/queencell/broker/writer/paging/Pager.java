@@ -54,7 +54,7 @@ public record Pager(
     int rowsLeft = COMMIT_ROWS + ROWS_PER_SEGMENT * commit.rows().segmentCount();
     while (isDue()) {
       var queue = commit.pagingDue.getFirst();
-      if (!PagedQueue.of(queue).reads.isUnderWay()) {
+      if (!PagedQueue.of(queue).reads.isUnderWay) {
         rowsLeft -= visit(queue, rowsLeft);
       }
       commit.pagingDue.remove(queue);

@@ -20,7 +20,7 @@ final class Recount {
   private final PagedQueue paged;
 
   /** The sums of the partitions up to {@link #after}. */
-  private final PagedSums counted = new PagedSums();
+  final PagedSums counted = new PagedSums();
 
   private Position after;
 
@@ -75,9 +75,5 @@ final class Recount {
     if (!partition.isAfter(after)) {
       counted.count(partition, sign);
     }
-  }
-
-  long backlogSoFar() {
-    return counted.backlog().messages();
   }
 }

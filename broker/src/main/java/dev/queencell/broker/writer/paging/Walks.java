@@ -103,14 +103,14 @@ public record Walks(
   }
 
   private void readLap(Group group, PagedGroup own) {
-    long afterId = group.lap.atId();
+    long afterId = group.lap.atId;
     pageIn.readCandidates(
         group,
         afterId,
         own.ready,
         page -> {
           own.foundNothing = true;
-          if (group.lap.atId() == afterId) {
+          if (group.lap.atId == afterId) {
             refill(group)
                 .admit(page, own.wantedSize, one -> own.foundNothing &= !takeIfReady(group, one));
           }
@@ -147,7 +147,7 @@ public record Walks(
     pageIn.take(partition);
     var _ = cursors.need(partition, group.name);
     // A group that pops by name may have no cursor here.
-    group.pagedInForBacklog(cursors.view(group, partition));
+    group.sample = cursors.view(group, partition);
     return true;
   }
 

@@ -80,7 +80,7 @@ final class BatchLinger {
     while (group.readyCount() > 0 && partitionsLeft > 0 && messages < pop.request.batch()) {
       var cursor = cursors.firstReady(group);
       counted.add(group.ready.remove());
-      cursor.leaveReady();
+      cursor.inReady = false;
       if (cursor.isReady()) {
         messages += cursor.deliverable();
         partitionsLeft--;

@@ -88,7 +88,9 @@ public final class Eviction {
   private long drainsUntilMicros;
   private boolean wasExceeded;
   private long reviewAtMicros;
-  private long steps;
+
+  /** The number of reviews that have unloaded a tenant, or have left some for the next review. */
+  public long steps;
 
   public Eviction(
       WriterClock clock,
@@ -111,11 +113,6 @@ public final class Eviction {
     return use.used() > SHORT * use.capacity();
   }
 
-  /** The number of reviews that have unloaded a tenant, or have left some for the next review. */
-  public long steps() {
-    return steps;
-  }
-
   /**
    * Unloads some tenants, if it is time; true when the open commit has their rows to write.
    *
@@ -133,7 +130,7 @@ public final class Eviction {
     }
     var use = residency.admission.demand();
     if (lacked) {
-      use = new BudgetUse(use.used() + accounting.lackingPotentialBytes(), use.capacity());
+      use = new BudgetUse(use.used() + accounting.lackingPotentialBytes, use.capacity());
     }
     if (use.used() <= KEPT * use.capacity() && leaving.isEmpty() && draining == null) {
       return false;
@@ -212,7 +209,7 @@ public final class Eviction {
   }
 
   private Tenant largestInTheWay(long now) {
-    long bytesMin = accounting.isExceeded() ? 0 : residency.admission.givesWayFromBytes();
+    long bytesMin = accounting.isExceeded() ? 0 : residency.admission.givesWayFromBytes;
     if (bytesMin == Long.MAX_VALUE || (tenants.loaded().size() == 1 && !residency.isAwaited())) {
       return null;
     }

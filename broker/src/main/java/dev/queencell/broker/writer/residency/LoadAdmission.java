@@ -25,7 +25,12 @@ final class LoadAdmission {
   /** The heap of the largest tenant that waits for memory; else 0. */
   private long lackingBytes;
 
-  private long givesWayFromBytes = Long.MAX_VALUE;
+  /**
+   * The size from which a busy tenant is unloaded for a load that requests wait for. Any tenant
+   * gives way to a small one; else only one of twice the size, so that two don't keep displacing
+   * each other.
+   */
+  long givesWayFromBytes = Long.MAX_VALUE;
 
   LoadAdmission(Tenants tenants, Supplier<BudgetUse> accounting) {
     this.tenants = tenants;
@@ -95,14 +100,5 @@ final class LoadAdmission {
   BudgetUse demand() {
     var use = use();
     return new BudgetUse(use.used() + lackingBytes, use.capacity());
-  }
-
-  /**
-   * The size from which a busy tenant is unloaded for a load that requests wait for. Any tenant
-   * gives way to a small one; else only one of twice the size, so that two don't keep displacing
-   * each other.
-   */
-  long givesWayFromBytes() {
-    return givesWayFromBytes;
   }
 }

@@ -482,7 +482,7 @@ public final class Residency {
     }
     try {
       boolean isWhole = lane.loader.step(rowsMax);
-      if (lane.loader.isRestored()) {
+      if (lane.loader.isRestored) {
         lane.batch.keySet().forEach(id -> samples.fillIn(tenants.find(id)));
       }
       if (!isWhole) {

@@ -43,7 +43,9 @@ public final class TenantLoader {
   private final ArrayDeque<CursorRow> leased = new ArrayDeque<>();
   private final ArrayDeque<Partition> unwatched = new ArrayDeque<>();
   private final ArrayDeque<SavedQueue> saved;
-  private boolean isRestored;
+
+  /** Whether all stored state is in memory, and its alarms are set. */
+  boolean isRestored;
 
   private int stepRowsLeft;
 
@@ -88,11 +90,6 @@ public final class TenantLoader {
     return true;
   }
 
-  /** Whether all stored state is in memory, and its alarms are set. */
-  boolean isRestored() {
-    return isRestored;
-  }
-
   /** Takes as many as the step allows; true when none is left. */
   private <T> boolean drain(ArrayDeque<T> left, Consumer<T> each) {
     for (; stepRowsLeft > 0 && !left.isEmpty(); stepRowsLeft--) {
@@ -112,7 +109,7 @@ public final class TenantLoader {
 
   private void restore() {
     for (var row : leased) {
-      partitions.get(row.partitionId()).cursor(groups.get(row.groupId())).load(row);
+      cursor(row.partitionId(), row.groupId()).load(row);
     }
     while (!rows.openMessages.isEmpty()) {
       var row = rows.openMessages.remove();

@@ -83,8 +83,6 @@ public final class TenantRows {
   }
 
   /**
-   * Reads the rows.
-   *
    * @throws TooLargeException when the tenants would take more than {@code bytesMax} of heap, or
    *     have more than {@code openRowsMax} rows of open messages to read
    */

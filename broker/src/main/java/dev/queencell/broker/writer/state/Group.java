@@ -86,7 +86,7 @@ public final class Group {
    * The cursor that was last paged in for the group's backlog, or null. It stays in memory while it
    * lags, so that the lag has an age.
    */
-  private GroupCursor sample;
+  public GroupCursor sample;
 
   /**
    * The cursor that was last paged in as the one whose deferred message falls due next, or null. It
@@ -248,7 +248,7 @@ public final class Group {
 
   public GroupCursor takeReady() {
     var cursor = ready.remove();
-    cursor.leaveReady();
+    cursor.inReady = false;
     cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
     return cursor;
   }
@@ -298,10 +298,6 @@ public final class Group {
   public boolean lacksSample() {
     return queue.pagedOut.hasReadyBacklog(this)
         && (sample == null || sample.gone || sample.partition.isPagedOut || sample.isWaiting());
-  }
-
-  public void pagedInForBacklog(GroupCursor cursor) {
-    sample = cursor;
   }
 
   /** Whether a pop, the group's status or a near turn keeps a partition from being paged out. */

@@ -37,6 +37,9 @@ public abstract class GroupCursor {
   /** The cursor is in its group's ready list. */
   public boolean inReady;
 
+  /** New messages wait for capacity in the {@code OpenBudget}; never set for spans. */
+  public boolean starved;
+
   /** The group's {@link Lap} has given the cursor a turn. */
   public boolean inWindow;
 
@@ -248,19 +251,11 @@ public abstract class GroupCursor {
     group.lap.stopWaiting(this);
   }
 
-  /** Notes that the cursor leaves the ready list; the caller removes its entry. */
-  public void leaveReady() {
-    inReady = false;
-  }
-
-  /** Whether the cursor waits for the limit of open messages. */
-  protected boolean isStarved() {
-    return false;
-  }
-
-  /** Whether the cursor is in the ready list, or has left it only for that limit. */
+  /**
+   * Whether the cursor is in the ready list, or has left it only because it is {@link #starved}.
+   */
   boolean isInLine() {
-    return inReady || isStarved();
+    return inReady || starved;
   }
 
   /** Cursors return in the order in which they left, whichever read ends first. */
@@ -427,9 +422,7 @@ public abstract class GroupCursor {
   public abstract boolean isIdle(long nowMicros);
 
   /** When the cursor next changes by itself; {@code Long.MAX_VALUE} for never. */
-  public long wakeMicros() {
-    return Long.MAX_VALUE;
-  }
+  public abstract long wakeMicros();
 
   /** The heap of the cursor's span lease, open messages and rate log. */
   public abstract long heldBytes();

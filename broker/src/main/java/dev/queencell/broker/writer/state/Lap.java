@@ -43,13 +43,15 @@ public final class Lap {
   private SequencedSet<GroupCursor> window = Collections.emptyNavigableSet();
 
   /** The lap has passed the partitions up to this id. */
-  private long atId = NOT_BEGUN;
+  public long atId = NOT_BEGUN;
 
   /** The lap ends here, so that a stream of new partitions can't prolong it for ever. */
   private long endId;
 
   private boolean isExtended;
-  private boolean hasGap;
+
+  /** Whether the lap has skipped ids, or has passed some before its tenant was loaded. */
+  public boolean hasGap;
 
   Lap(Group group) {
     this.group = group;
@@ -64,17 +66,8 @@ public final class Lap {
     return atId != NOT_BEGUN;
   }
 
-  public long atId() {
-    return atId;
-  }
-
   public boolean isAtEnd() {
     return atId >= endId;
-  }
-
-  /** Whether the lap has skipped ids, or has passed some before its tenant was loaded. */
-  public boolean hasGap() {
-    return hasGap;
   }
 
   /** Begins a lap over the partitions up to an id. */
@@ -129,7 +122,7 @@ public final class Lap {
     atId = NOT_BEGUN;
     List.copyOf(window).forEach(this::endTurn);
     waiting = NONE;
-    group.ready.forEach(GroupCursor::leaveReady);
+    group.ready.forEach(cursor -> cursor.inReady = false);
     group.ready.clear();
   }
 
@@ -270,7 +263,7 @@ public final class Lap {
   /** Moves cursors from the ready list to the waiting ones. */
   private void putBack(Stream<GroupCursor> cursors) {
     for (var cursor : cursors.filter(one -> one.inReady && !one.gone).toList()) {
-      cursor.leaveReady();
+      cursor.inReady = false;
       cursor.isPushed = false;
       addWaiting(cursor);
     }

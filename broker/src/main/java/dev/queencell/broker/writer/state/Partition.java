@@ -322,12 +322,7 @@ public final class Partition {
     if (firstOffset < nextOffset || sweepDue || windowLoading || windowPins > 0) {
       return false;
     }
-    for (var cursor : cursors) {
-      if (!cursor.isIdle(nowMicros) || cursor.fetching || cursor.dirty) {
-        return false;
-      }
-    }
-    return true;
+    return Stream.of(cursors).allMatch(one -> one.isIdle(nowMicros) && !one.fetching && !one.dirty);
   }
 
   /** Whether a commit, a sweep, deduplication or a cursor prevents a page-out. */
@@ -485,20 +480,12 @@ public final class Partition {
 
   /** What the deferred messages of all groups count towards the storage quota. */
   public long deferredBytes() {
-    long bytes = 0;
-    for (var cursor : cursors) {
-      bytes += cursor.deferredBytes();
-    }
-    return bytes;
+    return Stream.of(cursors).mapToLong(GroupCursor::deferredBytes).sum();
   }
 
   /** The open messages of all groups. */
   public long openCount() {
-    long count = 0;
-    for (var cursor : cursors) {
-      count += cursor.openCount();
-    }
-    return count;
+    return Stream.of(cursors).mapToLong(GroupCursor::openCount).sum();
   }
 
   /** Whether a paged-out partition that was read without its cursors may have stored messages. */

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * A queue in memory: its options, partitions and groups. Only the writer's thread touches it;
@@ -144,13 +145,10 @@ public final class Queue {
 
   /** The number of cursors that have leased messages. Walks over all partitions. */
   public long leases() {
-    long leases = 0;
-    for (var partition : partitions.values()) {
-      for (var cursor : partition.cursors()) {
-        leases += cursor.processing() > 0 ? 1 : 0;
-      }
-    }
-    return leases;
+    return partitions.values().stream()
+        .flatMap(partition -> Stream.of(partition.cursors()))
+        .filter(cursor -> cursor.processing() > 0)
+        .count();
   }
 
   /** The number of pops that are parked on the queue, in all its groups. */

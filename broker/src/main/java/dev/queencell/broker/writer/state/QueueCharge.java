@@ -210,20 +210,6 @@ public final class QueueCharge {
     return chargedBytes;
   }
 
-  /** The charge by a count of all that the queue has; equals {@link #bytes}. Slow. */
-  public long recounted() {
-    var fresh = new QueueCharge(queue, new MemoryAccounting(0, _ -> false));
-    fresh.described();
-    queue.partitions.values().forEach(partition -> fresh.count(partition, 1));
-    queue.groups.values().forEach(group -> fresh.count(group, 1));
-    for (var partition : queue.partitions.values()) {
-      for (var cursor : partition.cursors()) {
-        fresh.hold(cursor.heldBytes());
-      }
-    }
-    return fresh.chargedBytes;
-  }
-
   /** Brings the {@link MemoryAccounting} up to date with the queue. */
   public void update() {
     long chargedCursors = Math.max(queue.partitions.size(), cursors);
@@ -258,11 +244,9 @@ public final class QueueCharge {
   }
 
   private static long bytesOf(Map<String, String> pairs) {
-    long bytes = 0;
-    for (var pair : pairs.entrySet()) {
-      bytes += SQS_PAIR_BYTES + bytesOf(pair.getKey()) + bytesOf(pair.getValue());
-    }
-    return bytes;
+    return pairs.entrySet().stream()
+        .mapToLong(pair -> SQS_PAIR_BYTES + bytesOf(pair.getKey()) + bytesOf(pair.getValue()))
+        .sum();
   }
 
   /** A string takes one byte for each character, and two once a character is beyond Latin-1. */

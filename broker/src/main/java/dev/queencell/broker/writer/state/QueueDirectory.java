@@ -416,7 +416,7 @@ public final class QueueDirectory {
         cursor.group.lap.returnTo(cursor);
       }
       cursor.group.pagedOutInReady += cursor.inReady ? 1 : 0;
-      cursor.leaveReady();
+      cursor.inReady = false;
       cursor.endSuspension();
     }
     queue.filled.follow(partition);

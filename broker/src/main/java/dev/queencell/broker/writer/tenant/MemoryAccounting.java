@@ -45,7 +45,8 @@ public final class MemoryAccounting {
   /** The growth of all tenants' potential heap in this pass, whose end may create the cursors. */
   private long newPotentialBytes;
 
-  private long lackingPotentialBytes;
+  /** The potential heap of the tenant that was last refused. */
+  public long lackingPotentialBytes;
 
   /**
    * @param isCapped whether a tenant's plan caps its partitions
@@ -73,11 +74,6 @@ public final class MemoryAccounting {
 
   public long potentialBytes(UUID tenant) {
     return potential.getOrDefault(tenant, 0L);
-  }
-
-  /** The potential heap of the tenant that was last refused. */
-  public long lackingPotentialBytes() {
-    return lackingPotentialBytes;
   }
 
   /** Adds to a tenant's potential heap; less for a negative number. */
