@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.Received;
@@ -60,11 +59,6 @@ class AckTargetTest {
     return item(message, status, message.handle().leaseId(), offset);
   }
 
-  private List<AckOutcome> ack(AckItem... items) {
-    return EngineResults.await(
-        simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(items)));
-  }
-
   /** The reason of the transaction's rollback; null if it has committed. */
   private Transactions.Reason transact(AckItem item, UUID requiredLease) {
     var request =
@@ -89,9 +83,9 @@ class AckTargetTest {
     var late = item(queue.pop(1).getFirst(), COMPLETED, offset);
     letTheLeasesExpire();
 
-    assertEquals(AckOutcome.LEASE_INVALID, ack(late).getFirst().error());
+    assertEquals(AckOutcome.LEASE_INVALID, queue.ack(late).getFirst().error());
     var again = queue.pop(1).getFirst();
-    assertEquals(AckOutcome.LEASE_INVALID, ack(late).getFirst().error());
+    assertEquals(AckOutcome.LEASE_INVALID, queue.ack(late).getFirst().error());
 
     assertEquals(1, queue.view().processing());
     assertTrue(queue.ack(again, COMPLETED).success());
@@ -153,7 +147,8 @@ class AckTargetTest {
                 NO_OFFSET);
 
     assertEquals(
-        AckOutcome.UNRESOLVABLE, ack(beyond.apply(held.leaseId().toString())).getFirst().error());
+        AckOutcome.UNRESOLVABLE,
+        queue.ack(beyond.apply(held.leaseId().toString())).getFirst().error());
     assertEquals(Transactions.Reason.ACK_REJECTED, transact(beyond.apply(null), held.leaseId()));
     assertEquals(2, queue.view().pending());
   }
@@ -187,8 +182,8 @@ class AckTargetTest {
     var unknown =
         new AckItem(Slice.utf8("?"), partitionId, COMPLETED, null, null, false, NO_OFFSET);
 
-    assertEquals(AckOutcome.UNRESOLVABLE, ack(unknown).getFirst().error());
-    assertTrue(ack(item(job, COMPLETED, null, 0)).getFirst().success());
+    assertEquals(AckOutcome.UNRESOLVABLE, queue.ack(unknown).getFirst().error());
+    assertTrue(queue.ack(item(job, COMPLETED, null, 0)).getFirst().success());
     assertEquals(0, queue.view().pending());
   }
 
@@ -198,7 +193,7 @@ class AckTargetTest {
     pushWithOneId("held", "new");
     var held = queue.pop(1).getFirst();
 
-    assertEquals(AckOutcome.UNRESOLVABLE, ack(item(held, COMPLETED, 1)).getFirst().error());
+    assertEquals(AckOutcome.UNRESOLVABLE, queue.ack(item(held, COMPLETED, 1)).getFirst().error());
     assertEquals(List.of("new"), texts(queue.pop(2)));
   }
 
@@ -217,7 +212,7 @@ class AckTargetTest {
     queue.configure("'delivery':'shared'").push("a", "b");
     var first = queue.pop(2).getFirst();
 
-    assertEquals(AckOutcome.UNRESOLVABLE, ack(item(first, COMPLETED, 1)).getFirst().error());
+    assertEquals(AckOutcome.UNRESOLVABLE, queue.ack(item(first, COMPLETED, 1)).getFirst().error());
     assertEquals(2, queue.view().pending());
   }
 
@@ -241,7 +236,7 @@ class AckTargetTest {
     var completed = item(any, COMPLETED, NO_OFFSET);
 
     // The item that is left over is for the last message, where the stronger status wins.
-    var outcomes = ack(completed, completed, completed, item(any, RETRY, NO_OFFSET));
+    var outcomes = queue.ack(completed, completed, completed, item(any, RETRY, NO_OFFSET));
 
     assertEquals(AckOutcome.CONTRADICTED, outcomes.get(2).error());
     assertEquals(List.of("c"), texts(queue.pop(3)));

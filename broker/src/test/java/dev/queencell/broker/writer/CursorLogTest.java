@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,9 +29,9 @@ class CursorLogTest {
   @BeforeEach
   void lease() throws SQLException {
     queue.configure("'delivery':'shared','leaseTime':2");
-    pushToAll();
+    queue.pushToPartitions(PARTITIONS, "m");
     queue.ack(queue.pop(PARTITIONS), AckStatus.COMPLETED);
-    pushToAll();
+    queue.pushToPartitions(PARTITIONS, "m");
     assertEquals(PARTITIONS, queue.pop(PARTITIONS).size());
     assertNotEquals(List.of(), logged());
   }
@@ -40,10 +39,6 @@ class CursorLogTest {
   @AfterEach
   void close() {
     simulation.close();
-  }
-
-  private void pushToAll() {
-    IntStream.range(0, PARTITIONS).forEach(i -> queue.pushTo("p" + i, 0, "m"));
   }
 
   private List<CursorRow> logged() throws SQLException {

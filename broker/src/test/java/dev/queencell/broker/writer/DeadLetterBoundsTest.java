@@ -29,7 +29,7 @@ class DeadLetterBoundsTest {
             .configure("'delivery':'%s','leaseTime':10".formatted(delivery))
             .configure("'retryLimit':0,'retryLimitCounts':'deliveries'");
     var payload = "x".repeat(MIB / 4);
-    IntStream.range(0, MESSAGES).forEach(i -> queue.pushTo("p" + i, 0, payload));
+    queue.pushToPartitions(MESSAGES, payload);
     return queue;
   }
 

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
-import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.MessageLimits;
@@ -208,11 +207,7 @@ class DeferredMessagesTest {
             false,
             -1);
 
-    assertTrue(
-        EngineResults.await(
-                simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item)))
-            .getFirst()
-            .success());
+    assertTrue(queue.ack(item).getFirst().success());
     assertEquals(Outcome.DONE, groups().deadLetter(place("p"), 1, "by hand"));
     simulation.passBeyond(60);
     assertEquals(List.of(), drain());

@@ -214,7 +214,7 @@ class FullMemoryTest {
   @Test
   void spanLeasesOverdrawTheLedgerByATenthAndThenOnlyTheirQueueIsRefused() {
     var texts = Collections.nCopies(500, "m").toArray(String[]::new);
-    IntStream.range(0, 20).forEach(i -> jobs.pushTo("p" + i, 0, texts));
+    jobs.pushToPartitions(20, texts);
     var other = new SimulatedQueue(simulation, tenant, "other");
     other.push("a");
     var leases = new ArrayList<List<Received>>();

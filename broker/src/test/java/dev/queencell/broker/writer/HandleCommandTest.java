@@ -22,7 +22,6 @@ import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -73,7 +72,7 @@ class HandleCommandTest {
   @Test
   void aHandleReachesAPagedOutMessage() {
     simulation.restartWith(Simulation.SMALL_SIZES);
-    IntStream.range(0, 6).forEach(n -> ordered.pushTo("p" + n, 0, "m"));
+    ordered.pushToPartitions(6, "m");
     var received = ordered.pop(6, null, lease(0));
     simulation.passBeyond(60);
     assertTrue(simulation.pagedOutPartitions() > 0);

@@ -83,7 +83,7 @@ class InnocentJobsTest {
             SimulatedQueue.item(got.get(0), COMPLETED),
             SimulatedQueue.item(got.get(1), FAILED),
             SimulatedQueue.item(got.get(2), RETRY));
-    EngineResults.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items));
+    queue.ackItems(items);
 
     assertEquals(List.of("bad"), deadLetters());
     assertEquals(List.of("behind"), texts(queue.pop(10)));

@@ -11,7 +11,6 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.HandleOutcome;
@@ -78,9 +77,7 @@ class OffloadedMessagesTest {
     var partitionId = message.handle().partitionId().toString();
     var item =
         new AckItem(message.frame().transactionId(), partitionId, status, null, null, false, -1);
-    return EngineResults.await(
-            simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, List.of(item)))
-        .getFirst();
+    return queue.ack(item).getFirst();
   }
 
   private CursorKey place() {

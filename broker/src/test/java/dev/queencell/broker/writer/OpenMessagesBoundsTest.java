@@ -8,9 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.MessageLimits;
-import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Timeline;
@@ -50,10 +48,6 @@ class OpenMessagesBoundsTest {
     return IntStream.range(0, count).mapToObj(Integer::toString).toArray(String[]::new);
   }
 
-  private void pushToPartitions(int partitions, String... texts) {
-    IntStream.range(0, partitions).forEach(i -> queue.pushTo("p" + i, 0, texts));
-  }
-
   private List<Received> popAll() {
     var all = new ArrayList<Received>();
     for (var got = queue.pop(10_000); !got.isEmpty(); got = queue.pop(10_000)) {
@@ -86,7 +80,7 @@ class OpenMessagesBoundsTest {
 
   @Test
   void leasesThatExpireTogetherAreSpreadOverCommits() {
-    pushToPartitions(5, numbers(1_000));
+    queue.pushToPartitions(5, numbers(1_000));
     popAll();
     var stored = writer().directory.find(queue.tenant(), "q");
 
@@ -107,7 +101,7 @@ class OpenMessagesBoundsTest {
 
   @Test
   void aPurgeEndsTheOpenMessagesOfManyPartitionsInSeveralCommits() {
-    pushToPartitions(5, numbers(1_000));
+    queue.pushToPartitions(5, numbers(1_000));
     popAll();
     var purges = new QueueCalls(simulation.engine().calls());
 
@@ -121,7 +115,7 @@ class OpenMessagesBoundsTest {
 
   @Test
   void aSeekEndsTheOpenMessagesOfManyPartitionsInSeveralCommits() {
-    pushToPartitions(5, numbers(1_000));
+    queue.pushToPartitions(5, numbers(1_000));
     popAll();
 
     int step = largestStep(openMessages(), () -> assertEquals(5, queue.seekToEnd()));
@@ -131,7 +125,7 @@ class OpenMessagesBoundsTest {
 
   @Test
   void aTenantAtItsBoundReadsNothingWhileItsPopsWait() {
-    pushToPartitions(3, "a", "b");
+    queue.pushToPartitions(3, "a", "b");
     var one = MessageLimits.ordinary(1);
     var held = queue.pop(1, null, one);
     var reads = simulation.engine().calls().term().counters.coldReads;
@@ -155,9 +149,7 @@ class OpenMessagesBoundsTest {
     var items =
         got.stream()
             .map(each -> new AckItem(each.frame().transactionId(), id, DLQ, null, null, false, -1));
-    var outcomes =
-        EngineResults.await(
-            simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items.toList()));
+    var outcomes = queue.ackItems(items.toList());
 
     int filed = (int) outcomes.stream().filter(AckOutcome::deadLettered).count();
     assertTrue(filed > 0 && filed <= 16, "12 MiB do not fit a budget of 8: " + filed);

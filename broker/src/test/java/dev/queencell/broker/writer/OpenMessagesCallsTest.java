@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
-import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
@@ -26,35 +25,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests how transactions, acknowledgements and option changes affect delivered but uncompleted
  * messages.
  */
-class OpenMessagesCallsTest {
-  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
-  private final SimulatedQueue queue =
-      new SimulatedQueue(simulation, UUID.randomUUID(), "q").configure("'delivery':'shared'");
-  private final SimulatedQueue neighbour =
-      new SimulatedQueue(simulation, UUID.randomUUID(), "q").configure("'delivery':'shared'");
-
-  @BeforeEach
-  void fillTheNeighboursQueue() {
-    neighbour.push("a", "b");
-  }
-
-  @AfterEach
-  void theNeighbourGetsAll() {
-    assertEquals(List.of("a", "b"), texts(neighbour.pop(10)));
-    simulation.close();
-  }
-
+class OpenMessagesCallsTest extends SharedQueueCase {
   @Test
   void aTransactionMayNameAPartitionInTwoSpellings() {
     queue.push("a");
@@ -88,15 +67,8 @@ class OpenMessagesCallsTest {
     var partitionId = queue.pop(10).getFirst().handle().partitionId().toString();
     var ack = List.of(new AckItem(id, partitionId, COMPLETED, null, null, false, -1));
 
-    assertTrue(
-        EngineResults.await(
-                simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
-            .getFirst()
-            .success());
-    var again =
-        EngineResults.await(
-                simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, ack))
-            .getFirst();
+    assertTrue(queue.ackItems(ack).getFirst().success());
+    var again = queue.ackItems(ack).getFirst();
     assertEquals(AckOutcome.UNRESOLVABLE, again.error());
     simulation.passBeyond(30);
     assertEquals(List.of("after 30"), texts(queue.pop(10)));

@@ -23,31 +23,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests how deadlines, retention and limits affect delivered but uncompleted messages. */
-class OpenMessagesTest {
+class OpenMessagesTest extends SharedQueueCase {
   private static final String KEEPS_COMPLETED_BRIEFLY =
       "'leaseTime':3600,'retentionEnabled':true,'completedRetentionSeconds':60";
-
-  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
-  private final SimulatedQueue queue =
-      new SimulatedQueue(simulation, UUID.randomUUID(), "q").configure("'delivery':'shared'");
-  private final SimulatedQueue neighbour =
-      new SimulatedQueue(simulation, UUID.randomUUID(), "q").configure("'delivery':'shared'");
-
-  @BeforeEach
-  void fillTheNeighboursQueue() {
-    neighbour.push("a", "b");
-  }
-
-  @AfterEach
-  void theNeighbourGetsAll() {
-    assertEquals(List.of("a", "b"), texts(neighbour.pop(10)));
-    simulation.close();
-  }
 
   @Test
   void eachMessageHasItsOwnDeadlineAlsoAfterAKill() {

@@ -179,8 +179,7 @@ class PagingTest extends PagingFixture {
             "declined",
             false,
             -1);
-    EngineResults.await(
-        simulation.engine().startAck(TENANT, PopRequest.QUEUE_MODE, List.of(failure)));
+    queue.ack(failure);
     assertNotNull(pagedOutFailure());
 
     simulation.seek(all(PopRequest.QUEUE_MODE), 0);

@@ -11,6 +11,7 @@ import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.QueueView;
@@ -55,6 +56,13 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
     simulation.engine().push(tenant, items.toList());
   }
 
+  /** Pushes the same texts to each of the partitions "p0", "p1" and so on, a request for each. */
+  void pushToPartitions(int partitions, String... texts) {
+    for (int i = 0; i < partitions; i++) {
+      pushTo("p" + i, 0, texts);
+    }
+  }
+
   List<Received> pop(int batch) {
     return pop(batch, null, ORDINARY);
   }
@@ -79,7 +87,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   /** Starts a pop for one message of one partition. */
   CompletableFuture<List<Received>> startOn(String partition, long waitMs) {
     var request =
-        new PopRequest(
+        PopRequests.plain(
             tenant,
             name,
             partition,
@@ -92,13 +100,7 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
             waitMs,
             0,
             false,
-            null,
-            PopRequest.Width.SENT,
-            false,
-            null,
-            PlanHeaders.NO_LIMIT,
-            Caller.UNKNOWN,
-            ORDINARY);
+            null);
     return simulation.engine().pop(request).result().thenApply(SimulatedQueue::messages);
   }
 
@@ -115,9 +117,16 @@ record SimulatedQueue(Simulation simulation, UUID tenant, String name) {
   }
 
   List<AckOutcome> ack(List<Received> messages, AckStatus status) {
-    var items = messages.stream().map(message -> item(message, status));
-    return EngineResults.await(
-        simulation.engine().startAck(tenant, PopRequest.QUEUE_MODE, items.toList()));
+    return ackItems(messages.stream().map(message -> item(message, status)).toList());
+  }
+
+  /** Sends acknowledgements that the test has built, in one request. */
+  List<AckOutcome> ack(AckItem... items) {
+    return ackItems(List.of(items));
+  }
+
+  List<AckOutcome> ackItems(List<AckItem> items) {
+    return EngineResults.await(simulation.engine().startAck(tenant, PopRequest.QUEUE_MODE, items));
   }
 
   /** An acknowledgement with its offset, as the libraries send it; a span ignores the offset. */

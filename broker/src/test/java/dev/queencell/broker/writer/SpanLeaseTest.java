@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.EngineResults;
-import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.writer.calls.MoveCalls;
 import java.time.Duration;
 import java.util.List;
@@ -80,7 +79,7 @@ class SpanLeaseTest {
                 perMessage,
                 -1));
 
-    EngineResults.await(simulation.engine().startAck(queue.tenant(), PopRequest.QUEUE_MODE, items));
+    queue.ackItems(items);
 
     assertEquals(perMessage ? List.of("fails once") : List.of(), texts(queue.pop(2)));
   }

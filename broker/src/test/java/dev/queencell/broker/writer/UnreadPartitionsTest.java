@@ -5,12 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
 import dev.queencell.broker.engine.GroupCommands.Outcome;
 import dev.queencell.broker.engine.GroupState;
-import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.store.Caller;
+import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.state.QueueCharge;
@@ -51,26 +49,8 @@ class UnreadPartitionsTest {
   private CompletableFuture<List<String>> start(
       String group, String partition, int batch, long waitMs, Instant from) {
     var request =
-        new PopRequest(
-            tenant,
-            "q",
-            partition,
-            null,
-            null,
-            group,
-            batch,
-            batch,
-            true,
-            waitMs,
-            0,
-            false,
-            from,
-            PopRequest.Width.SENT,
-            false,
-            null,
-            PlanHeaders.NO_LIMIT,
-            Caller.UNKNOWN,
-            SimulatedQueue.ORDINARY);
+        PopRequests.plain(
+            tenant, "q", partition, null, null, group, batch, batch, true, waitMs, 0, false, from);
     return simulation
         .engine()
         .pop(request)
