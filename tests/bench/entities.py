@@ -54,6 +54,16 @@ def batches(names: list[str], size: int = WIDTH) -> list[list[str]]:
     return [names[first : first + size] for first in range(0, len(names), size)]
 
 
+def rates_by_tenth(began: float, progress: list[tuple[float, int]]) -> list[float]:
+    """The rate of each tenth of the calls; empty with fewer than ten calls."""
+    rates = []
+    for i in range(10 if len(progress) >= 10 else 0):
+        calls = progress[i * len(progress) // 10 : (i + 1) * len(progress) // 10]
+        rates.append(sum(count for _, count in calls) / (calls[-1][0] - began))
+        began = calls[-1][0]
+    return rates
+
+
 class Orders:
     """A new tenant's queue with one subscribed group. A message's payload is its partition's name."""
 
@@ -61,6 +71,7 @@ class Orders:
         self.client = cell.new_tenant()
         self.client.call("configure", {"queue": "orders", "options": options})
         self.first = new_names(1)
+        self.progress: list[tuple[float, int]] = []  # when each push or pop ended, and how many messages it moved
         self.finish(self.first)
 
     def push(self, names: list[str], with_ids: bool = True, **fields: int) -> None:
@@ -70,11 +81,14 @@ class Orders:
         for outcome in self.client.call("push", {"items": items}):
             if outcome["status"] == "failed":
                 raise BenchError(f"a push failed: {outcome}")
+        self.progress.append((time.monotonic(), len(names)))
 
     def pop(self, wait: bool = True, width: int = WIDTH) -> list[str]:
         group = "consumerGroup=workers&subscriptionMode=all&autoAck=true"
         size = f"batch={width}&partitions={width}&wait={str(wait).lower()}&timeout=1000"
-        return [message["data"] for message in self.client.call(f"pop/queue/orders?{group}&{size}").get("messages", [])]
+        messages = self.client.call(f"pop/queue/orders?{group}&{size}").get("messages", [])
+        self.progress.append((time.monotonic(), len(messages)))
+        return [message["data"] for message in messages]
 
     def drain(self, names: list[str], width: int = WIDTH) -> None:
         """Pops until each of these entities has had exactly one message."""
@@ -172,6 +186,7 @@ class Bench:
     def phase(self, title: str, orders: Orders, count: int) -> Iterator[None]:
         done = threading.Event()
         orders.client.retries = 0
+        orders.progress.clear()
         with ThreadPoolExecutor(1) as pool:
             probed, began = pool.submit(self.probe, done), time.monotonic()
             try:
@@ -180,6 +195,8 @@ class Bench:
             finally:
                 done.set()
         say(f"{title}: {count} messages, {self.rates[title]:.0f}/s, {orders.client.retries} retries")
+        if rates := rates_by_tenth(began, orders.progress):
+            say(f"  slowest and fastest tenth: {min(rates):.0f}/s, {max(rates):.0f}/s")
         say(f"  neighbour: {probed.result()}")
 
     def hold(self, title: str, orders: Orders, delay_seconds: int = 0) -> None:
