@@ -30,6 +30,11 @@ import java.util.stream.Stream;
  * database read, for free memory, or for a retry. Used by the writer thread.
  */
 final class CommandDispatcher implements WriterCommand.Processor {
+  /** A command that may use any of the writer's components. */
+  interface Unrestricted {
+    void process(WriterParts parts) throws SQLException;
+  }
+
   private final WriterParts parts;
 
   private final ArrayDeque<Command> repeated = new ArrayDeque<>();
@@ -128,8 +133,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
               parts.entries,
               parts.commit.nowMicros());
       case HandleCommand byHandles -> byHandles.process(parts.directory, parts.history);
-      case WriterTask<?> task -> task.process(parts);
-      case TransactionCommand transaction -> transaction.process(parts);
+      case Unrestricted any -> any.process(parts);
       case PopRepeat repeat ->
           repeat.process(parts.commit, parts.leases, parts.reader, parts.responses);
       case SqsMoveCommand move -> move.process(parts.appends, parts.directory, parts.growth);

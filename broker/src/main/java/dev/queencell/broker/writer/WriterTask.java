@@ -3,6 +3,7 @@ package dev.queencell.broker.writer;
 import static dev.queencell.broker.share.Payer.HOUSE;
 
 import dev.queencell.broker.engine.CommandKind;
+import dev.queencell.broker.writer.CommandDispatcher.Unrestricted;
 import dev.queencell.broker.writer.inbox.PartitionNames;
 import dev.queencell.broker.writer.inbox.WriterCommand;
 import java.sql.SQLException;
@@ -13,7 +14,7 @@ import java.util.function.Consumer;
  * A command that runs any function on the writer thread, and returns the function's value once its
  * changes are durable.
  */
-public final class WriterTask<T> extends WriterCommand<T> {
+public final class WriterTask<T> extends WriterCommand<T> implements Unrestricted {
   /** A function that runs once on the writer thread, with access to the writer's components. */
   public interface Body<T> {
     T run(WriterParts writer) throws SQLException;
@@ -55,7 +56,8 @@ public final class WriterTask<T> extends WriterCommand<T> {
     partitions.accept(names);
   }
 
-  void process(WriterParts writer) throws SQLException {
+  @Override
+  public void process(WriterParts writer) throws SQLException {
     steps.run(writer, this);
   }
 
