@@ -15,7 +15,7 @@ import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.platform.process.DnsCache;
-import dev.queencell.platform.process.LastWords;
+import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -52,7 +52,7 @@ public final class BrokerMain implements AutoCloseable {
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) throws InterruptedException {
     DnsCache.shorten();
-    LastWords.of("queencell-broker");
+    FatalErrorHandler.of("queencell-broker");
 
     try {
       var settings = new Settings(System.getenv());

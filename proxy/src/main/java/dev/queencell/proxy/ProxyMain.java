@@ -11,7 +11,7 @@ import dev.queencell.platform.SeriesText;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.BuildIdentity;
 import dev.queencell.platform.process.DnsCache;
-import dev.queencell.platform.process.LastWords;
+import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
@@ -61,7 +61,7 @@ public final class ProxyMain implements AutoCloseable {
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
     DnsCache.shorten();
-    LastWords.of("queencell-proxy");
+    FatalErrorHandler.of("queencell-proxy");
     try {
       var settings = new Settings(System.getenv());
       LogBound.keep(settings);

@@ -5,7 +5,7 @@ import dev.queencell.platform.Housekeeping;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.DnsCache;
-import dev.queencell.platform.process.LastWords;
+import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.state.control.KeyRotation;
@@ -119,7 +119,7 @@ public final class StateMain implements AutoCloseable {
   @SuppressWarnings("SystemOut")
   public static void main(String[] arguments) {
     DnsCache.shorten();
-    LastWords.of("queencell-state");
+    FatalErrorHandler.of("queencell-state");
     try {
       var settings = new Settings(System.getenv());
       LogBound.keep(settings);

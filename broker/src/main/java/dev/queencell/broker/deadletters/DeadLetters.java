@@ -248,7 +248,7 @@ public record DeadLetters(WriterCalls calls) {
     var removal =
         new Row(row.partitionId.queue(), row.partitionId.partition(), row.id, row.storedBytes);
     var outcome = writer.replay(tenant, push, removal, caps);
-    if (outcome.reason() == Reason.RIDER) {
+    if (outcome.reason() == Reason.PARTICIPANT) {
       return null;
     }
     if (outcome.reason() == Reason.QUEUE_PAUSED) {

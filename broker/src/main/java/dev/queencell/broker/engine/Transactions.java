@@ -53,7 +53,7 @@ public interface Transactions {
     /** Pushes to one of its queues are paused. */
     QUEUE_PAUSED,
     /** A participant has refused the transaction; the participant holds the reason. */
-    RIDER
+    PARTICIPANT
   }
 
   /**

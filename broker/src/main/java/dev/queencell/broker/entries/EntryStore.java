@@ -67,16 +67,16 @@ public final class EntryStore {
    *
    * @param tenant whose place in the writer's inbox it takes; null for the broker's own
    */
-  public boolean ride(UUID tenant, TransactionParticipant participant) {
-    return ride(tenant, participant, QueueCaps.NONE);
+  public boolean transact(UUID tenant, TransactionParticipant participant) {
+    return transact(tenant, participant, QueueCaps.NONE);
   }
 
   /** Runs a participant as a transaction, under the caps of a request. */
-  public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
-    return transactions.ride(tenant, participant, caps);
+  public boolean transact(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
+    return transactions.transact(tenant, participant, caps);
   }
 
-  /** Like {@link #ride}, without blocking. */
+  /** Like {@link #transact}, without blocking. */
   public CompletableFuture<Boolean> start(
       UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     return transactions.start(tenant, participant, caps);
@@ -261,7 +261,7 @@ public final class EntryStore {
       if (some.isEmpty()) {
         break;
       }
-      ride(tenant, TransactionParticipant.removing(some));
+      transact(tenant, TransactionParticipant.removing(some));
       removed += some.size();
       last = some.getLast().key();
     }

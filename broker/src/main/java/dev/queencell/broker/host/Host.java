@@ -56,5 +56,5 @@ public interface Host {
    * A command was put into the writer's inbox. A writer with its own thread wakes by itself; one
    * that a test steps may be run here, before the caller blocks for its result.
    */
-  default void workArrived() {}
+  default void commandArrived() {}
 }

@@ -262,7 +262,7 @@ public final class KvRoutes {
     private Written awaitLocks(UUID tenant, List<Fields> requested) {
       var batch = new LockBatch(store, tenant, requested);
       hold(store.share(tenant, batch.readsHolders()));
-      while (!store.ride(tenant, batch, exchange.caps())) {
+      while (!store.transact(tenant, batch, exchange.caps())) {
         try (var search = store.share(tenant, true)) {
           batch.searchSlots(search.bytes());
         }

@@ -184,7 +184,7 @@ public record TransactionRoutes(
 
   private static ObjectNode undone(Outcome outcome, TransactionParticipants participants) {
     var response = failure(word(outcome.reason()), outcome.error());
-    if (outcome.reason() == Reason.RIDER) {
+    if (outcome.reason() == Reason.PARTICIPANT) {
       return response.put("error", "kv_precondition_failed").setAll(participants.lost());
     }
     if (outcome.code() != null) {
@@ -236,7 +236,7 @@ public record TransactionRoutes(
     return switch (reason) {
       case DUPLICATE -> "duplicate";
       case ACK_REJECTED -> "ack_rejected";
-      case RIDER -> "kv_precondition";
+      case PARTICIPANT -> "kv_precondition";
       case DB_ERROR, QUEUE_PAUSED -> "db_error";
     };
   }

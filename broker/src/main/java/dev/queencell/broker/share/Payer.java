@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  */
 public final class Payer {
   /** The pseudo-tenant of the broker's own work, which is never throttled. */
-  public static final UUID HOUSE = new UUID(0, 0);
+  public static final UUID BROKER_ITSELF = new UUID(0, 0);
 
   private static final ScopedValue<UUID> TENANT = ScopedValue.newInstance();
 
@@ -22,6 +22,6 @@ public final class Payer {
   }
 
   public static UUID tenant() {
-    return TENANT.orElse(HOUSE);
+    return TENANT.orElse(BROKER_ITSELF);
   }
 }

@@ -73,7 +73,7 @@ public final class WorkPace {
 
   /** Records a request of a tenant. */
   public synchronized void active(UUID tenant) {
-    if (tenant.equals(Payer.HOUSE)) {
+    if (tenant.equals(Payer.BROKER_ITSELF)) {
       return;
     }
     if (!tenant.equals(latest)) {
@@ -85,7 +85,7 @@ public final class WorkPace {
 
   /** Adds work that has just ended to its tenant's load. */
   public synchronized void charge(UUID tenant, long tookNanos) {
-    if (tenant.equals(Payer.HOUSE) || tookNanos == 0) {
+    if (tenant.equals(Payer.BROKER_ITSELF) || tookNanos == 0) {
       return;
     }
     long now = nanoTime();

@@ -109,7 +109,7 @@ record StreamQueries(EntryStore store) {
   /** Runs a function on the writer with a query's entry, or with null. */
   private <T> T onQuery(EntryKey key, BiFunction<ParticipantContext, Entry, T> step) {
     var value = new AtomicReference<T>();
-    store.ride(
+    store.transact(
         key.tenant(),
         new TransactionParticipant() {
           @Override

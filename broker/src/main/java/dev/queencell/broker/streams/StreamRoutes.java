@@ -89,7 +89,8 @@ public final class StreamRoutes {
     var address = StateAddress.read(request.tenant(), fields, calls);
     var cycle = new Cycle(CycleBody.read(address, request.exchange.producer(), fields));
     fields.reportUnread(request.exchange.ignored);
-    (store.ride(address.tenant(), cycle, request.exchange.caps()) ? committed : undone).increment();
+    (store.transact(address.tenant(), cycle, request.exchange.caps()) ? committed : undone)
+        .increment();
     return cycle.document();
   }
 

@@ -29,7 +29,7 @@ public record Schedules(EntryStore store) {
       if (found.isEmpty()) {
         return;
       }
-      store.ride(tenant, new Removal(tenant, found));
+      store.transact(tenant, new Removal(tenant, found));
       after = found.getLast();
     }
   }
@@ -43,7 +43,7 @@ public record Schedules(EntryStore store) {
     var having = tenants.stream().filter(this::hasTotals).toList();
     var runs = new HashMap<UUID, ScheduledRuns>();
     if (!having.isEmpty()) {
-      store.ride(null, new Reconciling(having, blocked, runs));
+      store.transact(null, new Reconciling(having, blocked, runs));
     }
     return runs;
   }

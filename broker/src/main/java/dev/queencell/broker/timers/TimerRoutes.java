@@ -66,7 +66,7 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
     if (batch.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
       throw Refusal.paused("timers");
     }
-    if (!store.ride(tenant, batch, request.exchange.caps())) {
+    if (!store.transact(tenant, batch, request.exchange.caps())) {
       throw batch.refusal();
     }
     return batch.results();

@@ -102,7 +102,7 @@ public final class Term {
   /** Submits a command to the writer; it is refused at once if the term is over. */
   public void post(Command command) {
     if (parts.inbox.put(command)) {
-      config.host().workArrived();
+      config.host().commandArrived();
     } else {
       command.refuse(EngineUnavailableException.termOver());
     }

@@ -224,7 +224,7 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
         return Step.READING;
       }
       if (!participant.decide(context)) {
-        refusal = Outcome.refused(Reason.RIDER, null);
+        refusal = Outcome.refused(Reason.PARTICIPANT, null);
         return Step.REFUSED;
       }
     }

@@ -1,6 +1,6 @@
 package dev.queencell.broker.writer;
 
-import static dev.queencell.broker.share.Payer.HOUSE;
+import static dev.queencell.broker.share.Payer.BROKER_ITSELF;
 
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.writer.CommandDispatcher.Unrestricted;
@@ -36,7 +36,7 @@ public final class WriterTask<T> extends WriterCommand<T> implements Unrestricte
   }
 
   public WriterTask(UUID tenant, Steps<T> steps) {
-    super(tenant == null ? HOUSE : tenant, CommandKind.MAINT);
+    super(tenant == null ? BROKER_ITSELF : tenant, CommandKind.MAINT);
     this.steps = steps;
   }
 
@@ -64,6 +64,6 @@ public final class WriterTask<T> extends WriterCommand<T> implements Unrestricte
   /** The writer's own tasks, such as the result of a read, belong to their term. */
   @Override
   public boolean again() {
-    return super.again() && !tenant.equals(HOUSE);
+    return super.again() && !tenant.equals(BROKER_ITSELF);
   }
 }

@@ -129,7 +129,7 @@ final class ModelHistory {
       case TAKE -> take();
       case GIVE_BACK -> giveBack();
       case ACK -> ack();
-      case RIDE -> ride();
+      case RIDE -> transact();
       case RENEW -> renew();
       case SEEK -> seek();
       case CONFIGURE -> configure();
@@ -169,7 +169,7 @@ final class ModelHistory {
     assertEquals(expected, outcomes.stream().map(PushOutcome::status).toList());
   }
 
-  private void ride() {
+  private void transact() {
     var text = "t" + nextId++;
     if (state.transact(cell.engine, random, item(partition, text))) {
       model.push(partition, text);

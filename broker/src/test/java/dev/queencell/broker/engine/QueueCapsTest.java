@@ -62,7 +62,7 @@ class QueueCapsTest {
   private void timer(String queue, String key, ObjectNode operation) {
     var fields = Fields.of(Json.bytes(operation.put("queue", queue).put("timerKey", key)));
     var batch = new TimerBatch(TENANT, null, 0, List.of(fields));
-    assertTrue(new TransactionCalls(cell.engine.calls()).ride(TENANT, batch, caps));
+    assertTrue(new TransactionCalls(cell.engine.calls()).transact(TENANT, batch, caps));
   }
 
   private static void assertRefused(String text, Executable request) {

@@ -113,7 +113,7 @@ final class StateModel {
   /** Has a timer fire whose key, transaction id and payload are one text. */
   void fire(OwnerEngine engine, String partition, String text) {
     var store = new EntryStore(engine.calls(), PayloadCipher.NONE);
-    store.ride(TENANT, timer("schedule", text, 0, partition));
+    store.transact(TENANT, timer("schedule", text, 0, partition));
     try (var maintenance = new Maintenance(GatesFixture.switches());
         var _ =
             Firing.start(

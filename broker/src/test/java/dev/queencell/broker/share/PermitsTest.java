@@ -47,7 +47,7 @@ class PermitsTest {
   @Test
   void aTenantAloneIsNeverSlowedDown() {
     pace.active(heavy);
-    pace.active(Payer.HOUSE);
+    pace.active(Payer.BROKER_ITSELF);
     work(heavy, 1_000 * MS);
     assertEquals(0, pace.waitNanos(heavy));
   }

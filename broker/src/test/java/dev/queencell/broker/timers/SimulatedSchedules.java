@@ -75,7 +75,7 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
   List<ObjectNode> call(String... operations) {
     var fields = Stream.of(operations).map(text -> Fields.of(Json.bytes(json(text)))).toList();
     var batch = new TimerBatch(tenant, null, SCHEDULES_MAX, fields);
-    if (!store().ride(tenant, batch)) {
+    if (!store().transact(tenant, batch)) {
       throw batch.refusal();
     }
     return batch.results();

@@ -86,7 +86,7 @@ final class SimulatedHost implements Host {
   }
 
   @Override
-  public void workArrived() {
+  public void commandArrived() {
     onWork.run();
   }
 

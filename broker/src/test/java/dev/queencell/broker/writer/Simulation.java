@@ -112,7 +112,7 @@ public final class Simulation implements AutoCloseable {
     this.tailCacheBytes = tailCacheBytes;
     this.dedupBytes = dedupBytes;
     this.settings = settings;
-    host = new SimulatedHost(seed, this::workArrived);
+    host = new SimulatedHost(seed, this::commandArrived);
     clock = host.clock();
     storage = new MemoryStorage(() -> clock.wallMicros() - skewNanos / 1_000);
     faults =
@@ -265,7 +265,7 @@ public final class Simulation implements AutoCloseable {
   /** Keeps cold reads from running, as a slow database would, or lets them run again. */
   public synchronized void holdReads(boolean holds) {
     readsHeld = holds;
-    workArrived();
+    commandArrived();
   }
 
   /** After {@link #hold}: runs all cold reads that can run before the writer's next pass. */
@@ -275,7 +275,7 @@ public final class Simulation implements AutoCloseable {
     }
   }
 
-  private synchronized void workArrived() {
+  private synchronized void commandArrived() {
     if (!held && !stepping) {
       settle();
       // A seek's backfill may pause, and its caller blocks, so nobody else can move the clock.
@@ -446,7 +446,7 @@ public final class Simulation implements AutoCloseable {
   public synchronized void restart() {
     close();
     startBroker();
-    workArrived();
+    commandArrived();
   }
 
   /** Kills the broker between two passes, and starts another. */
@@ -460,7 +460,7 @@ public final class Simulation implements AutoCloseable {
     if (broker == dead) {
       startBroker();
     }
-    workArrived();
+    commandArrived();
   }
 
   /** The database ends the term's sessions, unless the term is over, and stays away for a time. */
@@ -469,7 +469,7 @@ public final class Simulation implements AutoCloseable {
     stopWriter();
     faults.failNextCommit(null);
     databaseBackNanos = clock.nanoTime() + away.toNanos();
-    workArrived();
+    commandArrived();
   }
 
   /**

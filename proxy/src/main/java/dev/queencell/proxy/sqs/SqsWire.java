@@ -40,7 +40,7 @@ import java.util.regex.Pattern;
  *
  * <p>A receive is never refused for a temporary cause, such as a rate limit or an unavailable
  * broker, because after one refusal a Celery worker stops consuming for good. It is held and then
- * answered as empty instead ({@link HeldReceive}).
+ * given an empty response instead ({@link HeldReceive}).
  *
  * <p>Not thread-safe; one instance per request.
  */

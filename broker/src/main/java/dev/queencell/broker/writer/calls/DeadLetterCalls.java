@@ -50,8 +50,8 @@ public record DeadLetterCalls(Term term) {
   }
 
   /**
-   * Appends a letter's message and removes its row: both or neither. The reason is {@code RIDER}
-   * when the row is gone with its queue.
+   * Appends a letter's message and removes its row: both or neither. The reason is {@code
+   * PARTICIPANT} when the row is gone with its queue.
    */
   public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row, QueueCaps caps) {
     var request = new Transactions.Request(tenant, List.of(push), List.of(), caps);

@@ -118,7 +118,7 @@ public record TransactionCalls(WriterCalls calls) {
   }
 
   /** Runs a participant as a transaction of its own; false when the participant has refused. */
-  public boolean ride(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
+  public boolean transact(UUID tenant, TransactionParticipant participant, QueueCaps caps) {
     return WriterCalls.joined(start(tenant, participant, caps));
   }
 
@@ -143,7 +143,8 @@ public record TransactionCalls(WriterCalls calls) {
 
   private static TransactionCommand alone(
       UUID tenant, TransactionParticipant participant, QueueCaps caps) {
-    var request = new Request(tenant == null ? Payer.HOUSE : tenant, List.of(), List.of(), caps);
+    var request =
+        new Request(tenant == null ? Payer.BROKER_ITSELF : tenant, List.of(), List.of(), caps);
     return new TransactionCommand(request, List.of(participant), null);
   }
 

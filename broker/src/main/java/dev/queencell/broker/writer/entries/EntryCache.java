@@ -194,7 +194,7 @@ public final class EntryCache {
       sharedKeys.addAll(served.getLast().keys);
     }
     read(
-        Payer.HOUSE,
+        Payer.BROKER_ITSELF,
         sharedKeys,
         Set.of(),
         () -> {

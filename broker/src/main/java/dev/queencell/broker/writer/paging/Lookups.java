@@ -164,7 +164,7 @@ public final class Lookups {
   /** Starts the read that the queues of this pass share. */
   void askShared() {
     if (!shared.isEmpty()) {
-      ask(Payer.HOUSE, List.copyOf(shared));
+      ask(Payer.BROKER_ITSELF, List.copyOf(shared));
       shared.clear();
       sharedRows = 0;
     }

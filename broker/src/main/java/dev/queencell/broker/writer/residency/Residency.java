@@ -443,7 +443,7 @@ public final class Residency {
     lane.restMicrosMin = restMicrosMin;
     lane.bytesMax = bytesMax;
     lane.reader.ask(
-        Payer.HOUSE,
+        Payer.BROKER_ITSELF,
         session ->
             read(
                 session, ids, bytesMax, lane == sharedLane ? SHARED_OPEN_ROWS_MAX : Long.MAX_VALUE),

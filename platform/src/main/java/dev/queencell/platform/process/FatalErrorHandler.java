@@ -8,11 +8,11 @@ import java.io.PrintStream;
  * without serving. The supervisor then restarts the service. Requests run on virtual threads, where
  * an error affects only its request.
  */
-public final class LastWords {
+public final class FatalErrorHandler {
   private static final int STATUS = 70;
   private static final String MAIN = "main";
 
-  private LastWords() {}
+  private FatalErrorHandler() {}
 
   /**
    * Installs the handler for all threads.

@@ -11,13 +11,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class LastWordsTest {
+class FatalErrorHandlerTest {
   /** A service of two threads, of which one dies. */
   static final class Service {
     private Service() {}
 
     public static void main(String[] arguments) throws InterruptedException {
-      LastWords.of("service");
+      FatalErrorHandler.of("service");
       var never = new CountDownLatch(1);
       Thread.ofPlatform()
           .name("owner")
