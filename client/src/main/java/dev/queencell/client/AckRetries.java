@@ -8,9 +8,9 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /**
- * Sends a consume loop's acks, and retries until the server responds or their lease has certainly
- * expired. After a stop, retries continue for at most 10 s. Resending an ack is harmless: its lease
- * is either still held or has ended. Thread-safe.
+ * Sends a consume loop's acks, and retries after no response, 429 or 5xx until their lease has
+ * certainly expired. After a stop, retries continue for at most 10 s. Resending an ack is harmless:
+ * its lease is either still held or has ended. Thread-safe.
  */
 record AckRetries(
     Function<AckBatch, AckResult> request,

@@ -36,15 +36,16 @@ import org.slf4j.LoggerFactory;
  * <p>Handlers and renewals run on platform threads. Nothing preempts a virtual thread, so CPU-bound
  * handlers would starve the renewals, and each other.
  *
- * <p>Failed requests are reported to the listener and retried after a {@link Backoff}. Acks are
- * retried for as long as the lease may last, so that a restarting broker does not redeliver
- * finished messages. No exception or error ends the loop; only {@link #close()} does.
+ * <p>Failed requests are reported to the {@code onFailure} callback and retried after a {@link
+ * Backoff}. Acks are retried for as long as the lease may last, so that a restarting broker does
+ * not redeliver finished messages. No exception or error ends the loop; only a stop or a close
+ * does.
  *
  * <p>A handler or codec that throws, even an {@code Error}, fails its message; the error text has
- * five stack frames, and the root cause. A message that may have crashed its last worker runs
+ * up to five stack frames, and the root cause. A message that may have crashed its last worker runs
  * alone, after a wait of up to one lease time for running handlers. When an ack or a renewal is
  * refused, or the lease expires, the pop's unstarted messages are given back. Without a time limit,
- * a job is logged after five lease times.
+ * a handler's call is logged after five lease times.
  *
  * <p>A handler that ignores its time limit keeps its thread, and this loop starts no other message
  * of its partition meanwhile, unless the queue is {@code shared}, and so keeps no order. Another

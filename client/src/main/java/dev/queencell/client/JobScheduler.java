@@ -12,11 +12,12 @@ import java.util.function.Supplier;
 /**
  * Assigns each thread of a consume loop its next step: handle popped messages (a job), or pop.
  *
- * <p>One thread pops on behalf of all idle threads, and takes no more jobs than they can start at
- * once, so that no message waits here while another process is free. Whether the queue leases whole
- * partitions or single messages is only known from a pop's response; until then, a pop takes one
- * message. No pop starts while a message that may have crashed a worker runs {@linkplain #isolate
- * in isolation}. Thread-safe.
+ * <p>With a handler of batches, or with auto-ack, each thread pops for itself. Otherwise one thread
+ * pops on behalf of all idle threads, and takes no more jobs than they can start at once, so that
+ * no message waits here while another process is free. Whether the queue leases whole partitions or
+ * single messages is only known from a pop's response; until then, a pop takes one message. No pop
+ * starts while a message that may have crashed a worker runs {@linkplain #isolate in isolation}.
+ * Thread-safe.
  */
 final class JobScheduler {
   /** The next step of a consume loop's thread: a pop or a job. */

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import java.util.stream.BaseStream;
 
 /**
- * Jackson 2 serializers for option values that only Jackson 3 supports by default: optionals,
- * streams, and Jackson 3's own trees.
+ * Jackson 2 serializers for those values of queue options that only Jackson 3 supports by default:
+ * optionals, streams, and Jackson 3's own trees.
  */
 final class OptionValues extends SimpleSerializers {
   @Serial private static final long serialVersionUID = 1;

@@ -20,7 +20,7 @@ public enum PushStatus {
     };
   }
 
-  /** Whether the broker has the message now or will store it. */
+  /** Whether this push has stored or spooled the message; false for a duplicate. */
   public boolean accepted() {
     return this == QUEUED || this == BUFFERED;
   }

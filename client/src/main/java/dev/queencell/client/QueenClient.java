@@ -13,12 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client that pushes, pops and acks messages for one caller. Lightweight: it only adds three
- * headers to requests over its transport's pool. A call is one request and blocks until its
- * response; nothing is retried except with {@link #retrying} or a send's timeout. Thread-safe.
+ * The client that pushes, pops and acks messages for one caller. Lightweight: it adds the caller's
+ * headers to requests over its transport's pool. A plain call blocks until its response, and is not
+ * retried except with {@link #retrying}. Producers, consume loops, and sends with a timeout or
+ * through {@link #gathering} do retry. Thread-safe.
  *
- * <p>Failures are {@link QueenException}s: a {@link QueenStatusException} when the server refused,
- * a {@link QueenTransportException} when no response arrived.
+ * <p>A request fails with a {@link QueenStatusException} when the server refused, and a {@link
+ * QueenTransportException} when no valid response arrived. A send may also throw a {@link
+ * SendException}.
  */
 public final class QueenClient implements Sender {
   /** A long poll's HTTP timeout is its wait plus this margin. */

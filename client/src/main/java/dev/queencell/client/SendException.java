@@ -3,8 +3,8 @@ package dev.queencell.client;
 import java.io.Serial;
 
 /**
- * Reports that a producer has given up sending a message. The cause is the failed request, or the
- * failure of an earlier message of the partition.
+ * Reports that a producer or a client has given up sending a message. The cause, if any, is the
+ * failed request, or the failure of an earlier message of the partition.
  */
 public final class SendException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;

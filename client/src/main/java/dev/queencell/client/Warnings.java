@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs each distinct warning, such as a field that the server ignores, once per transport.
- * Thread-safe.
+ * Logs each distinct warning, such as a field that the server ignores, once per transport, up to
+ * 1,000 of them. Thread-safe.
  */
 final class Warnings {
   static final String IGNORED_HEADER = "x-queen-ignored";

@@ -5,9 +5,10 @@ import org.roaringbitmap.RoaringBitmap;
 
 /**
  * Tracks the sequence numbers that one stage of the simulated hotel pipeline received for each
- * property (hotel), in bounded memory. Unlike {@link DeliveryTracker}, it uses only the deliveries,
- * so that a stage's log can be verified again later. One property's surplus never hides another
- * one's gap, and a duplicate is not checked for order. Thread-safe.
+ * property (hotel), in bounded memory. Unlike {@link DeliveryTracker}, it needs only the
+ * deliveries' order and the {@link Produced} totals, so that a stage's log can be verified again
+ * later. One property's surplus never hides another one's gap, and a duplicate is not checked for
+ * order. Thread-safe.
  */
 public final class StageAccount {
   private final Property[] properties;

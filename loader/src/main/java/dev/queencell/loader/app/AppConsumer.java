@@ -19,8 +19,9 @@ import java.util.List;
 
 /**
  * A consumer of one group in the simulated order application. It handles each partition's part of a
- * pop separately. The billing group acks orders and pushes invoices in one transaction, the
- * shipping group acks up to the first order that fails, and all other groups send plain acks.
+ * pop separately. The billing group acks orders and pushes invoices (by default in one
+ * transaction), the shipping group acks up to the first order that fails, and all other groups send
+ * plain acks.
  */
 final class AppConsumer extends PollingWorker {
   static final int BILLING = 0;

@@ -18,8 +18,8 @@ import java.util.List;
 /**
  * The load mode {@code app}, which simulates an order application. Orders are pushed on a fixed
  * schedule to unevenly loaded partitions. Each consumer group is verified separately, and must
- * finish every order exactly once: as completed, or as a dead letter. An invoice must reach its
- * reader once the transaction that pushed it has committed.
+ * finish every order, as completed or as a dead letter, with no unexplained duplicate. An invoice
+ * must reach its reader once the transaction that pushed it has committed.
  */
 public final class AppMode {
   public static final OptionSet OPTIONS = AppOptions.SET;

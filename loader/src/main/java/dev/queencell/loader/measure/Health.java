@@ -7,8 +7,10 @@ package dev.queencell.loader.measure;
  * @param cores CPU used, in cores
  * @param availableCores CPUs that the JVM may use
  * @param latenessP99Micros how long after their due time pushes were sent
- * @param lateEvents pushes that the scheduling threads themselves released more than 5 ms late
- * @param connectionWaits requests that had to wait because all connections were in use
+ * @param lateEvents pushes of the whole run that the scheduling threads themselves released more
+ *     than 5 ms late
+ * @param connectionWaits requests of the whole run that had to wait because all connections were in
+ *     use
  * @param pushes the pushes sent in the steady window
  * @param latencyP99Micros the longer of the push latency and the end-to-end latency
  */

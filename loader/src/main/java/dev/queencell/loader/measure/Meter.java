@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Records a load run's counts, latencies and errors by kind, both for the whole run and for its
- * steady window (after the ramp-up, before the drain). An event's timestamp determines whether it
- * is in that window. Thread-safe.
+ * Records a load run's errors by kind, and its counts and latencies. These two are also kept for
+ * the steady window (after the ramp-up, before the drain). An event's timestamp determines whether
+ * it is in that window. Thread-safe.
  */
 public final class Meter {
 

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.IntFunction;
 
 /**
- * Noisy-neighbour scenarios in which a tenant's clients are slow, leak connections, or ignore
- * refusals.
+ * Noisy-neighbour scenarios in which a tenant's clients are slow, leak connections, ignore
+ * refusals, or flood the proxy's authentication.
  */
 final class BadClients {
   static final List<Kind> KINDS =

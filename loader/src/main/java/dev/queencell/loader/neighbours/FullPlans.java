@@ -4,7 +4,7 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Noisy-neighbour scenarios in which tenants create all the queues and groups that their plan
+ * The noisy-neighbour scenario in which tenants create all the queues and groups that their plan
  * allows. A plan bounds one tenant, so the scenario uses many tenants.
  */
 final class FullPlans {

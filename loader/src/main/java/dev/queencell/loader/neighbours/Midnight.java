@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Noisy-neighbour scenarios in which many cron schedules fall due in the same minute. A plan bounds
- * one tenant's schedules, so the scenario uses many tenants.
+ * The noisy-neighbour scenario in which many cron schedules fall due in the same minute. A plan
+ * bounds one tenant's schedules, so the scenario uses many tenants.
  */
 final class Midnight {
   static final Kind KIND =

@@ -12,9 +12,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The stages of the simulated hotel pipeline, and the pushes to their queues, warm-up included. The
- * two flows are independent: {@code cm-avail} → {@code cm-db} → {@code cm-ota-sync} → {@code
- * ota-1..n}, and {@code cm-prices} → {@code cm-cal} → {@code cm-ota-prices} → {@code otap-1..n}.
+ * The stages of the simulated hotel pipeline, and the pushes to their queues, warm-up included. In
+ * each of two independent flows, queues and consumer groups alternate: {@code cm-avail} → {@code
+ * cm-db} → {@code cm-ota-sync} → {@code ota-1..n}, and {@code cm-prices} → {@code cm-cal} → {@code
+ * cm-ota-prices} → {@code otap-1..n}.
  *
  * <p>The file {@code produced.meta} beside the stage logs keeps the pushes, one fact a line. A
  * property is a hotel, an OTA an online travel agency, and {@code causes} the most redeliveries

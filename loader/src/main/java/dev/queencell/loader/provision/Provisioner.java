@@ -19,9 +19,9 @@ import java.util.stream.IntStream;
 
 /**
  * Creates N test tenants in the tenant-state service, and keeps their API keys in the tenants file.
- * A run creates missing tenants, replaces keys that are no longer accepted, and leaves everything
- * else alone. Keys are saved soon after they are issued, also when a later step fails. A key whose
- * plain text was lost can't be recovered, so its tenant gets a new one.
+ * A run creates missing tenants, replaces keys that are no longer accepted, and on request moves
+ * tenants to another plan. Keys are saved soon after they are issued, also when a later step fails.
+ * A key whose plain text was lost can't be recovered, so its tenant gets a new one.
  */
 public record Provisioner(
     ControlPlane control,

@@ -4,8 +4,8 @@ import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Whether the server sustained a run's offered rate. The run's pass or fail verdict only says that
- * no message was lost, so every summary line shows this beside it.
+ * Whether the server sustained a run's offered rate. The run's pass or fail verdict only judges
+ * whether messages were delivered correctly, so every summary line shows this beside it.
  *
  * @param achievedShare the smaller of pushed and delivered messages, divided by the offered ones
  * @param shedShare the part of the offered messages that the loader dropped without sending

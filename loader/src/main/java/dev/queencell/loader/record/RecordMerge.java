@@ -19,8 +19,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Merges the result records of loaders that ran concurrently into one record of the same format.
  * Counts and rates are summed, histograms are added and their percentiles recomputed, and the
- * verdict is the worst of all. What can't be summed, such as the host, is taken from the first
- * record.
+ * verdict is the worst of all. Descriptions, such as the host's, are taken from the first record.
  */
 public final class RecordMerge {
   private static final List<String> SUMS =

@@ -14,8 +14,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The JSON result file (the record) of one load run, {@code RUN-ID.json}. A key without a value is
- * null, never omitted; {@code run-record.schema.json} describes the format. Built by one thread,
- * written once.
+ * null, and only the parts of other kinds of run are omitted; {@code run-record.schema.json}
+ * describes the format. Built by one thread, written once.
  */
 public record RunRecord(ObjectNode json) {
   /** Adds a part that others have described. */

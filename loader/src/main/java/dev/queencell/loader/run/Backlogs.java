@@ -12,8 +12,8 @@ import java.util.concurrent.Executors;
 
 /**
  * Queries the broker for the backlog of tenants that have undelivered messages at the end of a run:
- * the group's depth per partition, or the queue's total if the broker reports no depth. Retries for
- * a while without a response, since a broker that was just killed restarts.
+ * the group's depth per partition, or the queue's total if the broker reports no depth. Retries a
+ * failed query for 15 s, since a broker that was just killed restarts.
  */
 final class Backlogs {
   private static final long RETRY_TIMEOUT_NANOS = 15_000_000_000L;

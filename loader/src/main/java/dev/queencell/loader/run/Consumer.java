@@ -20,8 +20,8 @@ import java.util.concurrent.Semaphore;
 
 /**
  * A consumer of one tenant in a load run: pops, records every delivery for verification, and acks
- * each pop in one request. With {@code -ack-async}, separate threads send the acks while the
- * consumer continues.
+ * each pop in one request, unless pops auto-ack. With {@code -ack-async}, separate threads send the
+ * acks while the consumer continues.
  */
 public final class Consumer extends PollingWorker {
   private static final long RETRY_AFTER_MS = 20;

@@ -3,7 +3,8 @@ package dev.queencell.loader.run;
 import dev.queencell.client.QueenClient;
 
 /**
- * A tenant that takes part in a load run, with its queue, consumer group and clients.
+ * A participant in a load run (a tenant, or a group or stage of a simulated application), with its
+ * queue, consumer group and clients.
  *
  * @param index its number in the delivery tracker and in every message's payload
  * @param group the group that consumes its queue; empty to pop without naming a group

@@ -8,9 +8,9 @@ import dev.queencell.loader.pace.Schedule;
 import dev.queencell.platform.process.Descriptors;
 
 /**
- * An open-loop load: sends each push when the schedule makes it due, with one thread and one
- * attempt per push. {@link #offer} runs on the pacer's threads and returns at once; everything else
- * runs on the pushes' threads.
+ * An open-loop load: sends each push when the schedule makes it due, or drops (sheds) it while too
+ * many are in flight. Only a 429 may be retried. {@link #offer} runs on the pacer's threads and
+ * returns at once; everything else runs on the pushes' threads.
  */
 public class PacedLoad extends Load {
 

@@ -9,10 +9,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs each scheduled push on a thread of its own. A carrier thread runs new virtual threads for as
- * long as there are any, so a loader that is behind its schedule would read no response and receive
- * no message. Such a loader starts its pushes in waves, and the carrier runs the other threads
- * between two waves. Thread-safe.
+ * Runs the scheduled pushes concurrently, without starving the consumers. The JVM's carrier thread
+ * runs new virtual threads for as long as there are any, so a loader that is behind its schedule
+ * would read no response and receive no message. Such a loader starts its pushes in waves, and the
+ * carrier runs the other threads between two waves. Thread-safe.
  */
 final class PushThreads implements Executor {
   /** A push of this many messages takes long enough to be worth a switch of platform threads. */

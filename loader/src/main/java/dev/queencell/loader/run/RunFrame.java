@@ -36,10 +36,10 @@ import java.util.function.LongSupplier;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The steps that all load modes share: printing the configuration and starting the JSON result file
- * (the record), then, after the mode's own part, the verdict, the final summary, the record and the
- * exit code. The result is printed before the record is written, and a failure to write the record
- * changes neither the result nor the exit code.
+ * The steps that the load modes share, except {@code neighbours}: printing the configuration and
+ * starting the JSON result file (the record), then, after the mode's own part, the verdict, the
+ * final summary, the record and the exit code. The result is printed before the record is written,
+ * and a failure to write the record changes neither the result nor the exit code.
  */
 public final class RunFrame {
   /** Connections for depth queries and the like, beside pushes, pops and acks. */

@@ -14,7 +14,7 @@ import java.util.Locale;
 /**
  * Sends a load run's pushes one at a time: writes identity and timestamps into the messages, sends
  * them, and records each one's outcome from the response. A failure is counted by its kind and the
- * messages are dropped. Not thread-safe.
+ * messages are dropped once no retry is left. Not thread-safe.
  */
 final class Sender {
   private static final long RETRY_AFTER_MS = 50;

@@ -6,9 +6,9 @@ import dev.queencell.client.QueenStatusException;
 import java.util.Map;
 
 /**
- * The health check for Spring Boot Actuator: whether the server is healthy and the listeners are
- * receiving messages. Independent of the Boot version, since Boot 3 and Boot 4 have different
- * health types.
+ * The health check for Spring Boot Actuator: whether the server is healthy and the {@link
+ * QueenListener} methods can receive messages. Independent of the Boot version, since Boot 3 and
+ * Boot 4 have different health types.
  */
 record HealthCheck(QueenClient client, QueenListeners listeners) {
   record Result(boolean up, Map<String, Object> details) {}

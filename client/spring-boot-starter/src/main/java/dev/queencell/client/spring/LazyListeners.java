@@ -16,9 +16,9 @@ import org.springframework.core.type.filter.AssignableTypeFilter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Instantiates the lazy Spring beans whose actual class may have a listener method that their
- * declared type lacks, since a bean's class is only known once the bean exists. Other lazy beans
- * stay lazy.
+ * Instantiates the lazy Spring beans whose actual class may have a {@link QueenListener} method
+ * that their declared type lacks, since a bean's class is only known once the bean exists. Other
+ * lazy beans stay lazy.
  */
 final class LazyListeners {
   private LazyListeners() {}

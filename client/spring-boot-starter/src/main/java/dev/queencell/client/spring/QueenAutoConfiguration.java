@@ -29,8 +29,8 @@ import org.springframework.util.ClassUtils;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The Spring Boot auto-configuration that defines the starter's beans. A bean of the same type in
- * the application replaces the starter's.
+ * The Spring Boot auto-configuration that defines the starter's beans. The application's own
+ * transport, client, payload codecs or template bean replaces the starter's.
  */
 @AutoConfiguration
 @EnableConfigurationProperties(QueenProperties.class)

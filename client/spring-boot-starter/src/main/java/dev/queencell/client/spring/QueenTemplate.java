@@ -10,8 +10,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * The Spring bean that sends objects as messages. A send returns when the message is durable.
- * Concurrent sends share requests, and retry temporary errors until none has been stored for a
- * minute; see {@link QueenClient#gathering}. Thread-safe.
+ * Concurrent sends share requests, and retry temporary errors until no message has been stored for
+ * a minute; see {@link QueenClient#gathering}. Thread-safe.
  */
 public class QueenTemplate {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
