@@ -27,8 +27,8 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
 
 /**
- * A blocking HTTP client for one server's API, which adds fixed headers to every call. A failure of
- * the server or the network never throws: it becomes a response with status 0. Thread-safe.
+ * A blocking HTTP client for one server's API, which adds fixed headers to every call. A failed
+ * connection or a timeout never throws: it becomes a response with status 0. Thread-safe.
  */
 public final class Api implements AutoCloseable {
   /** Payloads are the users' JSON, which the broker never parses, so they may be of any shape. */

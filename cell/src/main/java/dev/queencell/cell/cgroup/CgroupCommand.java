@@ -4,8 +4,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The subcommand {@code cgroup}, which changes the CPU and memory limits of a cell's Linux control
- * groups, or removes the groups.
+ * The subcommand {@code cgroup}, which changes or checks the CPU and memory limits of a cell's
+ * Linux control groups, or removes the groups.
  */
 @Command(
     name = "cgroup",

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
  * this machine. A group is named by its path below the root of the hierarchy: {@code queencell} is
  * a cell, {@code queencell/broker} one of its processes.
  *
- * <p>Every method fails with an {@link IllegalStateException} that names the file and the kernel's
- * reason. Stateless; two processes may use it at once.
+ * <p>A change that the kernel refuses throws an {@link IllegalStateException} that names the file
+ * and the reason. Stateless; two processes may use it at once.
  */
 public abstract sealed class Cgroups permits CgroupsV1, CgroupsV2 {
   private static final Pattern CELL = Pattern.compile("queencell[a-z0-9_.-]{0,80}");

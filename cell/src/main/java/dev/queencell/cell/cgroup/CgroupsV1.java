@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Manages control groups under Linux cgroup v1. A cell (a queue installation) has the same path in
- * the hierarchy of every mounted controller, and a process must be put into each. If a v2 hierarchy
- * without controllers is mounted too, the cell is also created there, since only that one reports
+ * the hierarchy of every controller that it uses, and a process must be put into each. If a
+ * writable v2 hierarchy is mounted too, the cell is also created there, since only that one reports
  * pressure stalls (PSI).
  *
  * <p>See the kernel's Documentation/admin-guide/cgroup-v1 and scheduler/sched-bwc.

@@ -10,9 +10,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The base class of a command-line program whose first argument is a subcommand. Every failure is
- * one line on standard error: exit 2 for a wrong command line, exit 1 for anything that went wrong
- * afterwards. {@code QUEENCELL_TRACE=1} adds the stack trace.
+ * The base class of a command-line program whose first argument is a subcommand. A failure prints
+ * its reason on standard error: exit 2 for a wrong command line, exit 1 for anything that went
+ * wrong afterwards. {@code QUEENCELL_TRACE=1} adds the stack trace.
  */
 public abstract class Program implements Runnable {
   @Spec private CommandSpec spec;

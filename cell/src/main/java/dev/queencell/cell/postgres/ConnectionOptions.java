@@ -10,8 +10,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 import picocli.CommandLine.Option;
 
 /**
- * The command-line options of every subcommand that connects to a database. The password is never
- * an argument: it comes from a file or the environment.
+ * The command-line options that name the database and role for a subcommand, such as {@code sql}.
+ * The password is never an argument: it comes from a file or the environment.
  */
 public final class ConnectionOptions {
   private static final int CONNECT_TIMEOUT_S = 10;

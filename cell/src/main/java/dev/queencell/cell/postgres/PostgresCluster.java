@@ -26,11 +26,12 @@ import org.postgresql.ds.PGSimpleDataSource;
  * A PostgreSQL data directory: creates it with {@code initdb}, and configures it through one
  * generated settings file.
  *
- * <p>It always has SCRAM passwords (also over the socket), data checksums, UTF-8 and the built-in
- * {@code C.UTF-8} locale, so that neither the machine's locales nor an update of its C library can
- * change an index's order. It is initialised beside its final path and then renamed, so it is
- * either complete or missing. An existing folder may be a mount point, which a rename can't
- * replace: it is initialised in a subfolder, and {@code PG_VERSION} is moved up last.
+ * <p>It always has SCRAM passwords (also over the socket), data checksums, UTF-8 and the {@code
+ * C.UTF-8} locale. From PostgreSQL 17 on that is the built-in one, so that neither the machine's
+ * locales nor an update of its C library can change an index's order. It is initialised beside its
+ * final path and then renamed, so it is either complete or missing. An existing folder may be a
+ * mount point, which a rename can't replace: it is initialised in a subfolder, and {@code
+ * PG_VERSION} is moved up last.
  *
  * @param binaries the {@code initdb} and {@code postgres} to use
  * @param user the owner of the files

@@ -13,7 +13,8 @@ import picocli.CommandLine.Option;
 
 /**
  * The subcommand {@code upgrade}, which compares the jars that last ran in a cell with the new
- * ones. It prints the migrations that would be applied, and fails on a downgrade.
+ * ones. It prints the migrations that would be applied, and fails if a new jar lacks one that was
+ * applied.
  */
 @Command(
     name = "upgrade",

@@ -19,10 +19,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Opens a listening socket and then executes another program, which inherits the socket as its
- * standard input. A supervisor that is started this way keeps the port open while its service
- * restarts, and clients wait in the kernel's accept queue. Under systemd a socket unit does the
- * same.
+ * Opens a listening socket, or copies another process's, and then executes another program, which
+ * inherits the socket as its standard input. A supervisor that is started this way keeps the port
+ * open while its service restarts, and clients wait in the kernel's accept queue. Under systemd a
+ * socket unit does the same.
  *
  * <p>Java can neither move a file descriptor nor replace its process, so this calls the C library.
  */

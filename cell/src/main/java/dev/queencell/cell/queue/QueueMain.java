@@ -26,8 +26,8 @@ import picocli.CommandLine.ParameterException;
 
 /**
  * Entry point of {@code tools/queue.sh}: reads the command line, chooses the server and its
- * credentials, and turns every failure into one line. Exit status 2 is a wrong command line, and 1
- * a refusal or a failure.
+ * credentials, and turns failures into short error messages. Exit status 2 is a wrong command line,
+ * and 1 a refusal or a failure.
  */
 public final class QueueMain {
   private static final Duration CALL_DEADLINE = Duration.ofSeconds(60);

@@ -17,8 +17,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The subcommand {@code sql}, a small substitute for psql: runs statements from the command line or
- * from standard input, each in its own transaction. At a terminal it prompts and continues after an
- * error; otherwise the first error ends it.
+ * from standard input, with auto-commit. When it reads from a terminal, it prompts and continues
+ * after an error; otherwise the first error ends it.
  */
 @Command(name = "sql", description = "Runs SQL and prints the result; a small stand-in for psql.")
 public final class SqlCommand extends Subcommand implements Runnable {

@@ -8,7 +8,8 @@ import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The clocks and time zone rules that the broker reports under {@code clock} in its health.
+ * The clock offsets and the version of the time zone rules, from {@code clock} in the broker's
+ * health response.
  *
  * @param brokerOffsetSeconds how far the broker's own clock is ahead of the wall clock
  * @param databaseOffsetSeconds how far PostgreSQL's clock is ahead of the wall clock

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 
 /**
  * Collects a queue installation's status from all its processes in parallel. CPU usage comes from
- * two samples a short interval apart, while the health checks run.
+ * two samples a short interval apart, while most health checks run.
  */
 record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseDeadline) {
   /** Long enough for a percentage of whole clock ticks, short enough to wait for. */

@@ -16,7 +16,8 @@ import picocli.CommandLine.Option;
 /**
  * {@code measure.jar chaos}: controls a fault-injection run of {@code tools/chaos.sh}. The script
  * has validated the options, and executes this command's requests to start or signal processes
- * ({@link ScriptStage}). The last request is {@code exit STATUS} or {@code die REASON}.
+ * ({@link ScriptStage}). The last request is {@code exit STATUS}, {@code die REASON} or {@code
+ * die_of RUN-ID REASON}.
  */
 @Command(name = "chaos", description = "Controls the fault injection for tools/chaos.sh.")
 public final class ChaosCommand extends Subcommand implements Callable<Integer> {

@@ -27,8 +27,8 @@ import tools.jackson.databind.node.JsonNodeFactory;
  * failures that it would miss.
  *
  * <p>The first is an error that stops a real consumer. The loader's consumers continue after every
- * failure; these stop at the first error that is not a timeout, as those of the published client
- * libraries do.
+ * failure; these stop at the first HTTP error response that is not a timeout, as those of the
+ * published client libraries do.
  *
  * <p>The second is a commit that a failover loses. The loader's consumers keep up, so they have
  * mostly received its messages already. A producer here fills a queue that is not read until the

@@ -8,7 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Builds all charts of a benchmark report, in reading order. */
+/**
+ * Builds a benchmark report's groups of charts in reading order, except those of paired
+ * comparisons.
+ */
 public final class Figures {
   /** With more points than this, only tables, ladders and comparisons are shown. */
   public static final int POINTS_OVER_TIME_MAX = 12;

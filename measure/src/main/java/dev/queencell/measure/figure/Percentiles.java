@@ -10,7 +10,8 @@ import org.HdrHistogram.Histogram;
 
 /**
  * The chart of latency by percentile, over a run's measured window. The axis counts nines: 1 is
- * 90%, 2 is 99%, 3 is 99.9%; a curve ends where less than one message would be left above it.
+ * 90%, 2 is 99%, 3 is 99.9%; a curve ends at 5, or where less than one message would be left above
+ * it.
  */
 final class Percentiles {
   private static final double STEP_NINES = 0.05;

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The units of a report's values, and their formatting: three significant digits, or a dash for an
- * unknown value.
+ * The units of a report's values, and their formatting: about three digits (whole numbers from 100
+ * on), or a dash for an unknown value.
  */
 public enum Unit {
   PER_SECOND,

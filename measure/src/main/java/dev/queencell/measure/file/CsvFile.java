@@ -22,8 +22,8 @@ import java.util.function.Function;
 
 /**
  * Reads and writes the CSV files of benchmark results: a header, then one line per row, with RFC
- * 4180 quoting. Columns are read by name, so that a later version may add columns; a last line that
- * a crash has cut short is ignored.
+ * 4180 quoting. Columns are read by name, so that a later version may add columns; a last line with
+ * too few cells, as after a crash, is ignored.
  */
 public final class CsvFile {
   private static final String BYTE_ORDER_MARK = "\uFEFF";

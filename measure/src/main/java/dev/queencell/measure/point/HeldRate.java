@@ -4,8 +4,8 @@ import dev.queencell.measure.file.Numbers;
 
 /**
  * Whether the server sustained the offered rate of a benchmark run. The run's pass or fail verdict
- * only says that no message was lost, so every summary line shows this beside it. The loader's last
- * line follows the same rule.
+ * only covers correct delivery, so every summary line shows this beside it. The load generator's
+ * final output uses the same rule.
  *
  * @param achievedShare the smaller of pushed and delivered messages, divided by the offered ones
  * @param shedShare the part of the offered messages that the loader dropped without sending

@@ -9,7 +9,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One row of the load generator's interval file: its measurements since the previous row.
+ * The load generator's measurements over one interval: a row of its interval file, or several
+ * merged in a long run.
  *
  * @param endSeconds since the load began
  * @param spanSeconds length of the interval

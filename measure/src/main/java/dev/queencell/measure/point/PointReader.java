@@ -18,8 +18,8 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Reads all result files of one benchmark run (a point). A missing or broken file is recorded as a
- * problem and skipped.
+ * Reads the result files of one benchmark run (a point) for a report. A broken file, or a missing
+ * one that every run should leave, is recorded as a problem and skipped.
  *
  * <p>A run is recognised by any file with a suffix that only benchmark runs use, such as {@code
  * .hlog}, or by a {@code .json} file that is a result record of the load generator.

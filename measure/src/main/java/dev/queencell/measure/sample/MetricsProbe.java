@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Scrapes the Prometheus metrics of the benchmarked services, and writes every series whose value
- * changed since the last scrape, as {@code RUN-ID.metrics.csv}. Histogram buckets are left out;
- * they would be most of the file.
+ * Scrapes the Prometheus metrics of the benchmarked services, and writes each of up to 5,000 series
+ * whose value changed since the last scrape, as {@code RUN-ID.metrics.csv}. Histogram buckets are
+ * left out; they would be most of the file.
  */
 final class MetricsProbe implements Sampling.Probe {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);

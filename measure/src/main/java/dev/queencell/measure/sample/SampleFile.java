@@ -17,10 +17,11 @@ import java.util.stream.Collectors;
  * <p>Each line begins with the sampler's monotonic clock ({@code monotonicMs}), the wall clock at
  * that instant ({@code epochMs}), and its span ({@code spanMs}). An empty field is unknown.
  *
- * <p>A unit is one of the queue installation's processes, all of them ({@code slice}), the {@code
- * loader}, the {@code sampler}, its sessions within {@code pg} ({@code samplerSessions}), or the
- * {@code machine} with its steal time. The wait event {@code CPU/running} means that a backend did
- * not wait. The database's size and its live and dead rows are read every fifth second.
+ * <p>The column {@code unit} names one of the queue installation's processes, all of them ({@code
+ * slice}), the {@code loader}, the {@code sampler}, its sessions within {@code pg} ({@code
+ * samplerSessions}), or the {@code machine} with its steal time. The wait event {@code CPU/running}
+ * means that a backend did not wait. The database's size and its live and dead rows are read every
+ * fifth second.
  *
  * <p>{@code RUN-ID.sample.json} has the CPU and memory limits, the machine's other load, and the
  * samples taken, failed and skipped. {@code RUN-ID.metrics.csv} has a service's metric only when it

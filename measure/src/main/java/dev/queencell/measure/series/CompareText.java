@@ -5,7 +5,8 @@ import dev.queencell.measure.point.Doubt;
 import java.util.List;
 
 /**
- * Formats an A/B comparison for a terminal: a table per rate, and a sentence on the proxy's cost.
+ * Formats an A/B comparison for a terminal: a table per rate, and a concluding sentence if it is
+ * paired or measures the proxy's cost.
  */
 final class CompareText {
   private CompareText() {}

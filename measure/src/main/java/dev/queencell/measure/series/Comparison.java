@@ -7,9 +7,9 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * An A/B comparison of two set-ups at one rate, over several rounds of one benchmark run each. A
- * round counts when the messages of both its runs are verified. Differences are taken within a
- * round, so that drift over the rounds affects both set-ups alike.
+ * An A/B comparison of two set-ups at one rate, over several rounds that each measure both. A round
+ * counts when the messages of both its runs are verified, and no quota at the proxy has skewed it.
+ * Differences are taken within a round, so that drift over the rounds affects both set-ups alike.
  *
  * @param nameB names the set-up that is subtracted
  * @param rounds the rounds that count

@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
  * Searches for the highest number of tenants that a queue installation sustains, through the proxy
  * or at the broker, by raising the number until a benchmark run fails. A few steps between the
  * highest passing and the next one then narrow the gap. If the first step fails, the number is
- * halved until one passes. The next step follows from the plan and the measured steps alone, so an
- * interrupted search resumes where it ended.
+ * halved until one passes, but not below 10. The next step follows from the plan and the measured
+ * steps alone, so an interrupted search resumes where it ended.
  *
  * @param steps ascending by their tenants
  */

@@ -19,7 +19,8 @@ import picocli.CommandLine.Option;
 
 /**
  * {@code measure.jar soak}: makes one check of a running soak test. Appends a row to the test's
- * record and prints it; exits with {@link #EXIT_TREND} when a metric rises or falls steadily.
+ * record and prints it; exits with {@link #EXIT_TREND} when a metric worsens steadily or a process
+ * keeps restarting.
  */
 @Command(
     name = "soak",

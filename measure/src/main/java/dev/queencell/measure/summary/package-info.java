@@ -1,6 +1,7 @@
 /**
  * Combines the load generator's record with the sampler's files into one summary of a benchmark
- * run, over its steady window only, and determines the run's bottleneck.
+ * run, with rates over its steady window (without one, the whole run), and determines the run's
+ * bottleneck.
  *
  * <p>Pure arithmetic over existing files: measures nothing, queries no running process, and always
  * gives the same result.

@@ -8,8 +8,8 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Polls a condition until it holds or a deadline passes. Tests sleep nowhere else. The polling
- * interval starts at 1 ms and grows to 50 ms.
+ * Polls a condition until it holds or a deadline passes. Tests use it instead of fixed sleeps. The
+ * polling interval starts at 1 ms and grows to 50 ms.
  */
 public final class Await {
   /** Long enough for a loaded machine. */

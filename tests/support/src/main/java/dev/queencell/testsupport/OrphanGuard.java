@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs a clean-up script if this JVM is killed. A shell in its own session reads a pipe whose other
- * end only this JVM holds, and runs the script if the pipe closes without input. A dismissed guard
- * does nothing.
+ * Runs a clean-up script when this JVM ends, even if it is killed. A shell in its own session reads
+ * a pipe whose other end only this JVM holds, and runs the script if the pipe closes without input.
+ * A dismissed guard does nothing.
  *
  * <p>The script runs as the given user, so that it has no more rights than the guarded process.
  */

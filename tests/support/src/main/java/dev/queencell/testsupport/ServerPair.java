@@ -5,7 +5,8 @@ import java.util.Map;
 
 /**
  * A PostgreSQL primary and its synchronous standby, with a database that an ordinary role owns.
- * That role's defaults turn off synchronous commit and warnings, so a service must set both itself.
+ * That role's sessions begin with synchronous commit and warnings off, so a service must set both
+ * itself.
  *
  * @param first the initial primary
  */

@@ -5,9 +5,10 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * One service, on a database of its own, for all test classes that register the same instance. It
- * starts with the first of them, and ends after the JVM's last test. Each test needs a tenant or
- * names of its own, and may neither stop the service nor change what holds for all its tenants.
+ * A JUnit extension that runs one service, on a database of its own, for all test classes that
+ * register the same instance. It starts with the first of them, and ends after the JVM's last test.
+ * Each test needs a tenant or names of its own, and may neither stop the service nor change what
+ * holds for all its tenants.
  */
 public final class SharedService<T extends AutoCloseable> implements BeforeAllCallback {
   private final TestDatabase database;

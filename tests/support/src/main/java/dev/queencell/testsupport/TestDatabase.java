@@ -24,10 +24,10 @@ import org.postgresql.ds.PGSimpleDataSource;
  * static final TestDatabase DATABASE = TestDatabase.of("broker", Schema::migrate);
  * }</pre>
  *
- * One server serves the whole test JVM. The schema is made once per name, in a template, and cloned
- * for each class, which takes some ten milliseconds; the clone is dropped after the class. The
- * server is not durable; a test that crashes PostgreSQL starts its own with {@code
- * PostgresServer.durable()}.
+ * All registered instances in a JVM share one server. The schema is made once per name, in a
+ * template, and cloned for each class, which takes some ten milliseconds; the clone is dropped
+ * after the class. The server is not durable; a test that crashes PostgreSQL starts its own with
+ * {@code PostgresServer.durable()}.
  *
  * <p>Registered on a static field. Its accessors work from the class's {@code @BeforeAll} on.
  */
