@@ -11,9 +11,9 @@ import java.sql.SQLException;
 /**
  * Health check that a reachable PostgreSQL primary can also commit. It writes every second while
  * commits depend on a synchronous standby. Otherwise it writes only while one of the broker's
- * regular commits is overdue, so that an idle installation on one server writes nothing. It does
- * not use the session that renews the broker's ownership, since another broker could not commit
- * either. Not thread-safe.
+ * regular commits is overdue, so that an idle installation on one server writes nothing. It has its
+ * own session, so a stuck commit does not stall the ownership's renewal: another broker could not
+ * commit either. Not thread-safe.
  */
 final class CommitCheck implements AutoCloseable {
   private static final Statements SQL = Statements.beside(CommitCheck.class);

@@ -14,9 +14,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * The broker's queue engine on its PostgreSQL database. It passes every request to the current
- * writer thread, and returns the result. A writer exists only while this broker owns the database
- * (see {@link OwnerLoop}); without one, requests wait or are refused.
+ * The broker's queue engine on its PostgreSQL database. It passes requests to the current writer
+ * thread, or to a pool of read-only sessions. A writer exists only while this broker owns the
+ * database (see {@link OwnerLoop}); without one, requests wait or are refused.
  */
 public final class OwnerEngine extends EngineCalls {
   /** A database that is silent for this long counts as unavailable. */

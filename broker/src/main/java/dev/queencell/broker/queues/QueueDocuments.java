@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * Builds the JSON with which the management API shows one queue. The format is that of Queen MQ,
- * another queue server; a field that this broker does not count is {@code null}, never a made-up
- * number.
+ * another queue server; a field that this broker does not count is {@code null}, except {@code
+ * batchesConsumed} (0).
  */
 record QueueDocuments(QueueView queue) {
   Document configured() {

@@ -22,8 +22,8 @@ import java.util.UUID;
  *   <li>{@code App/Jobs} is a queue, or {@code App\Jobs} as a browser's URL spells it.
  * </ul>
  *
- * <p>The second meaning is never assumed if a queue with the literal name exists or has existed. So
- * a retried deletion destroys no other queue's messages.
+ * <p>The second meaning is never assumed if a queue with the literal name exists, or is among the
+ * {@link DeletedNames}. So a retried deletion destroys no other queue's messages.
  */
 public record QueueRemovals(
     Engine engine, QueueCalls purges, DeletedNames deletedNames, Schedules schedules) {

@@ -19,12 +19,12 @@ import org.slf4j.LoggerFactory;
  * Background thread that deletes expired data, so that the broker's single writer thread does not
  * have to. It reads the oldest segments (stored batches of messages) for the writer to decide what
  * has expired, deletes those segments, truncates child tables without live rows, and deletes the
- * rows of deleted partitions. It uses one fenced session, so a broker that has lost the database
- * deletes nothing. Every statement is bounded, so none delays a request.
+ * rows of deleted partitions. It uses one fenced session, on which a broker that has lost the
+ * database deletes nothing. It deletes in bounded steps, so as not to delay requests.
  *
- * <p>It deletes only rows that a commit has made unreachable: those below a partition's committed
- * first offset, and those of deleted partitions. So a crash leaves at worst dead rows, which are
- * found again.
+ * <p>It deletes only segments that a commit has made unreachable: those below a partition's
+ * committed first offset, and those of deleted partitions. So a crash leaves at worst dead rows,
+ * which are found again.
  */
 public final class Retention implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);

@@ -15,8 +15,8 @@ import java.util.Set;
 
 /**
  * The SQL operations of retention: reading the oldest segments (stored batches of messages) of
- * partitions, and deleting expired rows. Each uses the primary key and handles a bounded number of
- * rows. Not thread-safe: one per session.
+ * partitions, and deleting expired rows. Each uses an index and handles a bounded number of rows.
+ * Not thread-safe: one per session.
  */
 public final class RetentionStore {
   private static final Statements SQL = Statements.beside(RetentionStore.class);

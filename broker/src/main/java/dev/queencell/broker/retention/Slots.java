@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  * it directs new rows to the next slot of their rotation ({@link Ring}) when the current slot's
  * period is over, and truncates slots without live rows. A slot of segments is truncated only when
  * each of its partitions is deleted or starts after the slot's rows. A slot of keys is truncated
- * when it is older than the longest deduplication window of its ring. Rows that outlive their slot
- * are moved to the permanent slot 0, a few at a time.
+ * when it is older than the longest deduplication window of its ring. Segments that outlive their
+ * slot are moved to the permanent slot 0, a few at a time.
  *
  * <p>TRUNCATE also hides rows from older snapshots, and a dump takes its snapshot before its locks.
  * A dead slot therefore waits for every snapshot that may still need its rows.

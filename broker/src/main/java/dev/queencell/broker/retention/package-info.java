@@ -3,7 +3,7 @@
  * the rows of deleted queues, groups and partitions. Truncates dead child tables, and compacts
  * tables when disk space is short.
  *
- * <p>A row is deleted only after a commit has made it unreachable. The broker's writer thread
+ * <p>A message is deleted only after a commit has made it unreachable. The broker's writer thread
  * decides which messages are too old.
  */
 package dev.queencell.broker.retention;

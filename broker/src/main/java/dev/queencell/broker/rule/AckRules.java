@@ -7,8 +7,9 @@ import java.util.List;
  * Computes how a batch of acknowledgements for one partition and lease moves the consumer group's
  * cursor, its committed offset. The lowest offset with a status other than completed, the
  * <em>signal</em>, is decisive. Below it, the cursor advances to the highest completed offset,
- * which also completes the messages that the batch omits. Messages above it are redelivered. Each
- * acknowledgement gets the outcome for its message. A pure function.
+ * which also completes the messages that the batch omits. The signal's message is retried or given
+ * up on, and later ones are redelivered. Each acknowledgement gets a {@link Verdict}. A pure
+ * function.
  */
 public final class AckRules {
   /** Sentinel offsets: not found, at or below the cursor, and beyond the leased span. */

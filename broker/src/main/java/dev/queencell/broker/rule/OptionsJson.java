@@ -14,7 +14,8 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Converts queue options to and from their stored JSON, and applies the changes of a configure
  * call. A value sets an option, and {@code null} resets it to its default. An omitted option is
- * kept when the call merges, and reset when it replaces.
+ * kept when the call merges, and reset when it replaces, except {@code delivery} and {@code
+ * paused}.
  */
 public final class OptionsJson {
   private static final String PAUSED = "paused";

@@ -8,8 +8,8 @@ import dev.queencell.broker.store.Timeline;
 /**
  * Evaluates which messages are deliverable at one moment under a queue's time options. A message is
  * hidden until {@code delayedProcessing} and its own delay have elapsed, and expires when it has
- * been due for longer than {@code ttl}. A partition is delivered in order, so a message that is not
- * due holds back all later ones.
+ * been due for longer than {@code ttl}. Where a partition is delivered in order, a message that is
+ * not due holds back all later ones.
  *
  * @param nowMicros the moment, in broker time
  * @param ttlMicros a message that has been due for longer is never delivered; 0 for no limit

@@ -11,7 +11,7 @@ import java.util.Map;
  * Divides the broker's heap among its caches and memory budgets. The ledger, the budget for the
  * queues, consumer groups and partitions in memory, has priority, since tenants in use can't be
  * unloaded. Every other {@link Part} has a minimum size, and grows to its full size, in declaration
- * order, from the heap that the ledger leaves. So the sizes always add up to less than the heap.
+ * order, from the heap that the ledger leaves. So the default sizes add up to less than the heap.
  */
 public record HeapPlan(long heapBytes) {
   /**

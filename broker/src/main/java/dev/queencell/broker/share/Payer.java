@@ -4,9 +4,9 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Holds, as a scoped value, the tenant on whose behalf the current thread works. Every database
- * read waits for that tenant's fair turn and is charged to it, so no route has to pass the tenant
- * down.
+ * Holds, as a scoped value, the tenant on whose behalf the current thread works. A request's
+ * database reads wait for that tenant's fair turn and are charged to it, so no route has to pass
+ * the tenant down.
  */
 public final class Payer {
   /** The pseudo-tenant of the broker's own work, which is never throttled. */

@@ -10,8 +10,9 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Limits the pushes that a tenant has in flight while one of its queues is throttled. Further
- * pushes wait, with their bodies unread and oldest first, until an earlier one has its response.
- * Delaying responses alone would not slow a producer that opens a new connection for each push.
+ * pushes wait, with their bodies unread and oldest first, until an earlier one has its response or
+ * a maximum wait is over. Delaying responses alone would not slow a producer that opens a new
+ * connection for each push.
  *
  * <p>The limit lasts until the tenant's last waiting push is admitted, so that the end of
  * throttling does not admit them all at once. Only {@link #due} advances the time. Thread-safe.

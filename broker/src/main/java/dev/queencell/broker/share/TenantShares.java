@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 
 /**
  * A memory {@link Budget} for requests in flight, divided fairly among tenants. Each request
- * reserves a {@link Share} of it. Requests whose tenant has no free capacity wait in a {@link
- * FairQueue}. Thread-safe.
+ * reserves a {@link Share} of it. Requests whose tenant has no free capacity are refused, or wait
+ * in a {@link FairQueue}. Thread-safe.
  */
 public final class TenantShares {
   /**

@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Throttles tenants whose long reads and background work would use up the CPU of the broker and its
- * database. A control group that reaches its CPU cap stops all its processes for the rest of the
+ * database. A container (cgroup) that reaches its CPU cap is paused for the rest of the scheduling
  * period, so fair queueing alone would not protect a quiet tenant.
  *
  * <p>A tenant's <em>load</em> is the duration of its long work, with a half-life of one second. A

@@ -32,8 +32,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Routes each push to the queue engine or to the spool, a buffer on local disk. Pushes are spooled
- * while the database is unavailable or an operator has paused pushes. While the spool is empty,
- * they go straight to the engine.
+ * while the database is unavailable or an operator has paused pushes. Otherwise, with an empty
+ * spool, they go straight to the engine.
  *
  * <p>To keep the order, a push to a partition that still has spooled messages waits briefly for
  * their replay, and is otherwise spooled behind them.

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A tenant that fails or stalls is <em>deferred</em>: its records move to a directory of its
  * own, and so do its records of later batches until it has caught up. Each tenant thus keeps its
- * order, and no tenant waits for another one.
+ * order, and holds up no other, up to a limit on deferred tenants.
  *
  * <p>The thread never blocks on the destination.
  */

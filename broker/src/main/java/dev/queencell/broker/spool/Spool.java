@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * A durable buffer on the broker's local disk that holds pushes until the database can store them.
  * One size limit covers all its files.
  *
- * <p>One thread writes. Appends queue up while it waits for the disk, and one flush makes them all
- * durable; an append returns only after that flush. The replay removes files only between two
- * flushes. A file lock keeps other brokers out of the directory. Thread-safe.
+ * <p>One thread writes new pushes. Appends queue up while it waits for the disk, and one flush
+ * makes them all durable; an append returns only after that flush. The replay removes files only
+ * between two flushes. A file lock keeps other brokers out of the directory. Thread-safe.
  */
 public final class Spool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Spool.class);

@@ -14,12 +14,12 @@ import java.util.Map;
 
 /**
  * The parameters of an SQS request, or one nested structure of them, independent of the protocol.
- * JSON and Query requests are parsed into the same bounded tree. Its leaves are well-formed UTF-8:
- * slices of the request body, unless they had escapes. Only lists and maps are named differently in
- * the two protocols, see {@link Plural}.
+ * JSON and Query requests are parsed into the same bounded tree. Its leaves are well-formed UTF-8;
+ * in JSON they are slices of the request body, unless they had escapes. Only lists and maps are
+ * named differently in the two protocols, see {@link Plural}.
  *
- * <p>An accessor returns null for an absent parameter, and throws {@link SqsException} for one of
- * the wrong shape. Not thread-safe.
+ * <p>An absent optional parameter reads as null, empty or a default. An accessor throws {@link
+ * SqsException} for one of the wrong shape. Not thread-safe.
  */
 final class Parameters {
   /** The most nodes in a request. Ten messages with ten attributes each take up to 700. */

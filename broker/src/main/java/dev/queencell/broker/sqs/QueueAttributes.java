@@ -33,7 +33,8 @@ import tools.jackson.databind.node.ObjectNode;
  * Validates the SQS queue attributes that a client sets, converts them to the queue's options, and
  * converts them back for reading. Blocks while the broker is reloading its state. Thread-safe.
  *
- * @param cipher any key lets a queue enable encryption; a general key makes that the default
+ * @param cipher any encryption key lets a queue enable encryption; a key for all queues makes that
+ *     the default
  */
 record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
   private static final String ALL = "All";

@@ -40,11 +40,11 @@ import java.util.function.UnaryOperator;
 /**
  * The broker's entry point for SQS requests. It determines tenant, protocol and action, checks the
  * token if authentication is on, reads the body within a memory budget, and passes the parameters
- * to {@link Actions}. All actions share two paths, so {@link SqsAction} serves as their route
+ * to {@link Actions}. All actions share two URL paths, so {@link SqsAction} serves as their route
  * table.
  *
- * <p>An action on messages that is named in a header runs on the selector (event loop) thread, like
- * a native push. Every other request is served on a virtual thread. Thread-safe.
+ * <p>An action on messages that is named in a header usually runs on the selector (event loop)
+ * thread, like a native push. Every other request is served on a virtual thread. Thread-safe.
  */
 public record SqsFront(
     Engine engine,

@@ -17,8 +17,7 @@ import org.flywaydb.core.api.exception.FlywayValidateException;
 
 /**
  * Opens JDBC connections (sessions) to the broker's PostgreSQL database, and migrates its schema.
- * There is no connection pool: a broker has a few long-lived sessions, each for one purpose.
- * Thread-safe.
+ * It pools none: a broker has a few long-lived sessions, each for one purpose. Thread-safe.
  */
 public final class Database {
   /** A session that is silent for this long is considered dead. */

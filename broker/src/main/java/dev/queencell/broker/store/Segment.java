@@ -3,8 +3,8 @@ package dev.queencell.broker.store;
 import java.util.List;
 
 /**
- * A segment in memory: the uncompressed messages that one commit appended to one partition, at
- * offsets {@code base} to {@code base + count - 1}. Immutable.
+ * A segment in memory: uncompressed messages that one commit appended to one partition, at offsets
+ * {@code base} to {@code base + count - 1}. Immutable.
  *
  * @param createdAtMicros since the epoch, shared by its messages
  * @param frames the encoded messages, see {@link Frames}

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reads and decompresses stored segments (batches of messages) from PostgreSQL. Every read is a
- * bounded range scan of the primary key. Not thread-safe: one per session.
+ * Reads and decompresses stored segments (batches of messages) from PostgreSQL. Every read searches
+ * a range of the primary key. Not thread-safe: one per session.
  */
 public final class SegmentReader implements StoredSegments {
   private static final Statements SQL = Statements.beside(SegmentReader.class);

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The writer's interface for reading stored segments (batches of a partition's messages) from the
- * database. {@link SegmentReader} implements it in SQL.
+ * Reads stored segments (batches of a partition's messages) from the database, for the broker's
+ * writer. {@link SegmentReader} implements it in SQL.
  */
 public interface StoredSegments {
   /**

@@ -2,9 +2,9 @@ package dev.queencell.broker.store;
 
 /**
  * Estimates the storage overhead that a partition counts towards its tenant's quota: the rows that
- * hold its batches of messages, and its deduplication keys. The stored keys are not counted, so the
- * estimate assumes that every message within the keys' retention has one, and that messages arrived
- * at an even rate.
+ * hold its batches of messages, and its deduplication keys. The number of keys is not tracked, so
+ * the estimate assumes that every message within the keys' retention has one, and that messages
+ * arrived at an even rate.
  *
  * <p>The statement {@code paging/sum} computes the same estimate in PostgreSQL.
  *

@@ -11,8 +11,8 @@ import java.util.stream.LongStream;
 
 /**
  * Converts between <em>broker time</em> and the wall clock. Broker time counts elapsed microseconds
- * and never goes back; every stored timestamp and deadline is in broker time. It equals the wall
- * clock until that clock is stepped, and then differs from it by an offset.
+ * and never goes back; message timestamps and deadlines are stored in it. It equals the wall clock
+ * until that clock is stepped, and then differs from it by an offset.
  *
  * <p>No monotonic clock spans a reboot or a failover, so the length of such an outage is estimated
  * from the wall clock. If the wall clock is later set back, the estimate may have been too long.

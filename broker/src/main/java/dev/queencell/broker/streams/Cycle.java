@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 
 /**
  * One step (cycle) of a client's stream processor: commits its state changes, its output messages
- * and the acknowledgement of its input atomically. Nothing is applied unless the input's lease is
- * still held, so each message is processed exactly once.
+ * and the acknowledgement of its input atomically. A step that acknowledges input is applied only
+ * if the lease is still held, so each message is processed exactly once.
  */
 final class Cycle implements TransactionParticipant {
   private final CycleBody body;

@@ -14,8 +14,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Derives the two OpenAPI documents that are served from {@code openapi.json}: the broker's own,
- * and the one that tenants get at the proxy. Both are shaped for generators of clients.
+ * Builds two OpenAPI documents from the resource {@code openapi.json}: the broker's own, and the
+ * one that tenants get at the proxy. Both are shaped for generators of clients.
  */
 final class OpenApiViews {
   private static final String CONFIGURE_FIELDS =

@@ -18,7 +18,7 @@ import java.util.function.ToLongFunction;
 /**
  * Writes the per-tenant and per-queue series of the Prometheus page, with bounded cardinality.
  * Unless all are requested, the busiest queues of the latest minute have their own series, and the
- * others are summed into one. An idle queue has none. Thread-safe.
+ * others are summed into one. An idle queue has one only for its dead letters. Thread-safe.
  */
 public final class QueueSeries {
   /** Busy queues with series of their own. */

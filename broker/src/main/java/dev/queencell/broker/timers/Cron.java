@@ -11,10 +11,11 @@ import java.time.temporal.ChronoUnit;
  * Each field is stored as a bit set, so that a run needs no parser. Times are seconds since the
  * epoch.
  *
- * <p>Days and daylight saving time follow cron(8). A field that begins with {@code *} is
- * unrestricted. If both day fields are restricted, a day matches either. An expression with a
- * restricted minute and hour has fixed times: one that daylight saving skips runs at the end of the
- * gap, and one that occurs twice runs only the first time. Any other expression follows the clock.
+ * <p>Days and daylight saving time follow cron(8). Here a field is <em>restricted</em> unless it
+ * begins with {@code *}. If both day fields are restricted, a day matches either. An expression
+ * with a restricted minute and hour has fixed times: one that daylight saving skips runs at the end
+ * of the gap, and one that occurs twice runs only the first time. Any other expression follows the
+ * clock.
  *
  * @param expression as the tenant wrote it, with single spaces
  * @param weekdays bit 0 is Sunday; see also {@link #nthWeekday}

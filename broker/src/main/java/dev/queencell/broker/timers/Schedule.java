@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The state of a recurring (cron) timer: its rule, its next run, and counts of its earlier runs and
- * skips. Stored as JSON inside the {@link PendingTimer}. Its times are those of the wall clock.
+ * skips. Stored as JSON inside the {@link PendingTimer}. Planned times are by the wall clock.
  *
  * @param plannedSeconds the instant of the next run without jitter, or {@link Cron#NEVER}
  * @param runs how many messages the schedule has pushed
