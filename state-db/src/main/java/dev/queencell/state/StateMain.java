@@ -30,8 +30,7 @@ import java.time.InstantSource;
 import java.util.List;
 
 /**
- * The entry point of the tenant-state service. Starts the service, or prints in one line why it
- * can't start.
+ * The entry point of the tenant-state service. Starts the service, or prints why it can't start.
  */
 public final class StateMain implements AutoCloseable {
   private static final long STOP_MS = 3_000;

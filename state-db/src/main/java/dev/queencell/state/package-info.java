@@ -3,6 +3,6 @@
  * changes that proxies follow.
  *
  * <p>Dependencies point one way: {@code http} to {@code control} and {@code edge}, those to {@code
- * policy} and {@code store}. The service never handles messages.
+ * policy} and {@code store}. The service never reads messages.
  */
 package dev.queencell.state;

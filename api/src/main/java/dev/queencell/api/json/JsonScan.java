@@ -5,8 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A pull parser for JSON request bodies, which rejects anything but strict JSON. Broker and proxy
- * both use this class, so they always read a body in the same way.
+ * A pull parser for JSON request bodies, which accepts only strict JSON syntax, apart from a
+ * leading byte order mark. Broker and proxy both use this class, so they always read a body in the
+ * same way.
  *
  * <p>Usage: open an object or an array, iterate over its fields or elements until there are no
  * more, and read or skip exactly one value after each. Error messages start with {@code bad body:

@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 /**
  * Gives lenient access to a few named fields of a JSON object in a request body, read with {@link
  * JsonScan}. Only their offsets are kept, since a tree takes up to thirty times the bytes of its
- * text. If a name is repeated, the last one counts, as at the broker. Nested objects are searched
- * for the same names.
+ * text. If a name is repeated, the last one counts, as at the broker. A nested object is read on
+ * request, for the same names.
  *
  * <p>Never throws: a value that is not a JSON object has no fields, and a field of an unexpected
  * type counts as missing. Rejecting such a body is left to the broker.

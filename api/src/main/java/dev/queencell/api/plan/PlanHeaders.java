@@ -4,8 +4,8 @@ import dev.queencell.platform.HttpProblem;
 import java.util.function.UnaryOperator;
 
 /**
- * The names of the HTTP headers in which a proxy sends a broker the limits of a tenant's plan. Each
- * header comes with every request that its limit may apply to.
+ * The names of the HTTP headers in which a proxy sends a broker the limits of a tenant's plan. A
+ * header is left out while its limit does not apply.
  */
 public final class PlanHeaders {
   /**

@@ -8,8 +8,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The table of all API routes, loaded from {@code routes.txt}, with lookup by method and path. Path
- * segments are matched exactly and case-sensitively, and HEAD matches the route of GET. Immutable.
+ * The table of the broker's API routes, loaded from {@code routes.txt}, with lookup by method and
+ * path. Path segments are matched exactly and case-sensitively, and HEAD matches the route of GET.
+ * Immutable.
  */
 public final class RouteTable {
   private static final Pattern BLANKS = Pattern.compile(" +");

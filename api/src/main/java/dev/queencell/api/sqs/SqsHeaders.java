@@ -5,8 +5,8 @@ import dev.queencell.api.plan.PlanHeaders;
 /**
  * The names of the HTTP headers of SQS, and of the internal ones for SQS calls between proxy and
  * broker. The proxy sends who signed the request, and the limits of the tenant's plan; the broker
- * returns the counts to meter, so that the proxy never reads a response's body. No {@code x-queen-}
- * header passes from or to the client.
+ * returns the counts to meter, so that the proxy never reads a response's body. No internal one
+ * passes from or to the client.
  */
 public final class SqsHeaders {
   public static final String TARGET = "X-Amz-Target";

@@ -5,8 +5,8 @@ import java.io.PrintStream;
 /**
  * The uncaught-exception handler of a service. It halts the process when a platform thread dies of
  * an {@link Error}, or the main thread dies of any exception, because the rest would keep listening
- * without serving. The supervisor then restarts the service. Requests run on virtual threads, where
- * an error affects only its request.
+ * without serving. The supervisor then restarts the service. A virtual thread's death, such as a
+ * request's, is only logged.
  */
 public final class FatalErrorHandler {
   private static final int STATUS = 70;

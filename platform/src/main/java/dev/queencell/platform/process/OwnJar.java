@@ -14,8 +14,8 @@ import java.util.HexFormat;
 /**
  * The SHA-256 of the jar that this process runs from. The file is opened at start and hashed on
  * first use. So the hash is that of the original file even if it was replaced since, and the start
- * does not wait for it (tens of megabytes, and without the CPU's SHA instructions where only the C1
- * compiler runs). Thread-safe.
+ * does not wait for it (tens of megabytes; slow where only the C1 compiler runs, which uses no SHA
+ * instructions). Thread-safe.
  */
 public final class OwnJar {
   /** Classes that come from a folder. */

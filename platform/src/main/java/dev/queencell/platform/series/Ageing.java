@@ -15,10 +15,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies retention and downsampling to time-series tables ({@link Tier}s): removes their expired
- * rows, and adds them up into the next coarser table in the same transaction. So each count is in
- * exactly one table at any moment, and a query over all tables of a series gets exact sums. No
- * other state is stored: a run may be killed, repeated, or made by two processes at once, and a
- * wrong clock changes only when rows are downsampled.
+ * rows, and in the same transaction adds them up into the next coarser table, if any. So each count
+ * is in exactly one table at any moment, and a query over all tables of a series gets exact sums.
+ * No other state is stored: a run may be killed, repeated, or made by two processes at once, and a
+ * wrong clock changes only when rows expire.
  *
  * <p>A table partition (slot) that holds one expired period is truncated, which frees its disk
  * space at once and leaves nothing to vacuum. Other expired rows are deleted in batches: those of a

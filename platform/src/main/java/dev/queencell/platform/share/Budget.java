@@ -8,8 +8,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Shares a limited resource, such as bytes of heap, among tenants. A tenant may hold at most as
- * much as stays free, so one tenant alone gets half, the next one half of the rest, and a newcomer
- * always finds some. {@link #available} is the amount that a tenant may still take under this rule.
+ * much as stays free, so one tenant alone gets half, and the next one half of the rest; only its
+ * first amount may be all that is free. {@link #available} is the amount that a tenant may still
+ * take under this rule.
  *
  * <p>Allocates only when a tenant that holds nothing takes something. The caller guards a budget
  * with its own lock or thread; {@link #free} and {@link #use} may be called by any thread.

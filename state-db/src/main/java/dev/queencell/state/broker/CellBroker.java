@@ -18,10 +18,11 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Sends the operator's requests to the broker of a cell (an installation of this system),
- * authenticated with the cell's secret, for the whole cell or for one tenant's namespace of queues.
- * The broker's response is passed on; an unreachable broker gives 503 {@code unavailable}. Plan
- * limits do not apply, because these requests bypass the proxy. Thread-safe.
+ * Sends the requests of operators and background jobs to the broker of a cell (an installation of
+ * this system), authenticated with the cell's secret, for the whole cell or for one tenant's
+ * namespace of queues. An operator gets the broker's response, or for an unreachable broker 503
+ * {@code unavailable}. Plan limits do not apply, because these requests bypass the proxy.
+ * Thread-safe.
  */
 public final class CellBroker {
   /** The broker that currently serves a cell (not a standby), with its metrics. */

@@ -5,7 +5,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Builds the text that is printed after a new API key: its SQS credentials, and example commands
- * that run as printed.
+ * that use the key.
  */
 final class SqsHint {
   @Option(names = "--proxy-url")

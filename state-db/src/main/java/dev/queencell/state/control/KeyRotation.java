@@ -7,7 +7,7 @@ import java.util.UUID;
 
 /**
  * Rotates an API key: issues a new key with the same name and scopes. The old key stays valid for
- * an overlap period in which its users switch, and is then revoked as if by a call.
+ * an overlap period in which its users switch, and is then revoked automatically.
  */
 public final class KeyRotation {
   /**

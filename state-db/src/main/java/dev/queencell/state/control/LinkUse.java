@@ -15,8 +15,8 @@ import java.util.UUID;
  * caller reads this plan, checks passwords and codes outside any transaction, and then applies the
  * plan, which fails if an account has changed since.
  *
- * <p>Only a reset link replaces the password of a verified account. With any other link, the owner
- * of such an account signs in, and the account joins the link's tenant.
+ * <p>Only a reset link replaces the password of a verified account. With any other link, its owner
+ * enters that password, and the account joins the link's tenant.
  *
  * @param account the account that the link applies to; null if the link creates one
  * @param needsSignIn whether the user enters the account's current password instead of a new one

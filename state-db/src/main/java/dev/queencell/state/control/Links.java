@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Issues and looks up one-time links that invite a user or reset a password. A link's token is
- * generated when the link is shown or mailed, and only its hash is stored. The token follows a
- * {@code #}, so no browser sends it to a server. The issuer's permission is checked when the link
- * is issued, and again when it is used.
+ * Issues and looks up one-time links for an invitation, a sign-up or a password reset. A link's
+ * token is generated when the link is shown or mailed, and only its hash is stored. The token
+ * follows a {@code #}, so opening the link does not send it to a server. The issuer's permission is
+ * checked when the link is issued, and again when it is used.
  *
  * @param address the proxy's public URL, from the settings; empty if none is set
  * @param mails whether the installation has an SMTP server

@@ -8,9 +8,9 @@ import java.util.function.LongConsumer;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Runs the transactions on the tenant state; every change goes through this class. Each call is one
- * transaction that includes its audit rows and its rows for the change feed, from which proxies
- * update their caches. After the commit, the proxies that wait on the change feed are woken.
+ * Runs transactions on the tenant-state database. Each write is one transaction that includes any
+ * audit rows and any rows for the change feed, from which proxies update their caches. After the
+ * commit, the proxies that wait on the change feed are woken.
  *
  * <p>Thread-safe.
  */

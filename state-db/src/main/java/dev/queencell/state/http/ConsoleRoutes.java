@@ -35,10 +35,10 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The routes under {@code /api/console}, which the proxy forwards here: what a cluster's members
- * view and change in the web console. A cluster is a tenant's set of queues. Every request is
- * checked in the same order: the cluster, whether sessions are enabled, the caller's identity,
- * whether the cluster is suspended, and whether the caller is a user rather than an API key. {@link
- * StateApi} checks the proxy's token first.
+ * view and change in the web console. A cluster is a tenant's set of queues. Their checks, in
+ * order: the cluster, whether sessions are enabled, the caller's identity, suspension (some routes
+ * are exempt), and that the caller is no API key. Proxies verify sessions under {@code
+ * /api/edge/sessions}. {@link StateApi} checks the proxy's token first.
  */
 record ConsoleRoutes(
     TransactionRunner transactions, Sessions sessions, SqsPairs sqsPairs, int warnPercent) {

@@ -22,8 +22,9 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * The sign-in and sign-out routes under {@code /api/edge/front/auth}, which the proxy forwards
- * here. {@link StateApi} checks the proxy's token first.
+ * The routes for sign-in, sign-out, password change and the current session, under {@code
+ * /api/edge/front/auth}, which the proxy forwards here. {@link StateApi} checks the proxy's token
+ * first.
  *
  * @param cookieDomain the domain of the session cookie; empty for a host-only cookie
  */

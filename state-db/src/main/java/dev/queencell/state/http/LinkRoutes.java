@@ -20,8 +20,8 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * The routes that issue and redeem one-time links (invitations and password resets), for admins,
- * operators and anonymous users.
+ * The routes that issue one-time links (invitations and password resets) and redeem them and
+ * sign-up links, for admins, operators and anonymous users.
  */
 record LinkRoutes(
     TransactionRunner transactions,

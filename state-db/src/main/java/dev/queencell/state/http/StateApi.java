@@ -24,7 +24,7 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.Optional;
 
-/** Starts the tenant-state service's HTTP server, with all routes on one listener. */
+/** Starts the tenant-state service's HTTP server, with all routes on one port. */
 public final class StateApi {
   /**
    * The listen address, the tokens that authenticate callers, and the domain of the session cookie.

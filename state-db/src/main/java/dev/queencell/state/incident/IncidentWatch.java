@@ -18,9 +18,9 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Polls the brokers for tenants' incidents, such as stalled consumer groups and dead letters, in
  * two steps. One call per active broker returns the totals of all tenants, also of those not in its
- * memory. Only a tenant whose totals have changed is then checked in detail, at most once within
- * the threshold, because a check loads the tenant into the broker's memory. So an abandoned tenant
- * is loaded once, and then only for the daily reminder of an open incident.
+ * memory. A tenant is checked in detail only if its totals have changed or a recheck is due, at
+ * most once within the threshold, because a check loads the tenant into the broker's memory. So an
+ * abandoned tenant is loaded once, and then only for the daily reminder of an open incident.
  *
  * <p>Only a check opens or ends an incident, so neither a restart nor a tenant's move to another
  * broker repeats a mail. Thread-safe; several processes share the checks.

@@ -20,8 +20,9 @@ import tools.jackson.databind.node.ObjectNode;
  * Sends the mails in the outbox table. A notice (a row that describes an event) is first copied for
  * each of its recipients, so that one bad address neither delays nor repeats the others' mails. A
  * copy is deleted after the SMTP server has accepted it, so a crash in between sends the mail
- * twice. The notice itself is kept for the operator. The outcome of each attempt is counted for
- * status and metrics, and an invitation or reset link records the outcome of its mail.
+ * twice. The notice itself is kept for the operator, unless it is about incidents. The outcome of
+ * each attempt is counted for status and metrics, and an invitation or reset link records the
+ * outcome of its mail.
  *
  * <p>Thread-safe; several processes share the work.
  */

@@ -9,9 +9,9 @@ import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Composes the subject and text of each kind of notification mail. A mail goes to the admins of the
- * cluster (a tenant's set of queues) in its payload's {@code cluster_id}, or else to the admins of
- * all clusters of its {@code tenant_id}.
+ * Composes the subject and text of each kind of notification mail. A notice about a tenant goes to
+ * the admins of the cluster (a tenant's set of queues) in its payload's {@code cluster_id}, or else
+ * to the admins of all clusters of its {@code tenant_id}.
  */
 final class Notices {
   static final String DORMANT = "tenant_dormant";

@@ -20,7 +20,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The HTTP calls to one broker that are needed to move a cluster (a tenant's set of queues) between
- * cells (installations). Every failure is an {@link IOException} that names the cell.
+ * cells (installations). An error response or none at all is an {@link IOException} that names the
+ * cell.
  */
 final class MoveCalls implements AutoCloseable {
   private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(10);

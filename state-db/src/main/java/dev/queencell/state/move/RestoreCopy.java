@@ -11,7 +11,7 @@ import java.util.UUID;
  * Copies a cluster (a tenant's set of queues) from a broker that runs on a backup into a new
  * cluster, with the same steps as a move between cells (installations). The source is disposable,
  * so nothing is undone there. The target's broker records the copy's progress, and refuses a
- * cluster that holds data. Every failure is an {@link IOException} that names the cell.
+ * cluster that holds data. A failed call is an {@link IOException}.
  */
 public final class RestoreCopy {
   /** Nobody waits for the new cluster, so the copy may take as long as any move. */

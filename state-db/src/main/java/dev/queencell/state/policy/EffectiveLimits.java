@@ -8,9 +8,9 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Merges a plan's limits with a cluster's overrides, limit by limit. A cluster is a tenant's set of
- * queues. Without an override the plan's value applies, JSON null means unlimited, and a
- * non-negative whole number replaces the value. Anything else is ignored, so that a mistake never
- * locks a tenant out.
+ * queues. Without an override the plan's value applies, JSON null removes it, and a whole number
+ * from {@link PlanLimit#min()} replaces it. Anything else is ignored, so that a mistake never locks
+ * a tenant out.
  */
 public final class EffectiveLimits {
 

@@ -9,9 +9,9 @@ import dev.queencell.state.control.TransactionRunner;
 import java.sql.SQLException;
 
 /**
- * Deletes the closed tenants (suspended, with their data kept) whose deletion date has come, and
- * reopens tenants that were closed for inactivity and are used again. Where mail is configured, a
- * tenant whose closing notice was never sent gets a new date and a new notice.
+ * Deletes the closed tenants (suspended, with their data kept) whose deletion date has come, except
+ * an operator's, and reopens tenants that were closed for inactivity and are used again. Where mail
+ * is configured, a tenant whose closing notice was never sent gets a new date and a new notice.
  *
  * <p>Thread-safe; each step is decided under the lock of its tenant.
  *

@@ -10,7 +10,7 @@ import java.util.UUID;
 
 /**
  * Deletes obsolete rows of the tenant state, each kind after its own retention period, in short
- * transactions. Usage rows are expired by the usage roll-up instead. Thread-safe.
+ * transactions. Usage counts by minute, hour and day are left to the usage roll-up. Thread-safe.
  */
 public record Sweeps(TransactionRunner transactions) {
   /**

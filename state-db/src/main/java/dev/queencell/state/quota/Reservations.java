@@ -15,10 +15,10 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Token buckets in the database, one per cluster (a tenant's set of queues) and kind of rate, from
- * which any number of proxies reserve rate-limit tokens. Every token that a proxy spends was
- * reserved here first, so all proxies together never admit more than capacity + rate × time since
- * the bucket's start. In a later window they can exceed that only by the tokens that they held
- * unspent when it began.
+ * which any number of proxies reserve rate-limit tokens. While they reach this service, proxies
+ * reserve tokens before they admit a request, so together they never admit more than capacity +
+ * rate × time since the bucket's start. In a later window they can exceed that only by the tokens
+ * that they held unspent when it began.
  *
  * <p>A bucket starts full, a refused request takes nothing, a debit is unconditional and may leave
  * the bucket below zero, and a change of plan adds no tokens. A bucket is a row and uses the

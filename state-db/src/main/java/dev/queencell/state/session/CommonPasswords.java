@@ -13,8 +13,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 
 /**
- * Recognises common passwords, their simple variations, repeats and keyboard patterns: whatever
- * zxcvbn expects to be found within a million guesses. Thread-safe.
+ * Recognises common passwords, their simple variations, repeats and keyboard patterns: those of up
+ * to 30 characters that the zxcvbn library expects to be found within a million guesses.
+ * Thread-safe.
  */
 public final class CommonPasswords {
   /** Holds the zxcvbn strength estimator, which is loaded at first use. */

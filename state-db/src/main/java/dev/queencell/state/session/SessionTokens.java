@@ -16,8 +16,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Signs and verifies session tokens: JWTs (RFC 7519) with one fixed key and algorithm, which a
- * token's header can't override. A token only identifies a user; permissions are looked up
- * separately. Thread-safe.
+ * token's header can't override. A token identifies a user, and may be limited to one cluster;
+ * permissions are looked up separately. Thread-safe.
  */
 public final class SessionTokens {
   /**

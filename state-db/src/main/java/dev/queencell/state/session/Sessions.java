@@ -24,7 +24,7 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Signs users in and out, and authorises their sessions on clusters (tenants' sets of queues). A
  * token only names a user; whether the session has ended, whether the account still exists, and its
- * role are looked up on every request.
+ * role are looked up each time it is checked here.
  *
  * <p>Thread-safe.
  */

@@ -23,8 +23,9 @@ import java.util.stream.Stream;
  * nothing while its id is kept, and a batch old enough for its id to have expired is refused for
  * the age of its minutes.
  *
- * <p>A minute in the database's future comes from a clock that is ahead. It is counted at the
- * database's current minute, so the usage is billed, in the month in which it is reported.
+ * <p>A minute over ten minutes in the database's future comes from a clock that is ahead. It is
+ * counted at the database's current minute, so the usage is billed, in the month in which it is
+ * reported.
  *
  * <p>The same transaction checks the counts against the monthly quota.
  */

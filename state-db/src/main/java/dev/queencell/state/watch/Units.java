@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * from systemd if the cell's control group is a systemd slice, else from the files that the cell's
  * own supervisor scripts keep in its home directory.
  *
- * @param home the cell's home directory; null if there is none, and then no process is known
+ * @param home the cell's home directory; null if there is none
  * @param cgroup the cell's control group, or null
  */
 record Units(Path home, String cgroup) {
