@@ -81,12 +81,12 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Assembles and runs the broker's HTTP API. Message, transaction and key-value requests run on the
- * selector (event loop) threads, see {@link MessageRoutes}. Every other request has a virtual
+ * Assembles and runs the broker's HTTP API. Message, transaction and key-value requests mostly run
+ * on selector (event loop) threads, see {@link MessageRoutes}. Every other request has a virtual
  * thread, which blocks on the queue engine until its result is durable.
  *
- * <p>{@link #close()} stops the listener but not the engine; close the engine first, so that
- * waiting pops get their responses.
+ * <p>{@link #close()} stops the server but not the engine; close the engine first, so that waiting
+ * pops get their responses.
  */
 public final class BrokerApi implements AutoCloseable {
   private final HttpServer server;

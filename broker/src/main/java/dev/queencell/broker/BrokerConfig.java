@@ -29,7 +29,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 
-/** All settings of a broker, read from its environment and validated before it opens a socket. */
+/** The settings of a broker, read from its environment and validated before it opens a socket. */
 record BrokerConfig(
     ApiConfig api,
     EngineConfig engine,

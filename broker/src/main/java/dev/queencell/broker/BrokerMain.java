@@ -21,9 +21,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 
 /**
- * The broker's entry point: starts it, or prints in one line why it can't. The broker is ready when
- * it owns its database, or is a standby because another broker does; until then requests wait. If
- * the database is unavailable or loading takes long, pushes are buffered on local disk.
+ * The broker's entry point: starts it, or prints why it can't. The broker is ready when it owns its
+ * database, or is a standby because another broker does; until then requests wait. If the database
+ * is unavailable or loading takes long, pushes are buffered on local disk.
  */
 public final class BrokerMain implements AutoCloseable {
   /** The requests that have waited in a proxy through a restart arrive within this time. */

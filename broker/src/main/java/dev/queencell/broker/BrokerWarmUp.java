@@ -52,7 +52,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Warms up the broker's JIT compiler by sending sample traffic to a second listener on loopback,
+ * Warms up the broker's JIT compiler by sending sample traffic to a second HTTP server on loopback,
  * which has its own queue engine, counters and temporary tables. The real code runs from the socket
  * to PostgreSQL, but leaves no row and no metric behind.
  */

@@ -15,7 +15,7 @@ import java.util.Locale;
  * Command that checks a database before a broker serves it, after a restore or a change of
  * encryption keys. Without it, a broker would silently recreate a missing schema, and deliver
  * payloads that it can't decrypt as ciphertext. The backup may be from any release, so the check
- * relies only on tables that all releases have. Changes nothing.
+ * requires only tables that all releases have. Changes nothing.
  */
 public final class RestoreCheck {
   private static final Statements SQL = Statements.beside(RestoreCheck.class);

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
  * Iterates over the segments (stored batches of messages) of several partitions within a time
  * range, newest first. It merges the partitions by their next segment, so it reads little more than
  * the caller consumes. If the range ends in the past, a binary search finds each partition's start,
- * since time grows with the offset. Reads only metadata, no messages. Each statement waits for its
- * own turn, so other tenants' reads interleave. Used by one thread.
+ * since time grows with the offset. Reads only metadata, no messages. Other tenants' reads may run
+ * between its SQL statements. Used by one thread.
  */
 final class BrowseWalk {
   private static final Statements SQL = Statements.beside(BrowseWalk.class);

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A stored message as the message browser shows it. Its status (pending, processing, completed or
- * dead letter) is derived from its offset and the consumer groups' positions. Its JSON includes the
- * decrypted payload.
+ * A stored message as the message browser shows it. Unless it is a dead letter, its status
+ * (pending, processing or completed) follows from the consumer groups' positions. Its JSON includes
+ * the decrypted payload.
  */
 record BrowsedMessage(PartitionState partition, Readers readers, long offset, boolean dead) {
   static final List<String> STATUSES = List.of("pending", "processing", "completed", "dead_letter");

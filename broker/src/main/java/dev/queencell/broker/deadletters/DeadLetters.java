@@ -32,9 +32,9 @@ import java.util.regex.Pattern;
  * Lists, deletes and replays dead letters, the messages that a consumer group failed to process.
  * They are kept until they are deleted or replayed, or their queue is deleted. Thread-safe.
  *
- * <p>Reads go directly to the database, and removals go through the writer, the thread that makes
- * all changes. A tenant's removals are serialised, so a row that was read is still current when the
- * writer removes it, and no dead letter is replayed twice.
+ * <p>Reads go directly to the database, and removals go through the broker's single writer thread.
+ * A tenant's removals are serialised, so a row that was read is still current when the writer
+ * removes it, and no dead letter is replayed twice.
  */
 public record DeadLetters(WriterCalls calls) {
   private static final Statements SQL = Statements.beside(DeadLetters.class);

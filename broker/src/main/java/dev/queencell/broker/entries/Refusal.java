@@ -12,9 +12,9 @@ import java.io.Serial;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * An error response of the key-value or timers API, thrown as an exception. It has its code in two
- * JSON fields: the clients of those APIs read {@code error}, and the proxy and the Java client read
- * {@code code}.
+ * An error response of the key-value or timers API, thrown as an exception. Its code is repeated in
+ * several JSON fields: the clients of those APIs read {@code error}, and the proxy and the Java
+ * client read {@code code}.
  */
 public final class Refusal extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;

@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The registry of all tenants' ephemeral (in-memory) queues, which enforces their memory limits.
- * One lock guards all of them, and is never held during a wait or socket I/O. A tenant's limit is
- * fixed, whatever other tenants use, so that a program can rely on it. Thread-safe.
+ * One lock guards all of them, and is never held during a wait or socket I/O. A tenant's own limit
+ * is fixed, so that a program can rely on it; their total has a limit too. Thread-safe.
  */
 final class EphemeralQueues {
   final LongSupplier cellBytesMax;

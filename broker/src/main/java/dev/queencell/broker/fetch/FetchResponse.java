@@ -20,7 +20,7 @@ import java.util.UUID;
  * Serialises the response to a fetch (a read by offset), reading from the database the segments
  * (stored batches of messages) that are not cached. The records of each requested partition begin
  * at its offset and have no gap. A partition's size limit ends its records after a whole segment.
- * The response's limit ends them after any record, but the response has at least one. Used by the
+ * The response's limit ends them after any record, but never before its first. Used by the
  * request's thread.
  */
 final class FetchResponse {

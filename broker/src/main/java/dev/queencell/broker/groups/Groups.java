@@ -20,8 +20,8 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Reads a tenant's consumer groups, with the age of their backlogs. Thread-safe; throws like {@link
- * Engine}.
+ * Reads a tenant's consumer groups, with the age of their backlogs. Thread-safe; throws the same
+ * exceptions as {@link Engine}.
  *
  * <p>The age of a message that is not in the broker's memory is read from the database on the
  * request's thread, so that the single thread that serves pushes and pops does not wait for it.

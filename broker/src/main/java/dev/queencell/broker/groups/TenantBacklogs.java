@@ -15,10 +15,10 @@ import java.util.function.LongFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * {@code GET /api/v1/system/backlogs}: the backlog, dead letters and consumer groups that may be
- * stalled of every tenant that has any, for the operator's list of tenants. The numbers come from
- * memory. The broker's single writer thread adds them up in short steps, and serves requests
- * between the steps.
+ * Handles {@code GET /api/v1/system/backlogs}, the operator's list of tenants with a backlog, dead
+ * letters or skipping schedules. It also counts their possibly stalled consumer groups. The numbers
+ * come from memory. The broker's single writer thread adds them up in short steps, and serves
+ * requests between the steps.
  *
  * <p>The tenant-state service (the control plane) also reads the list, to choose the tenants that
  * it checks for incidents such as a stall.

@@ -16,7 +16,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The production {@link Host}: the operating system's clock, threads, entropy and CPU time. One
- * background thread checks all pending timeouts.
+ * background thread checks the waits passed to {@link #poll}.
  */
 final class SystemHost implements Host, Clock {
   static final SystemHost INSTANCE = new SystemHost();

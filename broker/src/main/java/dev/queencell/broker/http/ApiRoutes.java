@@ -21,11 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Registers the management API's handlers, which run on their own thread and respond with JSON. A
- * handler returns its response: a {@link Document}, a record, a list of them, a {@link StoredPage},
- * or serialised JSON. It refuses a request by throwing an {@code HttpProblem}. Its database reads
- * are scheduled fairly among tenants, and its response counts against the tenant's memory budget
- * until the client has read it.
+ * Registers the management API's handlers, which run on their own thread. A handler returns its
+ * response: a {@link Document}, a record, a list of them, a {@link StoredPage}, serialised JSON, or
+ * {@link Text}. It refuses a request by throwing an {@code HttpProblem}. Its database reads are
+ * scheduled fairly among tenants, and its response counts against the tenant's memory budget until
+ * the client has read it.
  *
  * @param server for registering routes that respond in another way
  * @param wrapper runs around each handler

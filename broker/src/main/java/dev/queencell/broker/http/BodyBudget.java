@@ -18,12 +18,12 @@ import java.util.function.LongSupplier;
 /**
  * Reads request bodies under a global memory budget, so that concurrent uploads can't exhaust the
  * heap. A body reserves its share before it is read, and releases it when the request ends, since
- * parsed slices refer to it until then. A tenant may hold at most half of the budget, unless it has
- * only one body, and waits for more. While a request waits, {@link Uploads} disconnects stalled
+ * parsed slices refer to it until then. A tenant with several bodies may hold at most half of the
+ * budget; its further bodies wait. While a request waits, {@link Uploads} disconnects stalled
  * uploads. A body of unknown length reserves the maximum size until it has been read.
  *
- * <p>While it is arriving, a body counts for at most just over half of the budget. So only one such
- * body is in flight at a time, and however slow it is, the other half serves other tenants.
+ * <p>While it is arriving, a body counts for at most just over half of the budget. So only one body
+ * that large arrives at a time, and however slow it is, the other half serves other tenants.
  *
  * <p>Small bodies are not counted: the connection limit bounds them, and acknowledgements must not
  * wait behind a slow upload. Thread-safe.

@@ -16,7 +16,8 @@ import java.util.regex.Pattern;
  * can reach the broker's port. Requests that don't come from a browser always pass. Thread-safe.
  *
  * <ul>
- *   <li>A page of another origin is refused, unless CORS allows that origin.
+ *   <li>A page of another origin is refused, unless CORS allows that origin or the user follows a
+ *       link that pops nothing.
  *   <li>A page whose host name was pointed at the broker (DNS rebinding) has the same origin. So a
  *       broker without tokens serves browsers only under host names that no attacker can own.
  * </ul>

@@ -13,7 +13,8 @@ import java.util.UUID;
 
 /**
  * Typed access to a request's query parameters. A value that can't be parsed causes a 400. An empty
- * value counts as absent, and the last value of a repeated parameter wins.
+ * value counts as absent unless a method says otherwise, and the last value of a repeated parameter
+ * wins.
  */
 public final class Query {
   private final Map<String, Parameter> values = new LinkedHashMap<>();

@@ -7,8 +7,8 @@ import java.util.UUID;
 
 /**
  * Resolves the queue name in a URL path. Browsers, and with them the JavaScript libraries, turn a
- * backslash into a slash, so {@code App\\Jobs} is requested as {@code App/Jobs}. A name with
- * slashes therefore falls back to the name with backslashes, if only that one is in use.
+ * backslash into a slash, so {@code App\Jobs} is requested as {@code App/Jobs}. A name with slashes
+ * therefore falls back to the name with backslashes, if only that one is in use.
  */
 public final class QueueInPath {
   private static final String PARAMETER = "queue";

@@ -11,7 +11,8 @@ import java.util.List;
 /**
  * Keeps the broker's router consistent with the {@link RouteTable}, whose rows define each route's
  * access level and size limits. A handler without a row fails the start, and a request without a
- * row gets 404. So no request bypasses these rules, however the router interprets its path.
+ * row gets 404, except a CORS preflight. So no request bypasses these rules, however the router
+ * interprets its path.
  */
 public final class Routing {
   private static final String ROUTE = "queencell.route";

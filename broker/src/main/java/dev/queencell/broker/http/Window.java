@@ -6,8 +6,8 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * The time range that a statistics request selects with {@code from} and {@code to}, and the width
- * of the time buckets in its response.
+ * The time range that a request for statistics or messages selects with {@code from} and {@code
+ * to}, and the width of the time buckets in its response.
  */
 public record Window(Instant from, Instant to, int bucketMinutes) {
   /** The range in which microseconds and minutes since the epoch are safe to compute. */

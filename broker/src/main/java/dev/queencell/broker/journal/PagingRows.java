@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 
 /**
  * The rows that a commit writes when partitions are paged into the broker's memory or out of it.
- * Page-ins are written first.
+ * Page-ins are written before page-outs.
  */
 public final class PagingRows {
   public final List<Long> pagedIn = new ArrayList<>();

@@ -23,8 +23,8 @@ import java.util.UUID;
 
 /**
  * The {@link Storage} through which the broker commits changes to PostgreSQL and reads them back.
- * Commits and reads use fenced sessions, which are terminated when another broker takes over the
- * database.
+ * The journal and the reader use fenced sessions, which are terminated when another broker takes
+ * over the database.
  *
  * @param watch is notified of every commit
  */

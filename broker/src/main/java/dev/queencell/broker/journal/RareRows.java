@@ -13,9 +13,9 @@ import dev.queencell.platform.sql.Tx;
 import java.sql.SQLException;
 
 /**
- * Writes the infrequent kinds of rows in one of the broker's database commits: queues, consumer
- * groups, dead letters, message traces, per-minute counters, the totals of tenants that leave
- * memory, and the time up to which partitions' rows are current.
+ * Writes the infrequent kinds of rows in one of the broker's database commits, such as queues,
+ * consumer groups, dead letters, message traces, per-minute counters, the totals of tenants that
+ * leave memory, and the time up to which partitions' rows are current.
  */
 final class RareRows {
   private RareRows() {}

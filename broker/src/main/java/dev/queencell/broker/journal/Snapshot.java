@@ -16,7 +16,7 @@ import java.util.function.Consumer;
 /**
  * A consistent, read-only view of the database. A broker that takes over the database loads its
  * initial state from it, and {@link CommitProbe} uses it to resolve a commit whose outcome is
- * unknown. Rows are returned in no particular order. Not thread-safe.
+ * unknown. Rows are unordered unless a method says otherwise. Not thread-safe.
  */
 public interface Snapshot extends AutoCloseable {
   /** The bytes that a tenant's message traces count towards its storage quota. */

@@ -6,9 +6,9 @@ import java.util.SequencedMap;
 
 /**
  * LRU cache that bounds the index lookups in {@code entry_spaces}, the table that totals the
- * entries (key-value pairs, timers and the like) of each space (namespace, queue or partition). It
- * holds the generation, a time-based part of the index key, in which this database session last
- * wrote each space's row.
+ * entries (key-value pairs, timers and the like) of each space (namespace, queue or partition). A
+ * row's index key includes its generation, a coarse time of its last write; the cache holds the one
+ * that this session last wrote for each space.
  *
  * <p>The row is deleted with the space's last entry, and the broker does not track whether it
  * exists. A lookup of a missing row would visit all deleted versions that an old snapshot keeps, so

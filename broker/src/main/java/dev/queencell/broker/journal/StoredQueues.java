@@ -19,7 +19,7 @@ import java.util.function.Consumer;
 /**
  * Reads the rows that are needed to load a tenant into memory: its queues, consumer groups,
  * partitions, cursors (the groups' positions) and open messages (delivered or deferred, but not
- * completed). Only the broker's writer thread changes those rows, and never for an unloaded tenant,
+ * completed). Those rows don't change while the tenant is unloaded, unless it is moved or deleted,
  * so the reads need no common snapshot. Cursors and open messages include those of deleted groups
  * until retention has removed them. Not thread-safe.
  */

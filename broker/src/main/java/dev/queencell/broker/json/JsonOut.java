@@ -13,8 +13,8 @@ import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * Writes JSON directly into a growing byte array. It creates no strings, so a response with a
- * thousand messages costs one array. Not thread-safe.
+ * Writes JSON directly into a growing byte array. It builds no tree or intermediate text, so a
+ * response with a thousand messages costs one array. Not thread-safe.
  */
 public final class JsonOut {
   /** What a Java array can hold at most, on every virtual machine. */

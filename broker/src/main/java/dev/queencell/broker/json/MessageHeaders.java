@@ -13,8 +13,8 @@ import java.util.Set;
  * one JSON object with string values, which every reader copies unchanged.
  *
  * <p>Headers never cause a message to be refused, since clients put all sorts of values into that
- * field. A non-string value is kept as its JSON text. Headers beyond the limits are dropped, and
- * the header {@value #DROPPED} says how many.
+ * field. A null is left out; other non-strings are kept as JSON text. Headers beyond the limits are
+ * dropped, and the header {@value #DROPPED} says how many.
  */
 public final class MessageHeaders {
   public static final int COUNT_MAX = 32;

@@ -29,8 +29,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The key-value operations of one request or transaction. It parses and validates them, applies
- * them atomically on the broker's single writer thread, and produces their results. All of them
- * judge expiry by the same instant.
+ * those on single keys atomically on the broker's single writer thread, and produces their results.
+ * All of them judge expiry by the same instant.
  */
 public final class KvBatch implements TransactionParticipant, AutoCloseable {
   public static final int OPERATIONS_MAX = 256;

@@ -14,7 +14,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * Evaluates a key-value operation on one key against the key's stored value and version: whether
- * its condition holds, and what it writes. An expired key counts as absent. A pure function.
+ * its condition holds, and what it writes. The caller passes an expired key as absent. A pure
+ * function.
  */
 final class KvRules {
   private static final Verdict HOLDS = new Verdict(null, null, 0);

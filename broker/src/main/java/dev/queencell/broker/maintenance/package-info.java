@@ -1,6 +1,6 @@
 /**
  * Stores the switches with which an operator pauses pushes, pops, fetches, key-value state, timers,
- * streams and ephemeral queues.
+ * stream processing and ephemeral queues.
  *
  * <p>{@link dev.queencell.broker.maintenance.Maintenance} reports a pause; its callers enforce it.
  */

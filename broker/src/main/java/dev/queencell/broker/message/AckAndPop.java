@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Handles a request that acknowledges messages and pops the next ones. Both are submitted to the
- * broker's single writer thread together, so they share a database commit. They remain independent
- * commands: the acknowledgements commit while the pop waits, and the response reports their outcome
- * whatever happens to the pop.
+ * broker's single writer thread together, so they can share a database commit. They remain
+ * independent commands: the acknowledgements commit while the pop waits, and the response reports
+ * their outcome even if the pop is refused.
  *
  * <p>The pop waits for messages only if every acknowledgement has succeeded, so a client learns of
  * a rejection at once. A waiting request keeps neither its body nor a result for each

@@ -39,8 +39,8 @@ import java.util.function.Consumer;
 /**
  * The HTTP routes for pushes, pops, acknowledgements and lease renewals. Each route is written
  * once, against a {@link BrokerExchange}. {@link #begin} serves a request on the selector (event
- * loop) thread. It declines a request that may block before it starts, for body memory or to
- * resolve a queue name; the handlers of {@link #register} then serve it on its own thread.
+ * loop) thread. It declines a request that may have to block, such as for body memory or to resolve
+ * a queue name; the handlers of {@link #register} then serve it on its own thread.
  */
 public record MessageRoutes(
     Engine engine,

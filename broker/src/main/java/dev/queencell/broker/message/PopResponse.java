@@ -10,7 +10,7 @@ import dev.queencell.platform.Json;
 /**
  * Serialises the JSON response of a pop directly from the stored, encoded messages. The fields that
  * all messages of a partition share are rendered once and copied; payloads are copied byte for
- * byte.
+ * byte, after any decryption.
  */
 final class PopResponse {
   private static final byte[] HEAD = JsonOut.ascii("{\"success\":true,\"queue\":");

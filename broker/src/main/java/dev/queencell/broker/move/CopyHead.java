@@ -8,8 +8,8 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * The header of the stream ({@link TenantCopy}) in which one broker sends a tenant's rows to
- * another cell (a broker with its own database), to which the tenant is moving.
+ * The header of one transfer of a moving tenant's rows, a byte stream ({@link TenantCopy}), to its
+ * new cell (a broker with its own database).
  *
  * @param after where the previous stream of this move ended
  * @param epoch changes whenever a broker takes over the source's database

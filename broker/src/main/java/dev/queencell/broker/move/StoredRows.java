@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Checks for and deletes one tenant's rows in every database table that holds tenants' data. A
- * setting of the database session selects the tenant.
+ * Checks whether one tenant has rows in the database, and deletes them, except its queues, groups,
+ * partitions and the partitions' contents. A setting of the database session selects the tenant.
  */
 record StoredRows(Connection session, MovePace pace) {
   boolean exist() throws SQLException {

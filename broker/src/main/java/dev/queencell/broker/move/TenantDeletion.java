@@ -18,9 +18,9 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Deletes a tenant's data by SQL, outside the broker's single writer thread and while the tenant's
- * requests are refused, as is done after a tenant has moved to another installation. So the tenant
- * need not be loaded into memory, and a call can be retried. Thread-safe.
+ * Deletes a tenant's data while its requests are refused, as after a move to another installation.
+ * The broker's writer thread deletes the queues, and plain SQL the other rows. The tenant need not
+ * be loaded into memory, and a call can be retried. Thread-safe.
  *
  * @param onDeleted is notified when all of a tenant's rows are deleted
  * @param busy the tenants that a deletion or a step of a move is changing

@@ -26,9 +26,9 @@ import org.postgresql.copy.CopyManager;
 
 /**
  * Imports a tenant that moves here from another cell (installation): stores the rows that the
- * source streams ({@link TenantCopy}) in one transaction. Rows are staged in temporary tables, a
- * bounded number at a time, and get this cell's ids and timestamps as they are copied from there.
- * Memory holds the id mapping of one page of partitions.
+ * source streams ({@link TenantCopy}) in one transaction. Rows get this cell's ids and timestamps.
+ * All but messages and deduplication keys are staged for that in temporary tables, a bounded number
+ * at a time. Memory holds the id mapping of one page of partitions.
  */
 final class TenantImport {
   /**
