@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A blocking HTTP/1.1 client for a service's occasional calls. An interrupt ends a call with {@link
- * InterruptedIOException}, and the thread's interrupt flag stays set. Thread-safe.
+ * A blocking HTTP/1.1 client for a service's occasional calls; only {@link #start} does not wait.
+ * An interrupt ends a call with {@link InterruptedIOException}, and the thread's interrupt flag
+ * stays set. Thread-safe.
  */
 public final class BlockingClient implements AutoCloseable {
   private final HttpClient.Builder settings;

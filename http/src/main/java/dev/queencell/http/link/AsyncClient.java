@@ -15,10 +15,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * A non-blocking HTTP/1.1 client that runs on the selector threads of an {@code HttpServer}. A
- * request is sent by the calling thread, and its response is delivered by the selector that read
- * it, so there is no hand-off between threads. A connection carries one call at a time, without
- * TLS, and the most recently used one is reused first.
+ * A non-blocking HTTP/1.1 client that runs on the selector threads of an {@code HttpServer}. One
+ * selector sends a request and delivers its response, so a caller on that selector needs no
+ * hand-off between threads. A call goes over a link (a multiplexed connection) or over a pooled
+ * connection that carries one call at a time. Only the warm-up uses TLS.
  *
  * <p>Each selector has its own {@link SelectorClient}. Idle connections are watched, so a close by
  * the server is noticed at once, and are closed after a minute. When a call finds a server gone,

@@ -76,8 +76,8 @@ abstract class LinkEnd extends AbstractConnection {
      */
     LAST(9),
     /**
-     * An {@link #RESPONSE} preceded by two numbers: the billed messages up to the end of this
-     * chunk, and the spooled ones among them.
+     * A {@link #RESPONSE} preceded by two numbers: the billed messages up to the end of this chunk,
+     * and the spooled ones among them.
      */
     COUNTED_RESPONSE(10),
     /** A {@link #CHUNK} preceded by the same two numbers. */

@@ -6,7 +6,8 @@ import java.util.function.Predicate;
 /**
  * The non-blocking handlers for a service's most frequent requests, for which a thread each would
  * be the main cost. Such a request begins on the selector thread that read it, and any thread may
- * send its response. All other requests go to Javalin's blocking routes.
+ * send its response. Every other request gets a thread, for {@link #serve} or Javalin's blocking
+ * routes.
  *
  * @param <E> the type of request: over HTTP alone, or also over a link (the proxy's multiplexed
  *     connection)

@@ -17,7 +17,7 @@ import org.eclipse.jetty.http.MimeTypes;
 import org.eclipse.jetty.http.PreEncodedHttpField;
 
 /**
- * The base class for a request and its response on a plain HTTP connection, as opposed to the
+ * The base class for a request and its response on an HTTP or HTTPS connection, as opposed to the
  * proxy's multiplexed one. {@link DirectExchange} is used for a request on the selector's thread,
  * {@link JettyExchange} for one on its own thread. Writing never blocks: bytes that a slow client
  * has yet to read are sent later.

@@ -46,13 +46,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP server of every service: Javalin on Jetty with a virtual thread per request, tuned for
- * small messages at high rates. Responses are not compressed and have no {@code Server} header.
- * Bodies are read whole into one array, up to a size limit, and every error has the same JSON
- * format.
+ * The HTTP server of every service: Javalin on Jetty, tuned for small messages at high rates.
+ * Responses are not compressed and have no {@code Server} header. The server's own errors have one
+ * JSON format.
  *
- * <p>Handlers may block. {@link #close()} refuses new requests, lets running ones finish within the
- * stop timeout, then aborts the rest.
+ * <p>A request gets a virtual thread and may block, unless a non-blocking route ({@link Async})
+ * takes it. {@link #close()} refuses new requests, lets running ones finish within the stop
+ * timeout, then aborts the rest.
  */
 public final class HttpServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);

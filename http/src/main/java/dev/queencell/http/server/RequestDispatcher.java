@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Dispatches a server's requests and counts those in flight. A request from a plain or a
+ * Dispatches a server's requests and counts those in flight. A request from an HTTP or a
  * multiplexed connection is first offered to the non-blocking handlers ({@link AsyncRoutes}), on
  * the selector's thread. Every request that reaches Jetty gets its own virtual thread, on which
  * handlers may block.

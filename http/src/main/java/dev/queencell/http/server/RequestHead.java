@@ -15,9 +15,9 @@ import org.eclipse.jetty.server.HttpConfiguration;
 /**
  * Parses the request line and headers of each request on a connection, with Jetty's parser, and
  * decides whether the request is ordinary enough for the fast path, which bypasses Jetty's request
- * handling: an HTTP/1.1 GET, POST, PUT or DELETE whose body is uncompressed, of known length and
- * without {@code Expect}. Nothing is refused here. Any other request, including a malformed one, is
- * left to Jetty, which parses the same bytes again and responds by its own rules.
+ * handling: an HTTP/1.1 GET, POST, PUT or DELETE whose body is uncompressed UTF-8 of a known length
+ * up to 1 MiB, without {@code Expect}. Nothing is refused here. Any other request, including a
+ * malformed one, is left to Jetty, which parses the same bytes again and responds by its own rules.
  */
 final class RequestHead implements HttpParser.RequestHandler {
   private static final Set<String> ORDINARY_METHODS = Set.of("GET", "POST", "PUT", "DELETE");

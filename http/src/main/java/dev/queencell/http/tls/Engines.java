@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Creates the TLS engines for one certificate, with BoringSSL (through Conscrypt) or with the JDK.
- * BoringSSL is used if it loads, and completes a handshake with that certificate. Thread-safe.
+ * BoringSSL is used if it is preferred, loads, and completes a handshake with that certificate.
+ * Thread-safe.
  */
 final class Engines {
   private static final Logger LOG = LoggerFactory.getLogger(Engines.class);

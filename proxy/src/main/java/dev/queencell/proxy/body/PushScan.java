@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Scans the JSON body of a request that stores messages, in one pass: counts the messages, and
- * measures each payload's length in the body. It uses the broker's own {@link JsonScan}, so the
- * broker rejects every body that can't be read here.
+ * Scans the JSON body of a request that may store data: counts its messages, measures their
+ * payloads, and detects key-value and timer operations. It uses the broker's own {@link JsonScan},
+ * so the broker rejects every body that can't be read here.
  *
  * <p>If a field or list is repeated, the last one counts, as at the broker. So each list is counted
  * by its own instance. Not thread-safe.

@@ -2,7 +2,7 @@ package dev.queencell.proxy.body;
 
 /**
  * Counts the messages that a broker's response reports as stored or delivered, for billing. The
- * response is fed in chunk by chunk as it streams to the client, and is not buffered.
+ * response is fed in chunk by chunk as it streams to the client, so it need not be buffered.
  *
  * <p>Not thread-safe; one instance per response.
  */

@@ -20,7 +20,7 @@ import tools.jackson.databind.JsonNode;
  * revocation waits for one page at most.
  *
  * <p>While the service is unavailable it keeps retrying. The feed retains the changes meanwhile, or
- * else reports {@code reset}. Each poll reports to the service how far the feed is applied.
+ * else reports a gap. Each poll reports to the service how far the feed is applied.
  */
 public final class ChangeFollower implements AutoCloseable {
   /**

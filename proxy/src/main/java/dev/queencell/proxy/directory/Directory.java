@@ -25,7 +25,8 @@ import java.util.stream.Stream;
  * LookupCache}.
  *
  * <p>Thread-safe. A lookup that may block on the service can throw {@link
- * StateUnavailableException}; one that may not throws {@link CacheMissException} on a cache miss.
+ * StateUnavailableException}; one that may not throws {@link CacheMissException} on a cache miss,
+ * and for every session.
  */
 public final class Directory {
   /**

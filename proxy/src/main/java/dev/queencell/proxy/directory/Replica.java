@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 
 /**
  * The proxy's in-memory copy of one table of the tenant-state service, such as API keys by hash.
- * The thread that follows that service's feed of changes fills it and keeps it up to date. A reader
- * never waits for a cached name: if {@link Freshness} finds the value stale, the reader still gets
- * it, and it is reloaded in the background. Only a cache miss blocks. Names that don't exist are
- * cached separately, so that a flood of wrong keys evicts no valid one.
+ * The thread that follows that service's feed of changes fills it and keeps it up to date. If
+ * {@link Freshness} finds a value stale, the reader still gets it, and it is reloaded in the
+ * background. Only a cache miss, or a value past its grace period, blocks. Names that don't exist
+ * are cached separately, so that a flood of wrong keys evicts no valid one.
  *
  * <p>{@link #put} and {@link #forget} supersede a lookup in flight: its result reaches only the
  * callers that already wait, and is not cached.

@@ -24,8 +24,8 @@ import javax.crypto.spec.SecretKeySpec;
  * An append-only file of records that are encrypted and authenticated (AES-GCM) with a key derived
  * from the proxy's token for the tenant-state service. The file begins with a format marker. A
  * record is four bytes of length, a nonce and the ciphertext; its tag also covers the nonce of the
- * previous record, so that no record can be moved or left out. A file without the marker has the
- * older format: one nonce and one ciphertext.
+ * previous record, so that records can't be moved, or removed except from the end. A file without
+ * the marker has the older format: one nonce and one ciphertext.
  *
  * <p>Not thread-safe.
  */

@@ -27,13 +27,13 @@ import tools.jackson.databind.node.ObjectNode;
  * refuses the suspended ones. The file holds hashes of keys, never keys. Since it also holds the
  * brokers' credentials and SQS secrets, it is an encrypted {@link SealedLog}.
  *
- * <p>A start reads only the position in the service's feed of changes, and the changes from there
- * on keep the file up to date. The entries are read only if the service fails before the cache is
- * loaded.
+ * <p>A start normally reads only the position in the service's feed of changes, and the changes
+ * from there on keep the file up to date. The entries are then read only if the service fails
+ * before the cache is loaded.
  *
  * <p>A write appends the changed clusters and keys, and then a record of the feed's position and of
  * when all entries were last known to be valid. The file is rewritten when it has doubled, or when
- * a process could not resume from it. Requests never wait for it.
+ * a process could not resume from it. Writes run in the background.
  *
  * <p>Thread-safe.
  */

@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A circuit breaker for lookups at the tenant-state service. After a lookup has failed, only one
- * caller per retry interval probes the service, and all others use cached data at once. Otherwise a
- * service that hangs would delay a request of every tenant, and one that comes back would get all
- * retries together.
+ * caller per retry interval probes the service, and all others that have cached data use it at
+ * once. Otherwise a service that hangs would delay a request of every tenant, and one that comes
+ * back would get all retries together.
  *
  * <p>Thread-safe.
  */

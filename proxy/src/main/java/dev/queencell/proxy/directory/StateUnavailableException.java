@@ -2,7 +2,10 @@ package dev.queencell.proxy.directory;
 
 import java.io.Serial;
 
-/** Thrown when the tenant-state service is unavailable and no cached data can be used instead. */
+/**
+ * Thrown when the tenant-state service gives no usable response. A cache passes it on only if it
+ * has no data to use instead.
+ */
 public final class StateUnavailableException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 

@@ -11,8 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Collects the ids of the API keys that were used, and reports them to the tenant-state service
- * twice a minute. When the process ends, at most one interval's ids are lost; no bill depends on
- * them.
+ * twice a minute. Ids that are unreported when the process ends are lost; no bill depends on them.
  *
  * <p>Thread-safe.
  */

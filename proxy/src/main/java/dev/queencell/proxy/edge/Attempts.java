@@ -17,10 +17,10 @@ import dev.queencell.proxy.upstream.OutageQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The retry state and policy of one request to a broker; also builds the call for each attempt. A
- * request is retried until it gets a response or reaches its deadline. An attempt that was not
- * executed is always retried. An attempt that may have been executed is retried only if the request
- * is idempotent.
+ * The retry state and policy of one request to a broker; also builds the call for each attempt.
+ * Until the request's deadline, an attempt that was not executed is retried. One that may have been
+ * executed is retried only if the request is idempotent, or has an id by which the broker detects
+ * the repeat. A timeout, two lost connections or a begun upload end the retries.
  *
  * <p>Not thread-safe; used by the thread that serves the request.
  */

@@ -13,9 +13,10 @@ import java.nio.ByteBuffer;
 
 /**
  * Records the billable usage of one request: the request itself, its bytes, and the messages that
- * the broker's response reports as stored or delivered. Each chunk of the response is metered
- * before it is sent, so a client never sees a message that was not counted. Delivered messages are
- * debited from the message rate limit at once, before the client's next push can arrive.
+ * the broker's response reports as stored or delivered. Messages are metered before their chunk of
+ * the response is sent (for a transaction, before its last chunk), so a client never gets one that
+ * was not counted. Delivered messages are debited from the message rate limit at once, before the
+ * client's next push can arrive.
  *
  * <p>Not thread-safe; one instance per request.
  */

@@ -6,8 +6,8 @@ import java.util.Set;
 /**
  * The operator's settings for request handling in the proxy, which apply to all tenants.
  *
- * @param enforce whether plan limits other than sizes refuse requests or are only logged, unless
- *     the tenant-state service overrides it
+ * @param enforce whether plan limits other than sizes and quotas refuse requests or are only
+ *     logged, unless the tenant-state service overrides it
  * @param tenantHeader whether the tenant's id is sent to the broker
  * @param operatorEnabled whether an operator's session may call the routes that concern all tenants
  * @param sharedHosts host names that serve every cluster (a tenant's set of queues), where the API

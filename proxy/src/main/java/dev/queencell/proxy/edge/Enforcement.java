@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The switch between enforcing the plans' soft limits (such as rates; size limits always apply) and
- * shadow mode, in which an exceeded limit is only logged. The operator's setting in the
+ * The switch between enforcing the plans' soft limits (such as rates; size limits and quotas always
+ * apply) and shadow mode, in which an exceeded limit is only logged. The operator's setting in the
  * tenant-state service overrides this proxy's configuration, takes effect at once, and is kept
  * while that service is unavailable.
  *

@@ -23,8 +23,9 @@ import java.util.Optional;
 /**
  * Authenticates and authorises requests. It finds the tenant's cluster (its set of queues) for a
  * request, and then checks, in this order: the cluster's status, the route, the API key or session,
- * and its scopes. A failed check refuses the request before a later check can reveal anything.
- * Where clusters share a host name, only authenticated clients can see a cluster's status.
+ * and its scopes. A failed check refuses the request before a later check can reveal anything. If
+ * any host name is shared by clusters, authentication precedes the status check, so only
+ * authenticated clients can see a status.
  *
  * <p>Thread-safe.
  */

@@ -5,10 +5,11 @@ import java.security.SecureRandom;
 import java.util.UUID;
 
 /**
- * Generates the ids of leases, a consumer's exclusive, timed claims on the messages that it pops.
- * Every attempt of a pop sends the same id, so the broker can release a lease whose response was
- * lost. The ids are cheap and unique among all proxies. They are random, since sequential ids would
- * reveal to a tenant how much the others pop. Thread-safe.
+ * Generates the ids of leases, a consumer's exclusive, timed claims on the messages that it pops,
+ * and the ids by which a broker detects a retried push. Every attempt of a pop sends the same id,
+ * so the broker can release a lease whose response was lost. The ids are cheap and unique among all
+ * proxies. They are random, since sequential ids would reveal to a tenant how much the others pop.
+ * Thread-safe.
  */
 final class LeaseIds {
   private static final int DRAWN_AT_ONCE = 256;

@@ -10,8 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The long-poll parameters in a pop's query string. Parsing is as lenient as any broker's, so that
- * a request that a broker would hold open is never mistaken for one that returns at once.
+ * The long-poll parameters of a pop or a fetch, and helpers that read and rewrite a pop's query
+ * string. Parsing is as lenient as any broker's, so that a request that a broker would hold open is
+ * never mistaken for one that returns at once.
  *
  * @param waits whether the pop is a long poll
  * @param timeoutMs how long the broker may hold it

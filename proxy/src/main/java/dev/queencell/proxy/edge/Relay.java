@@ -14,8 +14,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Passes one broker response to the client. A short response of known length is buffered and sent
  * whole. Any other is streamed with backpressure: the next chunk is read when the client has taken
- * the last, so a slow client holds only one chunk. Each chunk is billed before the client sees it.
- * A chunk from the multiplexed broker connection is written to the client's socket without a copy.
+ * the last, so a slow client holds one chunk, or two if the {@link Bill} needs the response's end.
+ * Messages are billed before the client gets them. A chunk from the multiplexed broker connection
+ * is written to the client's socket without a copy.
  *
  * <p>Not thread-safe; one instance per response.
  */

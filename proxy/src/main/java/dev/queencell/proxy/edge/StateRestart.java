@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 
 /**
  * Hides a restart of the tenant-state service from clients, by retrying the requests that the
- * service has not begun to process. In a longer outage, requests fail at once. Thread-safe; blocks.
+ * service has not begun to process. Once an outage has lasted 15 s, requests fail at once.
+ * Thread-safe; blocks.
  */
 final class StateRestart {
   private static final long RESTART_NANOS_MAX = TimeUnit.SECONDS.toNanos(15);

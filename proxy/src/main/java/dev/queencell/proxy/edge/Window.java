@@ -17,8 +17,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Limits the request and response bytes that all tenants together have in flight between proxy and
- * brokers. Under overload, requests therefore queue here, where they can be ordered fairly and
- * their bodies are still unread.
+ * brokers (the window). Under overload, requests therefore queue here, where they can be ordered
+ * fairly and their bodies are still unread.
  *
  * <ul>
  *   <li>A small request passes at once, unless its tenant has several of its kind in flight.
@@ -27,9 +27,9 @@ import java.util.function.LongSupplier;
  *   <li>The tenant that has recently transferred the fewest bytes goes next, however many
  *       connections it has. A {@code FairQueue} would put a light tenant behind a whole round of
  *       large bodies.
- *   <li>A request keeps its place for about as long as a fast client and a healthy broker need. So
- *       a slow upload, a slow reader, a long poll and a stuck call delay no other request. A body
- *       that arrives after it has lost its place waits for another one.
+ *   <li>A request keeps its reservation (its place) for about as long as a fast client and a
+ *       healthy broker need. So a slow upload, a slow reader, a long poll and a stuck call delay no
+ *       other request. A body that arrives after it has lost its place waits for another one.
  * </ul>
  *
  * <p>Each call also uses a broker connection or a share of a multiplexed one, so a per-tenant quota

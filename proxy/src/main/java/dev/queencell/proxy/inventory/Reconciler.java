@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Periodically reads from each active broker the inventories (queues and stored bytes) that have
  * changed, and reports them to the tenant-state service, for bills, emails and the console. A
- * cluster (a tenant's set of queues) is also read when its plan or status has changed, and when its
- * last report did not arrive. Any other cluster costs no call.
+ * cluster (a tenant's set of queues) is also read after a start, when its plan or status has
+ * changed, and when its last report did not arrive. Any other cluster costs no call.
  *
  * <p>Scheduled messages are created without a request that the proxy could refuse or bill. So the
  * inventory call also sends the broker whether the cluster is blocked, and returns the count of its

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
 /**
  * The registry of the rate-limit state ({@link ClusterUse}) of every active cluster (a tenant's set
  * of queues), and the count of all their long polls. A cluster that was idle for ten minutes is
- * evicted, unless it has long polls or its token buckets are not yet full: eviction must not give
- * it extra tokens.
+ * evicted, unless it has long polls or its request or message bucket is not yet full: eviction must
+ * not give it extra tokens.
  *
  * <p>Thread-safe.
  */

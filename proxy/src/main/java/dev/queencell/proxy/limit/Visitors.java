@@ -12,10 +12,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Throttles the requests that no plan's limits cover: console calls, by session and by IP address,
- * and requests with unknown keys or hosts, by IP address. Each of them costs the tenant-state
- * service or the proxy CPU, which all tenants share. A delay is at most {@link #PAUSE_MS_MAX}; that
- * result means that the client has more requests in flight than delays can slow down.
+ * Throttles the requests that no plan's limits cover: console calls, by session and IP address;
+ * sign-ins and requests with unknown keys or hosts, by IP address. Each of them costs the
+ * tenant-state service or the proxy CPU, which all tenants share. The caller applies the returned
+ * delay. The maximum, {@link #PAUSE_MS_MAX}, means that delays no longer slow the client down.
  *
  * <p>Thread-safe. Bounded: the least used addresses and sessions are evicted.
  */

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
  * interval; afterwards the batches are sent one by one. {@link UsageSender} handles refused
  * batches.
  *
- * <p>Rows beyond a batch's capacity go into further files, which all stay open until the interval
- * ends. So a cluster has one row for each usage category in an interval, however many clusters
- * there are.
+ * <p>Rows beyond a batch's capacity go into further files, of which up to 64 stay open until the
+ * interval ends. So even with many clusters, each has one row per minute and usage category in an
+ * interval.
  *
  * <p>Thread-safe. Adding holds a lock for a few memory writes.
  */

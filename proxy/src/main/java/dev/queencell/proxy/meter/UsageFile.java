@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * memory writes, and the counts survive any crash of the process; a power cut loses those added
  * since the last {@link #force()}.
  *
- * <p>The file has a header, then slots (rows) of eight longs: usage class (0 while free), UUID of
- * the billed cluster of queues (2), minute, requests, messages, bytes in, bytes out. The class is
+ * <p>The file has a header, then slots (rows) of eight longs: usage class (0 while free), the
+ * billed cluster's UUID (two longs), minute, requests, messages, bytes in, bytes out. The class is
  * written last, so a slot is either complete or free.
  *
  * <p>Not thread-safe; the caller holds a lock.

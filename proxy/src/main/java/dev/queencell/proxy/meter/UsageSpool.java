@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The on-disk queue of usage batches that have yet to be sent to the tenant-state service, oldest
  * first, including those that earlier processes left in the folder. A batch's file is deleted only
- * when the service has accepted it, or when its refused rows have been written to a file for the
- * operator.
+ * when the service has accepted it, or when its refused rows have been set aside in a file for the
+ * operator; beyond 1,000 such files they are discarded.
  *
  * <p>Thread-safe.
  */

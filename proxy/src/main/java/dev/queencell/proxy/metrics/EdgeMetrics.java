@@ -27,9 +27,9 @@ import java.util.function.ToLongFunction;
 
 /**
  * The proxy's Prometheus metrics: requests by the route's authorisation class and status, refusals
- * by error code, and gauges of every bounded resource.
+ * by error code, and the gauges that other components register.
  *
- * <p>Thread-safe. Recording a request is two map lookups and a few adds.
+ * <p>Thread-safe. Recording a request is one map lookup and a few adds.
  */
 public final class EdgeMetrics implements AutoCloseable {
   private record Outcome(String routeClass, int statusGroup) {}

@@ -1,2 +1,2 @@
-/** Serves the proxy's metrics on the admin port. Only the quota gauges name tenants. */
+/** Serves the proxy's metrics on the admin port. Only the quota and load gauges name tenants. */
 package dev.queencell.proxy.metrics;

@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds a request's route in the {@link RouteTable}, and denies by default: an unlisted path under
- * {@code /api} is blocked, and a GET of anything else (dashboard, assets) counts as a read.
+ * Finds a request's route in the {@link RouteTable}, and denies by default: an unlisted request is
+ * blocked, except a GET or HEAD outside the API, internal, metrics and status paths (dashboard,
+ * assets), which counts as a read.
  *
  * <p>A path with an encoded slash or a similar separator is parsed in both ways that a server could
  * parse it, and blocked if the two lead to routes of different authorisation classes.

@@ -13,8 +13,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Handles an SQS receive that can't be served now, as at a rate limit, without an error. The
- * request is held for its wait time, at least a second, and then gets an empty response, as if the
- * queue were empty. Revoking its key or stopping the proxy ends the hold early, as for a long poll.
+ * request is held for its wait time, at least a second (just one if it was not admitted or many are
+ * held), and then gets an empty response, as if the queue were empty. Revoking its key or stopping
+ * the proxy ends the hold early, as for a long poll.
  *
  * <p>Confined to the selector's thread.
  */

@@ -25,9 +25,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Authenticates an SQS call and hands it to {@link Admission}, which applies plan limits and
  * forwards it. The signature covers the body, so the body is read first. Until the signature is
  * verified, the request takes no rate-limit token and no connection of the tenant, and its refusal
- * is throttled by IP address. Only a request that names a valid key gets memory for its body. That
- * memory is charged to a separate account of the key's cluster (its set of queues), because an
- * access key id is not secret.
+ * is throttled by IP address. Only a request that names a valid key gets memory for a body above 2
+ * KiB. That memory is charged to a separate account of the key's cluster (its set of queues),
+ * because an access key id is not secret.
  *
  * <p>Not thread-safe; one instance per request.
  */

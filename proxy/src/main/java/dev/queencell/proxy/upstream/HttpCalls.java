@@ -19,9 +19,9 @@ import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 
 /**
- * A blocking HTTP client for the proxy's own requests to the tenant-state service and to brokers;
- * tenants' requests are forwarded by another client. A read is retried once if its pooled
- * connection turns out to be dead. The number of concurrent calls is bounded.
+ * A blocking HTTP client for requests to the tenant-state service, and for the proxy's own requests
+ * to brokers; tenants' requests reach brokers by another client. A read is retried once if its
+ * pooled connection turns out to be dead. The number of concurrent calls is bounded.
  *
  * <p>Thread-safe; call it on virtual threads.
  */
