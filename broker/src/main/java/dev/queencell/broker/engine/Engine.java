@@ -14,13 +14,13 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The broker's message engine: pushes, pops, acknowledgements and the configuration of queues.
- * Calls for other subjects are in the package {@code writer}. Thread-safe; calls block the calling
- * (virtual) thread until the result is durable. The caller validates names (see {@link Limits}); a
- * queue's identity is always (tenant, name).
+ * Calls for other subjects are in the package {@code writer.calls}. Thread-safe; a change is
+ * durable once its call returns, or its future completes. The caller validates names (see {@link
+ * Limits}); a queue's identity is always (tenant, name).
  *
- * <p>Every method throws {@link EngineUnavailableException} while this broker is not the owner of
- * its database or the database does not respond; nothing has happened then, except where a method
- * says otherwise.
+ * <p>Calls on queues and messages fail with {@link EngineUnavailableException} while this broker is
+ * not the owner of its database or the database does not respond; nothing has happened then, unless
+ * the exception is {@linkplain EngineUnavailableException#inDoubt() in doubt}.
  */
 public interface Engine extends AutoCloseable {
 

@@ -3,8 +3,9 @@ package dev.queencell.broker.engine;
 import java.io.Serial;
 
 /**
- * Thrown when this broker can't process a request now: it is a standby, is taking over, or lacks
- * its database, disk space or memory.
+ * Thrown when this broker can't process a request now: it is a standby, is loading, lacks its
+ * database, disk space or memory, or the tenant is moving. Unless {@link #inDoubt()}, nothing was
+ * done.
  */
 public final class EngineUnavailableException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;

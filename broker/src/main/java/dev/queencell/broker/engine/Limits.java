@@ -1,6 +1,6 @@
 package dev.queencell.broker.engine;
 
-/** The engine's fixed size and count limits; reported in {@code /status}. */
+/** The engine's fixed limits on sizes, counts and times; {@code /status} reports most of them. */
 public final class Limits {
   public static final int MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
   public static final int BODY_BYTES_MAX = 64 * 1024 * 1024;

@@ -5,7 +5,7 @@ import java.util.function.Function;
 
 /**
  * The parameters of a pop that apply to queues with a lease for each message. A queue that leases
- * offset ranges ignores them.
+ * offset ranges uses only {@code leaseSeconds}.
  *
  * @param openMax the pop takes no new message once its tenant has so many delivered or set aside,
  *     but uncompleted

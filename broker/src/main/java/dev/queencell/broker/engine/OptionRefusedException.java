@@ -3,8 +3,8 @@ package dev.queencell.broker.engine;
 import java.io.Serial;
 
 /**
- * Thrown for an invalid queue option, before anything is changed. The message names the option and
- * its accepted values.
+ * Thrown for a queue option that is invalid or can't be applied, before anything is changed. The
+ * message tells the client why.
  */
 public final class OptionRefusedException extends IllegalArgumentException {
   @Serial private static final long serialVersionUID = 1;

@@ -4,7 +4,8 @@ import dev.queencell.broker.store.PagedRows.Position;
 import java.util.UUID;
 
 /**
- * A partition's last write, as a row of a list of partitions.
+ * One row of a list of a queue's partitions: a partition's range of offsets, and the time of its
+ * last write.
  *
  * @param lastOffset of the newest durable message; -1 when there was none
  * @param logStart the oldest offset that is kept

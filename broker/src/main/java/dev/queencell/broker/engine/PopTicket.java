@@ -4,7 +4,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A handle on a pop in progress, through which the caller gets the result or cancels the pop. The
- * future completes no later than shortly after the request's wait, or fails with {@link
+ * future completes at the latest shortly after the request's wait, unless a read, a commit or a
+ * lack of memory delays it. A refused pop fails, for example with {@link
  * EngineUnavailableException}.
  */
 public interface PopTicket {

@@ -10,8 +10,8 @@ import java.util.UUID;
  * @param producer who pushed, from the credential; null for nobody
  * @param payload JSON text, stored byte for byte
  * @param id the message id that was promised before; null has one generated
- * @param delaySeconds how long after it was written it may be delivered; 0 for at once. A partition
- *     waits for its head: what stands behind a delayed message waits with it.
+ * @param delaySeconds how long after it was written it may be delivered; 0 for at once. On a queue
+ *     that keeps order, the later messages of its partition wait with it.
  * @param headers the text of a JSON object of strings; null for none
  * @param sqs the payload is an SQS message: its body and attributes
  * @param tag goes into the generated id, so that a retry finds the message; null unless a proxy has

@@ -211,7 +211,6 @@ final class CommandDispatcher implements WriterCommand.Processor {
     return command;
   }
 
-  /** All commands that wait here, as a new list. */
   List<Command> waiting() {
     var waiting = new ArrayList<>(repeated);
     waiting.addAll(held);

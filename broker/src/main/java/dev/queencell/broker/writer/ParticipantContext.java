@@ -21,9 +21,8 @@ import java.util.UUID;
 
 /**
  * The API through which a {@link TransactionParticipant} reads and changes its tenant's data inside
- * a transaction: key-value entries, timers, messages, and a stream's acknowledgement. Queues and
- * partitions are addressed by name. Valid only on the writer thread, during the participant's
- * method that receives it.
+ * a transaction: key-value entries, timers, messages, and a stream processor's acknowledgement.
+ * Valid only on the writer thread, during the participant's method that receives it.
  */
 public final class ParticipantContext {
 
@@ -75,7 +74,6 @@ public final class ParticipantContext {
     return parts.entries.isCurrent(read);
   }
 
-  /** The number of the tenant's entries of a kind. */
   public long entryCount(EntryKey.Kind kind) {
     return parts.entries.sum(tenant, kind).entries();
   }

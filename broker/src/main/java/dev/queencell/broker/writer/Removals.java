@@ -11,7 +11,7 @@ import java.util.UUID;
 
 /**
  * Removes a queue or a tenant from the writer's memory, because it is deleted or moves to another
- * broker. Each method first commits all earlier decisions. Used by the writer thread.
+ * broker. A removal also commits all earlier decisions. Used by the writer thread.
  */
 public record Removals(WriterParts parts) {
   private static final Statements SQL = Statements.beside(Removals.class);

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 
 /**
  * Keeps commands for a retry after PostgreSQL has rejected the rows of their group commit, which
- * stores nothing and makes the writer reload. Each command of that commit is retried in a commit of
- * its own, so only the faulty command fails. Commands that had not been processed are queued again;
+ * stores nothing and makes the writer reload. Each retryable command of that commit gets a commit
+ * of its own, so only the faulty one fails. Commands that had not been processed are queued again;
  * pops wait out the reload by themselves. Thread-safe.
  */
 final class RepeatedCommands {

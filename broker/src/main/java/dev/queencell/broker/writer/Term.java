@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One uninterrupted period in which this broker owns the database, like a leader's term. Holds that
- * period's writer and in-memory state, and lets other threads submit commands to it. None of that
- * state outlives the term. Thread-safe.
+ * period's writer and in-memory state, which the next term loads anew, and lets other threads
+ * submit commands to the writer. Thread-safe.
  */
 public final class Term {
   private static final Logger LOG = LoggerFactory.getLogger(Term.class);
@@ -265,7 +265,6 @@ public final class Term {
     return partitionCount() + parts.committer.pagedOutCount + ofUnloaded(TenantSummary::partitions);
   }
 
-  /** The number of tenants whose queues are not in memory. */
   public int unloadedTenants() {
     return (int) tenants.summaries().count();
   }

@@ -16,10 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads, starts and ends a broker's terms, the periods in which it owns the database, one after
- * another. Two things carry over from a term to the next: commits whose outcome is unknown, and
- * commands to retry after a rejected commit. The caller decides when this broker owns the database.
- * Used by one thread.
+ * Loads, starts and ends a broker's terms, the periods in which it owns the database. Passes on to
+ * the next term the commits of unknown outcome, the commands to retry after a rejected commit, and
+ * the tenants' limits. The caller decides when this broker owns the database. Used by one thread.
  */
 public final class TermRunner {
   private static final Logger LOG = LoggerFactory.getLogger(TermRunner.class);

@@ -10,10 +10,9 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 
 /**
- * A change to key-value state, timers or stream state that commits atomically with a transaction.
- * The writer thread calls the methods in the order of their declaration, and starts again after
- * each database read and after a failed commit. A participant keeps its results for its creator to
- * read.
+ * A change, such as to key-value state or timers, that commits atomically with a transaction. The
+ * writer thread calls {@link #isReady}, {@link #decide} and then {@link #apply}, and starts again
+ * after each database read or rejected commit. A participant keeps its results for its creator.
  */
 public interface TransactionParticipant {
   /** Removes entries that were read outside the writer, but for those that have changed since. */
@@ -84,6 +83,5 @@ public interface TransactionParticipant {
     return true;
   }
 
-  /** Applies what was decided. */
   void apply(ParticipantContext context);
 }

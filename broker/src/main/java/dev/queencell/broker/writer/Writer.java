@@ -150,7 +150,6 @@ final class Writer {
         commands, commands.size(), failed.responses(), failed.rows(), List.copyOf(dropped));
   }
 
-  /** One pass of the loop: decides the gathered commands, and sends their commit. */
   private void pass() throws SQLException {
     long now = parts.clock.nanoTime();
     parts.commit.stamp(parts.clock, now);

@@ -35,9 +35,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Lets request threads run commands on the writer thread, and wait until the changes are durable.
- * While the broker reloads its state (between terms) a command waits, and a command that the last
- * term did not begin is retried. All other {@code *Calls} classes build on this one. Thread-safe.
+ * Lets request threads run commands on the writer thread and await their commit, or read the
+ * database directly. While the broker reloads its state (between terms) a command waits, and one
+ * that had no effect in the last term is retried. Thread-safe.
  */
 public final class WriterCalls {
   /** A request then ends as not done or in doubt, before published clients give up at 30 s. */
@@ -134,7 +134,6 @@ public final class WriterCalls {
     return terms.counters.loadRefusals.sum();
   }
 
-  /** The pops that wait for messages. */
   public BudgetUse parkedPops() {
     return new BudgetUse(terms.counters.parked.sum(), Limits.PARKED_CONSUMERS_MAX);
   }

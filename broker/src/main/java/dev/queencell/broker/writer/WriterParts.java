@@ -88,10 +88,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The composition root of the writer: creates all its components each time the broker takes over
- * its database, and wires them together. Commands reach the components through these fields, on the
- * writer thread. Only this package and {@code calls} use this class; the components' packages do
- * not depend on it.
+ * Creates and wires all components of the writer, anew for each {@link Term}. Commands reach the
+ * components through these fields, on the writer thread. Only this package and {@code calls} use
+ * this class; the components' packages do not depend on it.
  */
 public final class WriterParts {
 

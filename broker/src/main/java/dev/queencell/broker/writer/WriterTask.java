@@ -40,7 +40,6 @@ public final class WriterTask<T> extends WriterCommand<T> implements Unrestricte
     this.steps = steps;
   }
 
-  /** Sets the partitions that the task uses. */
   public WriterTask<T> using(Consumer<PartitionNames> used) {
     partitions = used;
     return this;

@@ -65,7 +65,6 @@ public final class AckBatch {
 
   final FailedBatches failedBatches;
 
-  /** The acknowledgements are part of a transaction. */
   public boolean inTransaction;
 
   /** Why the whole batch is {@link Step#REFUSED}. */

@@ -15,9 +15,9 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Searches the stored messages for the offsets of acknowledged messages that no lease in memory
- * covers. It reads in steps, newest first, until it has passed the group's position and seen every
- * id, or the rest is too old. Created by the writer thread, and run by the reader thread.
+ * Searches stored messages for the offsets of acknowledged ids that no lease in memory covers. It
+ * reads in bounded steps, newest first, until it has passed the group's position and seen every id,
+ * or reaches a limit on age or count. Created by the writer thread, and run by the reader thread.
  */
 final class AckLookup {
   private static final int SEGMENTS_MAX = 5_000;

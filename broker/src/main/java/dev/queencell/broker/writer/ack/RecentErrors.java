@@ -10,9 +10,9 @@ import java.util.SequencedMap;
 import java.util.UUID;
 
 /**
- * Caches the error text of the latest failed acknowledgement for each consumer group and partition,
- * so that users can see why a message is redelivered. Nothing is stored in PostgreSQL. Each tenant
- * has its own small capacity, so a tenant's failures evict no other tenant's errors.
+ * Caches, in memory only, the error text of the latest failed acknowledgement for each consumer
+ * group and partition, so that users can see why a message is redelivered. Each of the tenants that
+ * failed last has its own small capacity, so one tenant's many failures don't displace the others'.
  */
 public final class RecentErrors {
   static final int ERRORS_PER_TENANT_MAX = 64;

@@ -29,10 +29,8 @@ import java.util.UUID;
 
 /**
  * Applies management requests to consumer groups: seeks and deletes them, ends their leases, and
- * dead-letters a stuck message.
- *
- * <p>An action on a message or a lease names the offset or lease that the user saw, so a repeated
- * or late request never hits the next message or consumer.
+ * dead-letters a stuck message. An action that names the offset or lease that the user saw never
+ * hits the next message or consumer, even if the request is repeated or late.
  */
 public record GroupAdmin(
     OpenCommit commit,

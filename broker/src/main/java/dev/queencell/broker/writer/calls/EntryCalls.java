@@ -3,7 +3,6 @@ package dev.queencell.broker.writer.calls;
 import dev.queencell.broker.engine.EntrySum;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.writer.Term;
-import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -12,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Lets other threads read the totals of the stored entries (key-value pairs, timers, stream state),
- * and the schedule by which timers fire and keys expire. Entries change only through a {@link
- * TransactionParticipant}. Thread-safe; no call waits for the writer.
+ * Lets other threads read the totals of the stored entries (key-value pairs, timers, stream
+ * processors' state), and use the schedule by which timers fire and keys expire. Changes no entry.
+ * Thread-safe; only {@link #stillUnloaded} waits for the writer.
  */
 public record EntryCalls(Term term) {
 

@@ -28,7 +28,7 @@ import java.util.function.BiFunction;
 
 /**
  * Lets request threads read queue statistics (counts by minute, backlogs, partition activity), and
- * store clients' traces. Thread-safe; throws like {@link Engine}.
+ * store the trace events that clients record. Thread-safe; throws like {@link Engine}.
  */
 public record HistoryCalls(WriterCalls calls) {
 

@@ -37,7 +37,6 @@ public record MoveCalls(Term term) {
         });
   }
 
-  /** Serves a tenant again. */
   public void open(UUID tenant) {
     term.tenants.open(tenant);
     var _ = term.tell(null, writer -> writer.residency.wakeAt(tenant, 0));

@@ -23,9 +23,9 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Lists a queue's partitions page by page, including those that are only in the database (paged
- * out), without loading those into the writer's memory. Each page is one command, which runs when
- * the stream gets to it. Thread-safe.
+ * Lists a queue's partitions as a lazy {@link Stream} of pages, with one writer command for each
+ * page. Partitions that are only in the database (paged out) are included, and are loaded into the
+ * writer's memory only if a filter names one. Thread-safe.
  */
 public record PartitionLists(WriterCalls calls, UUID tenant, String queueName) {
   private static final int PAGE_MAX = 1_000;

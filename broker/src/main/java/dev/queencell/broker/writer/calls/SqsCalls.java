@@ -34,9 +34,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The writer's operations for the SQS-compatible API, except receives, which are pops. A method
- * that returns a future does not block; the others block until their change is durable. All wait
- * while the broker reloads, and throw like the {@code Engine}. Queues of the native API count as
- * missing. Thread-safe.
+ * that returns a future does not block; other changes block until they are durable. Commands wait
+ * while the broker reloads, and fail like those of {@code Engine}. Queues of the native API count
+ * as missing. Thread-safe.
  */
 public record SqsCalls(WriterCalls calls) {
   /** A queue as it is now. A queue in memory is found without the writer or the database. */

@@ -20,10 +20,10 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
- * The writer's store of keyed entries: key-value state, timers, and the queries and state of
- * streams. A change goes to the cache and to the current commit at once. A {@code
- * TransactionParticipant} declares its keys beforehand, so that they are cached when it runs. Used
- * by the writer thread, unless a method says otherwise.
+ * The writer's store of keyed entries, such as key-value pairs, timers, stream processors' state
+ * and SQS deduplication ids. A change goes to the cache and to the current commit at once. A
+ * command first has its keys cached, by {@link #knows}. Used by the writer thread, unless a method
+ * says otherwise.
  */
 public final class Entries {
   /** The number and the stored bytes of each holder's entries; read from anywhere. */

@@ -20,8 +20,8 @@ import java.util.UUID;
 /**
  * Caches the names of the queues and partitions that pending timers will push to, since these count
  * towards a tenant's plan limits. A new timer adds its names at once. A removed timer only marks
- * them as stale, and stale names are read again before they refuse a request. Used by the writer's
- * thread.
+ * them as stale; they are then read again, at a limited rate, when they would refuse a request.
+ * Used by the writer's thread.
  */
 public final class TimerDestinations {
   private static final int NAME_BYTES = 80;

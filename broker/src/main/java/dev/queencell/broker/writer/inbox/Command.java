@@ -7,8 +7,8 @@ import java.util.UUID;
 
 /**
  * A request as the writer thread processes it. The writer decides the command in memory, and
- * responds after the commit that makes it durable. If this broker stops owning the database before
- * that, the command is refused.
+ * responds after the commit that makes it durable. If the writer's term (its ownership of the
+ * database) ends before that, the command is refused or left to the next term.
  */
 public abstract class Command {
   public final UUID tenant;
@@ -28,7 +28,6 @@ public abstract class Command {
   /** When the command entered the inbox. */
   long arrivedNanos;
 
-  /** The kind under which the metrics count the command. */
   final CommandKind kind;
 
   /** The messages that the command stores, delivers or acknowledges, once it is decided. */

@@ -5,9 +5,9 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * One tenant's commands in the writer's {@link Inbox}. They leave in FIFO order, except that pops
- * and acknowledgements overtake the pushes that don't fit into the next commit. Those pushes wait,
- * in order, in a second queue, so that no commit has to scan them. Guarded by the inbox's lock.
+ * One tenant's commands in the writer's {@link Inbox}. They leave in FIFO order, except that other
+ * commands may overtake the pushes that don't fit into the next commit. Those pushes wait, in
+ * order, in a second queue, so that no commit has to scan them. Guarded by the inbox's lock.
  */
 final class TenantCommands {
   private static final int PUSHES_AHEAD_MAX = 256;

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
 /**
  * Checks a request against its plan's limits on queues and partitions, before the request changes
  * anything. Only new names are checked, so existing queues and partitions keep working under a
- * lowered limit. The destination of a pending timer counts as if it existed, because a timer's
- * message is never refused.
+ * lowered limit. The destination of a pending timer counts as if it existed, because these limits
+ * never refuse a timer's message.
  */
 public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries entries) {
   private static final int SAMPLE_PARTITIONS = 100;

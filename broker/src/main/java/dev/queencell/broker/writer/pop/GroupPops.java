@@ -28,7 +28,6 @@ public final class GroupPops implements Group.Consumers {
   /** Pops on the whole queue that are no long polls, and wait only for a read. */
   final Set<PopCommand> impatient = new LinkedHashSet<>();
 
-  /** Holds waiting pops for fuller batches. */
   final BatchLinger linger = new BatchLinger();
 
   final EmptyPolls polls = new EmptyPolls();

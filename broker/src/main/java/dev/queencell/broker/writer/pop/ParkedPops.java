@@ -173,7 +173,6 @@ public final class ParkedPops {
     }
   }
 
-  /** Ends the pops that are parked in a group with empty responses. */
   public void endEmpty(Group group) {
     endEmpty(GroupPops.of(group).waiting());
     // A discovery pop may wait for a page of this group, which will never come.

@@ -65,7 +65,6 @@ public final class PopClaims {
 
   private final Map<Group, Integer> widths = new HashMap<>(0);
 
-  /** The messages of all offers. */
   int messages;
 
   private long bytes;
@@ -166,7 +165,6 @@ public final class PopClaims {
     return isShadow() ? sent : width;
   }
 
-  /** Collects one partition's offer for the pop. */
   void claim(GroupCursor cursor) {
     if (closed || cursor.isHeld() || waitsForCapacity(cursor)) {
       return;

@@ -172,7 +172,6 @@ public final class PopCommand extends Command implements PopTicket {
     return isBound ? Math.min(request.batch(), request.partitions()) : request.batch();
   }
 
-  /** Whether the pop is served or ended. */
   public boolean isOver() {
     var now = state.get();
     return now == State.SERVED || now == State.DONE;

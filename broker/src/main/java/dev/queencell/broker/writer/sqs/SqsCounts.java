@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 
 /**
  * Counts the visible, in-flight and delayed messages of an SQS queue from its offsets, on the
- * writer thread. All messages of a partition count with the partition's delay, so the delayed ones
- * are its tail. Where that tail begins is searched on the caller's thread, and only in partitions
- * that hold both due and delayed messages.
+ * writer thread. Each partition is taken to have one delay, so its delayed messages are its newest.
+ * Where they begin is searched on the caller's thread, and only in partitions that hold both due
+ * and delayed messages.
  */
 public final class SqsCounts {
   /** The most partitions searched; in the others all undelivered messages count as delayed. */
