@@ -51,7 +51,6 @@ public final class DedupBudget {
     return Math.min(share.getAsLong() / 2, WINDOW_BYTES_MAX) / DedupWindow.ENTRY_BYTES;
   }
 
-  /** Takes a partition's new window into the budget. */
   void admit(Partition partition, DedupWindow window) {
     partition.window = window;
     used(partition, 0);

@@ -4,8 +4,8 @@ import dev.queencell.broker.writer.state.ColdReader;
 
 /**
  * Computes when the timer of a consumer group's position in a partition fires next, and runs what
- * is due: expires leases and delays, moves waiting messages out of memory, checks those, and sets
- * delayed ones aside ({@link LookAhead}). Created on demand, so it costs no lasting heap.
+ * is due: expires leases and delays, moves waiting messages out of memory, counts or expires those,
+ * and sets delayed ones aside ({@link LookAhead}). Created on demand, so it costs no lasting heap.
  */
 record CursorSchedule(MessageCursor cursor) {
   /**

@@ -16,7 +16,7 @@ import java.util.function.LongSupplier;
  * send a transaction for each of those messages, and the lease distinguishes that transaction from
  * a duplicate.
  *
- * <p>A lease is kept in memory until a minute after its deadline, within its tenant's share of a
+ * <p>A lease is kept until at most a minute after its deadline, within its tenant's share of a
  * small budget.
  */
 public final class EndedLeases {
@@ -102,7 +102,6 @@ public final class EndedLeases {
     }
   }
 
-  /** Forgets a cursor's leases. */
   void clear(GroupCursor cursor) {
     of(cursor).forEach(lease -> remove(cursor, lease));
   }

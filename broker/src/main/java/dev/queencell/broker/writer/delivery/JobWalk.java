@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 /**
  * Runs an action on a queue's partitions, a few at a time, to give a consumer group old messages
  * ({@link Backfill}) or save a deleted group's ({@link Requeue}). Partitions in memory come first,
- * then, page by page, those with delayed messages that are only in the database. Each stays in
- * memory until it is processed, whichever request has loaded it, so none is missed.
+ * then, page by page, the database-only ones that have delayed messages. Each stays in memory until
+ * it is processed, whichever request has loaded it, so none is missed.
  */
 final class JobWalk implements IdlePartitions.Holder {
 

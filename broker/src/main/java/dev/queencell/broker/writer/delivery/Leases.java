@@ -24,11 +24,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Indexes the live leases by id, and expires, renews and releases them. One id may cover cursors of
- * many partitions.
+ * Indexes the live leases by id, and renews and releases them. One id may cover many partitions. It
+ * expires leases on message ranges (spans); {@link MessageTimeouts} expires the others.
  *
- * <p>With {@code leaseDurability} "relaxed", a lease is stored only after 0.5 s. Most end sooner,
- * which saves a row and often a commit; a crash before then makes its messages deliverable again.
+ * <p>With {@code leaseDurability} "relaxed", a span lease is stored only after 0.5 s. Most end
+ * sooner, which saves a row and often a commit; a crash before then makes its messages deliverable
+ * again.
  */
 public final class Leases {
   private static final int DEFAULT_RENEWAL_SECONDS_MIN = 60;

@@ -8,9 +8,9 @@ import dev.queencell.broker.writer.state.StateInput;
 import dev.queencell.broker.writer.state.StateOutput;
 
 /**
- * Sets the delayed messages at the head of an unordered ({@code shared}) queue's partition aside,
- * in database rows of their own, without waiting for a pop. The consumer group then stands at its
- * oldest due message, whose age is its lag, also when all consumers are dead.
+ * Sets the long-delayed messages at the head of an unordered ({@code shared}) queue's partition
+ * aside, in database rows of their own, without waiting for a pop. The consumer group then stands
+ * at its oldest due message, whose age is its lag, also when all consumers are dead.
  */
 final class LookAhead {
 

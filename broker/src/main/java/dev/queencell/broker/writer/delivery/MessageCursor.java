@@ -31,7 +31,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
 /**
  * A consumer group's position in one partition of a queue with a lease for each message. It holds
  * the highest offset that was handed out, and the uncompleted (<em>open</em>) messages up to there.
- * Open messages that wait long leave memory, see {@link OffloadedMessages}. Up to {@link
+ * Open messages that wait long may leave memory, see {@link OffloadedMessages}. Up to {@link
  * #committed} it needs none of the partition's stored messages.
  *
  * <p>In a {@code shared} queue any number of consumers work on a partition at once, and
@@ -503,7 +503,6 @@ public final class MessageCursor extends GroupCursor {
     }
   }
 
-  /** Completes an open message. */
   public void close(OpenMessage message) {
     forget(message);
     changed(message);

@@ -31,11 +31,11 @@ import java.util.function.Predicate;
  * <p>A stuck group stops only itself: a group that holds few messages may open some more when the
  * tenant's other groups have used up its plan or its share of the heap.
  *
- * <p>{@link DeferredMessages} hold no memory. Their rows are bounded by the tenant's storage quota,
+ * <p>{@link DeferredMessages} don't count. Their rows are bounded by the tenant's storage quota,
  * since each group makes rows of its own, and their writes are throttled for each tenant.
  *
- * <p>A cursor at a bound <em>starves</em>: it is not served until one of its tenant's leases ends,
- * and then goes first.
+ * <p>A cursor at a bound <em>starves</em>: it waits until one of its tenant's leases ends, or for a
+ * periodic retry, and then goes first.
  */
 public final class OpenBudget {
   /** A tenant may open this many messages even when other tenants have taken the memory. */

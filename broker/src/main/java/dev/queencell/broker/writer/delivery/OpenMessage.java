@@ -9,8 +9,8 @@ import java.util.UUID;
 /**
  * The delivery state of a message that a consumer group has received, or has set aside until its
  * delay is over, and has not completed. Times are microseconds of the {@code WriterClock}. State,
- * lease and due time place the message in its {@link OpenMessages}, and change only through {@link
- * MessageCursor}.
+ * lease and due time place the message in its {@link OpenMessages}, and once there change only
+ * through {@link MessageCursor}.
  */
 public final class OpenMessage {
   public enum State {

@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 
 /**
  * The uncompleted messages of a consumer group in one partition that are in memory, indexed by
- * offset, transaction id, lease, state and due time. An operation costs the logarithm of their
- * number, however far apart they are, and even if all have the same transaction id.
+ * offset, transaction id, lease, state and due time. A lookup or change of one message costs the
+ * logarithm of their number, however far apart they are, and even if all have the same transaction
+ * id.
  */
 public final class OpenMessages {
   /** Shared by all cursors without open messages; nothing is ever added to it. */

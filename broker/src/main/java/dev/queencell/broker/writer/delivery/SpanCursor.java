@@ -195,7 +195,6 @@ public final class SpanCursor extends GroupCursor {
     return lease == null ? 0 : lease.heapBytes();
   }
 
-  /** Charges the live lease as it is now. */
   void chargeLease() {
     partition.queue.charge.hold(heldBytes() - lease.chargedBytes);
     lease.chargedBytes = lease.heapBytes();

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 /**
  * Tops up the partitions that are next in a consumer group's round robin (the window of its {@link
  * Lap}) as pops consume them. It adds partitions in order of id, whether they are in memory or only
- * in the database (paged out), so paging does not change whose turn it is.
+ * in the database (paged out), so paging changes no turn while memory allows.
  */
 public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) {
 

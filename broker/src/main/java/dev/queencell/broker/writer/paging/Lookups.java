@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /**
  * Loads the partitions that commands name from the database, before those commands run. A queue's
- * waiting commands share one read, and so do all queues with few names. A queue with many names, or
+ * waiting commands share reads, and so do all queues with few names. A queue with many names, or
  * with delayed messages in rows of their own, gets its own reads, scheduled as its tenant's.
  */
 public final class Lookups {

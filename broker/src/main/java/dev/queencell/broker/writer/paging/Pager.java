@@ -21,8 +21,8 @@ import java.util.stream.Stream;
  * thread.
  *
  * <p>A queue has one such read at a time, and pages nothing out meanwhile. A read begins when all
- * earlier commits are durable. So the rows that it returns are exactly the partitions that are
- * paged out when it ends, and a name that it does not find is new.
+ * earlier commits are durable. So a partition that it finds paged out still is when it ends, and a
+ * name that it does not find is new.
  *
  * @param waitingCommands returns a tenant's commands that wait for any read
  */

@@ -20,8 +20,8 @@ import java.util.function.Consumer;
 
 /**
  * Scans a queue's partitions that are only in the database (paged out): to list them, deliver from
- * them, recount their totals and delete old messages. Each method starts the read of one page if
- * its scan is due, and returns whether it did.
+ * them, recount their totals and delete old messages. Each scan's method starts the read of one
+ * page if that is due, and returns whether it did.
  */
 public record Walks(
     OpenCommit commit,

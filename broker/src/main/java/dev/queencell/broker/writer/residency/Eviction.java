@@ -21,19 +21,19 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the tenants to unload from memory, least recently used first. The fuller the memory for
- * tenants, the shorter the idle time after which a tenant is unloaded. While that memory is nearly
- * empty, every tenant stays.
+ * Unloads tenants from memory, least recently used first. The fuller the memory for tenants, the
+ * shorter the idle time after which a tenant is unloaded. While that memory is nearly empty, every
+ * tenant stays.
  *
  * <p>Unless memory is short, an idle tenant also stays while it has something due soon, or a
  * backlog that the metrics page shows. When memory is short, it stays only for what is due within
  * seconds, and only if no request needs its memory.
  *
  * <p>If no idle tenant is left and a load still does not fit, or the memory is overdrawn, the
- * largest tenant is drained and unloaded although it is busy.
+ * largest tenant is unloaded although it is busy; its new requests wait meanwhile.
  *
  * <p>A large tenant is unloaded some queues at a time, and the writer serves other tenants in
- * between. It counts as unloaded from the first step on, and each step adds to its totals.
+ * between. It counts as unloaded from the first step on.
  */
 public final class Eviction {
   /** The use of memory from which idle tenants leave, memory is short, and it is nearly full. */

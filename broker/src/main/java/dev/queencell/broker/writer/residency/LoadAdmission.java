@@ -6,8 +6,8 @@ import java.util.UUID;
 import java.util.function.Supplier;
 
 /**
- * Decides whether a tenant that is to be loaded fits in memory. It records how much memory the
- * tenants lacked that did not fit in the last round of loads, so that {@link Eviction} frees it.
+ * Decides whether a tenant that is to be loaded fits in memory. It records the size of the largest
+ * one that did not fit in the last round of loads, so that {@link Eviction} makes room for it.
  */
 final class LoadAdmission {
   /** A tenant of up to this much heap is <em>small</em>, and so is one without a summary. */

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * <p>A load reads the rows on a thread and a database session of its own, and the writer then
  * builds the objects in steps. Tenants that arrive meanwhile share the next load, which takes the
  * same few statements for any number of them. Large tenants are loaded one by one by a second
- * loader, so that no other tenant waits for them. After a tenant that is not small, the shared
+ * loader, so that no smaller one waits for them. After a tenant that is not small, the shared
  * loader loads only small ones for a while, so tenants that keep displacing each other take a
  * bounded part of the CPU. If a load of several tenants fails, each is tried alone. The commands of
  * a tenant that fails alone are refused until its next try.

@@ -18,11 +18,11 @@ import java.util.Map;
 /**
  * Serializes and restores the state of a queue that changes too often to be written with each
  * commit, but whose loss clients could notice: the order in which partitions are served, the times
- * of last use, and the holders of leases. It is saved when the queue is unloaded or the broker
- * stops. A crash loses it, so no delivery guarantee may depend on it.
+ * of last use, and the holders of leases. It is saved when the queue is unloaded and, up to a total
+ * size, when the broker stops. A crash loses it, so no delivery guarantee may depend on it.
  *
  * <p>It also includes the in-memory state of the uncompleted messages, so that a load reads none of
- * their rows. An instance reads one saved state, in the order of its methods.
+ * their rows. An instance restores one state; call its methods in their declared order.
  */
 final class SavedQueue {
   /** Raise this with any change of the bytes, also of a cursor's. Other formats are ignored. */

@@ -24,9 +24,9 @@ import java.util.function.Consumer;
  * Builds the in-memory queues of some tenants from their database rows, in steps between which the
  * writer serves other tenants. Nothing may act on a half-built tenant. So the objects are created
  * first, without any timer. One step then restores all leases and uncompleted messages with their
- * deadlines. Only then do the other partitions become available to pops, and all are scheduled for
- * retention. A live lease stays with its holder for its remaining time, and one that has ended
- * meanwhile expires now.
+ * deadlines. Later steps offer the remaining partitions to pops, and schedule all for retention. A
+ * live lease stays with its holder for its remaining time, and one that has ended meanwhile expires
+ * now.
  */
 public final class TenantLoader {
   private final QueueDirectory directory;

@@ -37,8 +37,8 @@ import java.util.stream.Stream;
 
 /**
  * The database rows that a load needs for some tenants, read off the writer's thread. The read is
- * aborted as soon as the tenants would take more heap than allowed, so no stored state can exhaust
- * the heap.
+ * aborted as soon as the tenants' estimated heap exceeds a limit, so that a large tenant can't
+ * exhaust it.
  */
 public final class TenantRows {
   /** Most unleased open messages are offloaded, so only their rows take heap, for a while. */

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Decides when each partition's old segments (batches of messages) are deleted, by the age of the
- * oldest one, and when an empty partition is removed. A partition in which nothing can expire is
+ * oldest one, and when an empty partition is removed. A partition whose messages never expire is
  * not scheduled. One whose old segments wait for a slow group is scheduled again when that group
  * completes a message.
  *
@@ -424,7 +424,6 @@ public final class RetentionSchedule {
         0, queue.partitionCount() * MICROS / RECHECKS_PER_SECOND - cleanupMicros(queue));
   }
 
-  /** Removes an empty, idle partition. */
   private void remove(Partition partition) {
     for (var cursor : partition.cursors()) {
       // The cursor may stay in its group's ready list, and must offer nothing there.

@@ -38,10 +38,10 @@ import java.util.stream.Stream;
  * writer's thread. A read begins only after the commit that was open when it was requested, so it
  * sees everything that the writer had in memory then: a row that is not found really is gone.
  *
- * <p>Tenants take turns, and each read is short; a longer task requests several. Messages that are
- * read for a pop count against the tenant's memory for responses until the pop has taken them, and
- * nothing is read while that is used up. Data that is read for a commit, such as dead letters, is
- * throttled: after {@link OpenCommit#COPIED_BYTES_MAX}, the reader waits for that commit.
+ * <p>Tenants take turns, so a long task requests several short reads. Messages that are read for a
+ * pop count against the tenant's memory for responses until the pop has taken them, and none are
+ * read while that is used up. Data that is read for a commit, such as dead letters, is throttled:
+ * after {@link OpenCommit#COPIED_BYTES_MAX}, the reader waits for that commit.
  *
  * <p>Called by the writer's thread; one database session and one thread, one read at a time.
  */

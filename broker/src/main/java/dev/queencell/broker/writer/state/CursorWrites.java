@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 
 /**
  * Persists the changes of cursors (consumer groups' positions in partitions). A commit that changes
- * few cursors updates their rows. A commit that changes many appends them all to the cursor log as
- * one row, and their own rows lag until the next checkpoint. A busy cursor then costs PostgreSQL
- * one update every few seconds, not one per commit.
+ * few cursors updates their rows. A commit that changes many appends those that have a row to the
+ * cursor log, as one entry, and their rows lag until the next checkpoint. A busy cursor then costs
+ * PostgreSQL one update every few seconds, not one per commit.
  *
  * <p>The log is read only when a broker starts or takes over. Tenant loads and moves read the
  * cursors' rows, so a tenant's rows are brought up to date before it is unloaded or moved. Timers

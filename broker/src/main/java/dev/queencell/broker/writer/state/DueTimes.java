@@ -3,9 +3,9 @@ package dev.queencell.broker.writer.state;
 import dev.queencell.broker.store.Timeline;
 
 /**
- * Maintains the time at which a partition's last delayed message falls due, so that it survives
- * crashes and moves. The partition's row stores that time rounded up to a minute, so a stream of
- * messages with equal delays updates the row once a minute.
+ * Maintains an upper bound of the time at which a partition's last delayed message falls due. To
+ * survive crashes and moves, it is stored in the partition's row, rounded up to a minute, so
+ * messages with equal delays update the row at most once a minute.
  */
 public record DueTimes(Partition partition) {
   private static final long SECOND_MICROS = 1_000_000;

@@ -8,7 +8,7 @@ import dev.queencell.broker.store.Slice;
 
 /**
  * Encrypts and decrypts the payloads of queues with {@code encryptionEnabled}. While the broker has
- * no key, such a queue refuses all messages, so that none is ever stored in plain text.
+ * no key, such a queue refuses new messages, so that none of them is stored in plain text.
  *
  * <p>Code that appends a message checks {@link #refusal} first; {@code Appends} encrypts.
  */
@@ -33,7 +33,6 @@ public record Encryption(PayloadCipher cipher) {
     }
   }
 
-  /** The item as it is stored. */
   public PushItem stored(PushItem item, QueueOptions options) {
     if (!options.encryptionEnabled()) {
       return item;

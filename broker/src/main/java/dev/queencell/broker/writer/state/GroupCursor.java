@@ -16,7 +16,7 @@ import org.roaringbitmap.longlong.Roaring64NavigableMap;
  * subclass leases spans of consecutive messages, the other single messages; each has its own rules
  * for pops and acknowledgements.
  *
- * <p>Nothing polls a cursor. A push, an acknowledgement, an expired lease or a finished read
+ * <p>Pops don't poll cursors. A push, an acknowledgement, an expired lease or a finished read
  * {@linkplain #markReady marks it as ready}, and the writer then matches it with the waiting pops.
  */
 public abstract class GroupCursor {

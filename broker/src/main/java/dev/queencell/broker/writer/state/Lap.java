@@ -16,9 +16,9 @@ import java.util.stream.Stream;
  * <em>lap</em> goes through the partitions by id, which neither a push nor paging changes, and
  * serves each ready one once. The next starts at the lowest id.
  *
- * <p>A partition that becomes ready during a lap <em>waits</em> until the lap reaches it. It is
- * then in the <em>window</em>, and in the ready list, until a pop has served it. {@code LapRefill}
- * advances the lap, and adds the paged-out partitions.
+ * <p>A partition that becomes ready during a lap <em>waits</em> until the lap reaches it, unless it
+ * gets an early turn, as after a push. It is then in the <em>window</em>, and in the ready list,
+ * until a pop has served it. {@code LapRefill} advances the lap, and adds the paged-out partitions.
  */
 public final class Lap {
   /** One pop reads the segments of at most this many partitions from PostgreSQL. */

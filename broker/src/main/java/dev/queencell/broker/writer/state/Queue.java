@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * A queue in memory: its options, partitions and groups. Only the writer's thread touches it;
- * identity and tenant are fixed and may be read anywhere.
+ * A queue in memory: its options, partitions and groups. Only the writer's thread changes it; any
+ * thread may read {@link #id}, {@link #key} and {@link #deadLetters}.
  */
 public final class Queue {
   /** What PostgreSQL takes for a partition with its indexes, and for each of its cursors. */

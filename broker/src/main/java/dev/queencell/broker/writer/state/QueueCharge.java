@@ -12,7 +12,7 @@ import java.util.Map;
  *
  * <p>A partition is charged for its first cursor in advance, and a queue for its first group.
  * Further cursors are charged when they are created, and until then only limit the tenant's growth.
- * No cursor is ever refused, so stored messages can always be consumed.
+ * A subscribed group is never refused a cursor, so it can always consume.
  */
 public final class QueueCharge {
   public static final int QUEUE_BYTES = 1_000;

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * A concurrent index of the queues in memory, for threads other than the writer's. Any thread may
- * find a queue, and read its final and atomic fields; only the writer's thread changes anything.
+ * find a queue, and read its id, key and atomic fields; only the writer's thread changes anything.
  */
 public final class QueueIndex {
   /** A queue, a group or a partition is gone, and its rows are left. */

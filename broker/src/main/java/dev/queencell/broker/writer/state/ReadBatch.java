@@ -13,8 +13,9 @@ import java.util.function.ToLongFunction;
 
 /**
  * Combines a tenant's small database reads of one kind, requested during one pass of the writer,
- * into one statement and one turn of the {@link ColdReader}. A read that is the only one, or that
- * the combined statement can't serve, runs by itself. Used by the writer's thread.
+ * into one statement and one turn of the {@link ColdReader} per {@link #READS_MAX}. A read that is
+ * the only one, or that the combined statement can't serve, runs by itself. Used by the writer's
+ * thread.
  */
 public final class ReadBatch<K, V> {
   public static final int READS_MAX = 256;

@@ -5,7 +5,8 @@ import dev.queencell.broker.store.Rows.OpenRow;
 /**
  * Decides what moving a consumer group's position (a seek or purge) does to its delivered or
  * delayed, but uncompleted, messages. Those after the new position are read again. Those before it
- * are completed, unless the seek goes back: such a seek repeats work, and must drop none.
+ * are completed, except those scheduled for after the seek's time if it skips no undelivered
+ * message. A seek back repeats work, and must drop none.
  *
  * @param sinceMicros uncompleted messages written since then are redelivered, from the group's own
  *     copy if retention has deleted the originals

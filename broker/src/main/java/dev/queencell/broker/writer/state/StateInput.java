@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 
 /**
  * Decodes the binary state of a queue that a {@link StateOutput} has written, value by value.
- * Damaged bytes cause a runtime exception.
+ * Reading past the end throws a runtime exception; there is no checksum.
  */
 public final class StateInput {
   private final ByteBuffer in;

@@ -15,9 +15,9 @@ import java.util.function.Predicate;
  * recent messages needs no SQL. Eviction is first in, first out.
  *
  * <p>A segment that all groups complete quickly is evicted early. It would otherwise be promoted to
- * the old generation, where only a long garbage collection frees it. So is a large segment of a
- * queue without a group: each collection would copy it while all tenants wait, and reading it again
- * is cheap.
+ * the old generation, where only a long garbage collection frees it. A large segment of a queue
+ * without a group is evicted early too: each collection would copy it while all tenants wait, and
+ * reading it again is cheap.
  *
  * <p>A tenant that holds more than half of a full cache displaces only its own segments. Unlike in
  * a {@code Budget}, a tenant that is alone may fill the cache, since its segments can be evicted at

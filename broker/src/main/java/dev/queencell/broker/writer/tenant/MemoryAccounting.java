@@ -12,17 +12,18 @@ import java.util.function.Predicate;
 /**
  * Tracks and limits the heap that each tenant's state takes in the writer: its queues ({@code
  * QueueCharge}), the ids of its leases, and its partition ids from before a move. Code checks here
- * before it creates a queue, a group or a partition. Existing state is charged even beyond the
- * capacity, so it can always be loaded and used.
+ * before it creates a queue, a group or a partition. Existing state is never refused here, and is
+ * charged even beyond the capacity.
  *
  * <p>The largest tenants are refused first. A tenant whose plan caps its partitions may hold as
- * much as stays free, as in any {@link Budget}. A tenant without a cap has to leave at most a
- * thirty-second of the capacity free, so that it can have a broker to itself. Another thirty-second
- * is reserved for uncompleted messages.
+ * much as stays free, as in any {@link Budget}. A tenant without a cap may fill all but a
+ * thirty-second of the capacity, so that it can have a broker to itself. Another thirty-second is
+ * reserved for uncompleted messages.
  *
- * <p>The read positions that a tenant's groups may still need are its <em>potential</em> heap. It
- * counts only against that tenant's own growth. So each tenant always fits by itself, and when
- * several together overdraw the capacity, the largest are unloaded.
+ * <p>The read positions that a tenant's groups may still need are its <em>potential</em> heap.
+ * After the writer's pass that adds it, it counts only against that tenant's own growth. So each
+ * tenant always fits by itself, and when several together overdraw the capacity, the largest are
+ * unloaded.
  *
  * <p>For the writer's thread; {@link #use} and {@link #openMessageBytes} for any thread.
  */
@@ -124,7 +125,6 @@ public final class MemoryAccounting {
     }
   }
 
-  /** What a tenant is charged now. */
   public long bytes(UUID tenant) {
     return budget.held(tenant);
   }

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The writer's record of one tenant: whether its queues are loaded, its plan's limits, and its
  * usage totals. The object stays in memory while the queues are unloaded, so it must stay small.
- * {@link Tenants} creates and changes it. Any thread may call its methods; the public fields are
- * for the writer's thread.
+ * {@link Tenants} creates it and sets its state. Any thread may call its methods; the public fields
+ * are for the writer's thread.
  */
 public final class Tenant {
   /** Whether a tenant's queues are in memory, only in PostgreSQL, or being loaded or unloaded. */

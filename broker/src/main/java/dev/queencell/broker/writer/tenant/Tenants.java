@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 /**
  * The registry of {@link Tenant} records by id, for one term (one period in which this broker owns
  * the database). An id without a record stands for a tenant without queues and limits. Only the
- * writer's thread changes states and stores limits; all else is thread-safe.
+ * writer's thread changes states, stores limits, or calls {@link #use} and {@link #loaded()}; all
+ * else is thread-safe.
  */
 public final class Tenants {
   private static final int SHARED_LIMITS_MAX = 256;
@@ -38,7 +39,6 @@ public final class Tenants {
 
   private final Map<UUID, Tenant> byId = new ConcurrentHashMap<>();
 
-  /** Least recently used first. */
   private final SequencedSet<Tenant> loaded = new LinkedHashSet<>();
 
   /** Reads limits, sums and moves, before the term serves. */
