@@ -222,7 +222,7 @@ public final class Term {
 
   /** The pops that wait for memory for their response. */
   public int popsWithoutCapacity() {
-    return parts.parked.countWithoutCapacity;
+    return parts.parked.countWithoutCapacity();
   }
 
   /** The open messages of all tenants. */

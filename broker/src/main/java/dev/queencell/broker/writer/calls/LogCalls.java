@@ -146,7 +146,7 @@ public record LogCalls(WriterCalls calls) {
         queue.namespace,
         queue.task,
         queue.options,
-        PagedQueue.of(queue).purgedEpoch);
+        PagedQueue.of(queue).purgedEpoch());
   }
 
   /** Those of some partitions that exist. */

@@ -135,7 +135,7 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
         return lap.windowSize() < size;
       }
       if (!lap.extend(lastId)) {
-        if (!lap.hasGap) {
+        if (!lap.hasGap()) {
           own.endLap();
           PagedQueue.of(group.queue).searchAgainIfMissed(group);
         }

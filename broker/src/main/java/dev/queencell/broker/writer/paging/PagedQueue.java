@@ -86,7 +86,7 @@ public final class PagedQueue implements PagedOut {
   long epoch = 1;
 
   /** The partitions of earlier epochs are empty, whatever their rows say. */
-  public long purgedEpoch;
+  long purgedEpoch;
 
   /** The time of that purge; 0 once retention has seen all its partitions. */
   long purgedAtMicros;
@@ -136,6 +136,10 @@ public final class PagedQueue implements PagedOut {
   /** Restores the state of a queue that has its groups. */
   public static void load(QueueDirectory directory, Queue queue, PagingRow row) {
     directory.beginPaging(queue, commit -> PagingState.restore(new PagedQueue(queue, commit), row));
+  }
+
+  public long purgedEpoch() {
+    return purgedEpoch;
   }
 
   @Override

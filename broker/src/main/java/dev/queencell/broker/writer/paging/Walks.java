@@ -103,14 +103,14 @@ public record Walks(
   }
 
   private void readLap(Group group, PagedGroup own) {
-    long afterId = group.lap.atId;
+    long afterId = group.lap.atId();
     pageIn.readCandidates(
         group,
         afterId,
         own.ready,
         page -> {
           own.foundNothing = true;
-          if (group.lap.atId == afterId) {
+          if (group.lap.atId() == afterId) {
             refill(group)
                 .admit(page, own.wantedSize, one -> own.foundNothing &= !takeIfReady(group, one));
           }

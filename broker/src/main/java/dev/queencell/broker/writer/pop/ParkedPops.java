@@ -45,7 +45,7 @@ public final class ParkedPops {
   private boolean checkScheduled;
 
   /** The number of pops that lacked response memory at the last check; for any thread. */
-  public volatile int countWithoutCapacity;
+  private volatile int countWithoutCapacity;
 
   public ParkedPops(
       WriterClock clock,
@@ -124,6 +124,10 @@ public final class ParkedPops {
   private static boolean lastCall(PopCommand pop) {
     var pops = pop.group == null ? null : GroupPops.of(pop.group);
     return pop.reads.lastCall() || (pops != null && pops.linger.lastCall(pops, pop));
+  }
+
+  public int countWithoutCapacity() {
+    return countWithoutCapacity;
   }
 
   /** Unparks a pop, and ends its reads and its timeout. */

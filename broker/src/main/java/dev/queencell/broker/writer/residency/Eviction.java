@@ -90,7 +90,7 @@ public final class Eviction {
   private long reviewAtMicros;
 
   /** The number of reviews that have unloaded a tenant, or have left some for the next review. */
-  public long steps;
+  private long steps;
 
   public Eviction(
       WriterClock clock,
@@ -113,6 +113,10 @@ public final class Eviction {
     return use.used() > SHORT * use.capacity();
   }
 
+  public long steps() {
+    return steps;
+  }
+
   /**
    * Unloads some tenants, if it is time; true when the open commit has their rows to write.
    *
@@ -130,7 +134,7 @@ public final class Eviction {
     }
     var use = residency.admission.demand();
     if (lacked) {
-      use = new BudgetUse(use.used() + accounting.lackingPotentialBytes, use.capacity());
+      use = new BudgetUse(use.used() + accounting.lackingPotentialBytes(), use.capacity());
     }
     if (use.used() <= KEPT * use.capacity() && leaving.isEmpty() && draining == null) {
       return false;

@@ -43,7 +43,7 @@ public final class Lap {
   private SequencedSet<GroupCursor> window = Collections.emptyNavigableSet();
 
   /** The lap has passed the partitions up to this id. */
-  public long atId = NOT_BEGUN;
+  private long atId = NOT_BEGUN;
 
   /** The lap ends here, so that a stream of new partitions can't prolong it for ever. */
   private long endId;
@@ -51,10 +51,18 @@ public final class Lap {
   private boolean isExtended;
 
   /** Whether the lap has skipped ids, or has passed some before its tenant was loaded. */
-  public boolean hasGap;
+  private boolean hasGap;
 
   Lap(Group group) {
     this.group = group;
+  }
+
+  public long atId() {
+    return atId;
+  }
+
+  public boolean hasGap() {
+    return hasGap;
   }
 
   /** Whether laps decide on the group's turns; otherwise its ready list alone does. */

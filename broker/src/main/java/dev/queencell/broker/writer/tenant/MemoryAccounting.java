@@ -47,7 +47,7 @@ public final class MemoryAccounting {
   private long newPotentialBytes;
 
   /** The potential heap of the tenant that was last refused. */
-  public long lackingPotentialBytes;
+  private long lackingPotentialBytes;
 
   /**
    * @param isCapped whether a tenant's plan caps its partitions
@@ -56,6 +56,10 @@ public final class MemoryAccounting {
     this.reserveBytes = capacityBytes / RESERVE_PARTS;
     this.budget = new Budget<>(capacityBytes - reserveBytes);
     this.isCapped = isCapped;
+  }
+
+  public long lackingPotentialBytes() {
+    return lackingPotentialBytes;
   }
 
   /** Whether a tenant may grow by some bytes. */
