@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Builds a benchmark report's groups of charts in reading order, except those of paired
- * comparisons.
+ * Builds a benchmark report's groups of charts in reading order. {@code PairedSection} charts the
+ * comparisons whose two targets alternate within one run.
  */
 public final class Figures {
   /** With more points than this, only tables, ladders and comparisons are shown. */

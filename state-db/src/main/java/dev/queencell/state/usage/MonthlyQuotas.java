@@ -14,11 +14,10 @@ import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Checks clusters' message counts against their quotas for the current month (UTC), and announces
- * warnings and blocks. A cluster is a tenant's set of queues. Whether a cluster is blocked is
- * always computed from its count and its quota; only the announcements are stored. Each level is
- * announced once per cluster and month, rising only, in the mail outbox, and a block also on the
- * proxies' feed of changes, both in the transaction that changed the count. Thread-safe.
+ * Checks clusters' message counts against their quotas for the current month (UTC). A cluster is a
+ * tenant's set of queues. A warning and a block are each mailed at most once per cluster and month,
+ * rising only. Every block and release is stored, and published on the proxies' feed of changes, in
+ * the transaction of the check. Thread-safe.
  */
 public final class MonthlyQuotas {
   private record Standing(
