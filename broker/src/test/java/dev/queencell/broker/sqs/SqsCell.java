@@ -122,7 +122,8 @@ final class SqsCell implements AutoCloseable {
     count(
         "pg_stat_activity WHERE CASE WHEN datname = current_database() AND application_name"
             + " LIKE '%journal%' THEN pg_terminate_backend(pid, 30000) END");
-    engine.configure(BYSTANDER, "written", null, null, Json.object(), false);
+    // A new queue each time, since an unchanged configuration commits nothing.
+    engine.configure(BYSTANDER, "written-" + takeovers, null, null, Json.object(), false);
     Await.until("a new term serves", () -> engine.stats().takeovers() > takeovers);
   }
 
