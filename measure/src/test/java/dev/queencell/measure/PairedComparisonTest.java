@@ -90,7 +90,7 @@ class PairedComparisonTest {
       boolean isA = ORDER.charAt(i) == 'a';
       var slice = record.withArray("slices").addObject().put("side", isA ? "a" : "b");
       slice.put("target", isA ? targetA : "broker").put("deliveredPerSec", 100);
-      slice.put("startEpochMs", EPOCH_MS + 1_500 + 4_000 * i).put("seconds", 4);
+      slice.put("startEpochMs", EPOCH_MS + 1_500 + 4_000L * i).put("seconds", 4);
       slice.putObject("latencyMs").put("p50", isA ? 5 : 4).put("p99", 20 + i);
     }
     JsonFile.write(folder.resolve("paired-100.json"), record);
