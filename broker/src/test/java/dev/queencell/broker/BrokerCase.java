@@ -27,7 +27,7 @@ public abstract class BrokerCase {
     api.close();
   }
 
-  /** Replaces the engine and the API. Clients of the former API no longer work. */
+  /** Replaces the engine and the API. This invalidates existing API clients. */
   protected static void restartBroker() {
     closeBroker();
     openBroker();

@@ -24,7 +24,7 @@ final class InventoryChanges {
    * The tenants whose queues or storage have changed since a polling cursor.
    *
    * @param next the cursor for the next call
-   * @param reset the cursor is no longer valid: any tenant may have changed, and none is listed
+   * @param reset the cursor is invalid: any tenant may have changed, and none is listed
    */
   record Changes(String next, boolean reset, List<UUID> tenants) {}
 

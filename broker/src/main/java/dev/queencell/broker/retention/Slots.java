@@ -67,8 +67,8 @@ final class Slots {
   }
 
   /**
-   * A child table (slot) that no longer receives rows and awaits its truncation. Partitions with
-   * ids below {@code liveFrom} have no live rows in it.
+   * A child table (slot) that is closed to inserts and awaits its truncation. Partitions with ids
+   * below {@code liveFrom} have no live rows in it.
    */
   private static final class Closed {
     final short number;

@@ -127,7 +127,7 @@ public final class PushAdmission {
     nowNanos = nanoTime;
   }
 
-  /** Records that one queue of a tenant is no longer throttled. */
+  /** Records the end of the throttling of one of a tenant's queues. */
   synchronized void freed(UUID tenantId) {
     var tenant = tenants.get(tenantId);
     tenant.slowedQueues--;

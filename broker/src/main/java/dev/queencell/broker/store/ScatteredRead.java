@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
  * A bounded database read of messages at arbitrary offsets of one partition. Each message comes
  * from its segment (a stored batch of messages) or, if retention has deleted that, from a copy that
  * was saved for a consumer group that has not completed it. A copy is durable before its segment is
- * deleted, so a message in neither place no longer exists. The writer thread creates the read, and
+ * deleted, so a message in neither place does not exist. The writer thread creates the read, and
  * the reader thread runs it.
  *
  * @param groupId the group whose copies replace the segments below {@code firstOffset}; 0 for none

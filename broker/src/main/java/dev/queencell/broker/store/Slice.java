@@ -4,9 +4,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A view of a range of a byte array that is no longer modified. Payloads and ids are passed around
- * as slices of their request body, so that they are copied only once, into the batch of messages
- * that is stored.
+ * A view of a range of a byte array that nothing modifies. Payloads and ids are passed around as
+ * slices of their request body, so that they are copied only once, into the batch of messages that
+ * is stored.
  */
 public record Slice(byte[] array, int offset, int length) {
   public static Slice of(byte[] bytes) {

@@ -176,7 +176,7 @@ public final class TimerBatch implements TransactionParticipant {
     }
     if (!operations.isEmpty()) {
       var totals = ScheduleTotals.read(context, tenant).plus(moreSchedules, 0);
-      // A proxy refuses a blocked tenant's scheduling, so this tenant is no longer blocked.
+      // A proxy refuses a blocked tenant's scheduling, so this tenant is not blocked.
       totals.withBlocked(totals.blocked() && !schedules()).store(context, tenant);
     }
   }

@@ -204,7 +204,7 @@ final class RandomHistory implements Simulation.Listener {
             .whenComplete((_, thrown) -> keep(thrown));
   }
 
-  /** The client no longer accepts a response to this request. */
+  /** The client abandons this request, and ignores its response. */
   void abandon(CompletableFuture<?> response) {
     open.remove(response);
   }

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that returned jobs that no pop takes are offloaded from memory, and behave as before. */
+/**
+ * Tests that returned jobs that no pop takes are offloaded from memory, without a change in
+ * delivery.
+ */
 class OffloadedMessagesTest {
   /** A lease of 10 s, and the 5 s after which its messages are offloaded. */
   private static final int UNTIL_OFFLOADED = 16;

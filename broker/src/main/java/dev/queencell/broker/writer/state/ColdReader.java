@@ -373,7 +373,7 @@ public final class ColdReader {
   /**
    * The same as {@link #fetch} for open messages, which may lie anywhere.
    *
-   * @param gone gets the offset of each message that is no longer stored
+   * @param gone gets the offset of each message that has been deleted
    */
   public void fetchAt(
       BooleanSupplier popIsOver,
