@@ -68,7 +68,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: state
-          image: localhost/queen-cell:0.7.0
+          image: localhost/queen-cell:0.8.0
           args: [state]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
@@ -111,7 +111,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: broker
-          image: localhost/queen-cell:0.7.0
+          image: localhost/queen-cell:0.8.0
           args: [broker]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:
@@ -152,7 +152,7 @@ spec:
       securityContext: { runAsNonRoot: true, fsGroup: 10001, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: proxy
-          image: localhost/queen-cell:0.7.0
+          image: localhost/queen-cell:0.8.0
           args: [proxy]
           envFrom: [{ configMapRef: { name: queen-cell } }]
           env:

@@ -46,7 +46,7 @@ class MigrationsIT {
   private static final UUID ON_A_PLAN = new UUID(7, 7);
 
   /** The last migration of each release. */
-  private static final List<String> RELEASED = List.of("8", "19", "36", "45", "74");
+  private static final List<String> RELEASED = List.of("8", "19", "36", "45", "74", "75");
 
   @RegisterExtension static final TestDatabase FILLED = TestDatabase.empty();
   @RegisterExtension static final TestDatabase OLD = TestDatabase.empty();
