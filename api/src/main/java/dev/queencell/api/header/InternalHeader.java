@@ -24,6 +24,8 @@ public enum InternalHeader {
   FORWARDED("x-queen-forwarded", Use.REQUEST),
   /** With a configure call whose key may create a queue, but not change one. */
   DECLARE_ONLY("x-queen-declare-only", Use.REQUEST),
+  /** With the pops and acknowledgements of the deliverer, see {@code TargetCall}. */
+  TARGET("x-queen-target", Use.REQUEST),
   PLAN(PlanHeaders.CODE, Use.REQUEST),
 
   DEFAULT_RETENTION(

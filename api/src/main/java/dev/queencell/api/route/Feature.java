@@ -9,7 +9,8 @@ public enum Feature {
   KV,
   TIMERS,
   EPHEMERAL,
-  SQS;
+  SQS,
+  TARGETS;
 
   /** The name in a plan's features. */
   public String wireName() {

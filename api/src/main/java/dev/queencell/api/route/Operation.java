@@ -13,6 +13,8 @@ public enum Operation {
   RENEWAL,
   CONFIGURE,
   QUEUE_DELETE,
+  /** Sets a queue's target, and may create the queue. */
+  TARGET_PUT,
   DLQ_REPLAY,
   DLQ_REPLAY_JOB,
   DLQ_RETRY,
