@@ -84,6 +84,8 @@
     <!-- ConsolePage names this version too. -->
     <marked.version>16.4.1</marked.version>
     <httpclient5.version>5.6.5</httpclient5.version>
+    <!-- The version that HttpClient depends on. -->
+    <httpcore5.version>5.4.4</httpcore5.version>
     <jackson.version>3.3.0</jackson.version>
     <!-- For the client library alone, which has to run under Spring Boot 3. -->
     <jackson2.version>2.23.0</jackson2.version>
@@ -95,6 +97,7 @@
     <!-- Releases from 1.10 on print text into every test log. -->
     <jqwik.version>1.9.3</jqwik.version>
     <json-schema-validator.version>3.0.9</json-schema-validator.version>
+    <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <pitest.version>1.30.2</pitest.version>
     <pitest-junit5.version>1.2.3</pitest-junit5.version>
@@ -109,6 +112,8 @@
     <spring.version>6.2.19</spring.version>
     <spring-boot.version>3.5.16</spring-boot.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
+    <!-- For tests: the receivers are held to this library's signatures. -->
+    <standardwebhooks.version>1.3.0</standardwebhooks.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <xz.version>1.12</xz.version>
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
@@ -409,6 +414,21 @@
         <groupId>org.apache.httpcomponents.client5</groupId>
         <artifactId>httpclient5</artifactId>
         <version>${httpclient5.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
+        <version>${httpcore5.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.jspecify</groupId>
+        <artifactId>jspecify</artifactId>
+        <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.standardwebhooks</groupId>
+        <artifactId>standardwebhooks</artifactId>
+        <version>${standardwebhooks.version}</version>
       </dependency>
       <dependency>
         <groupId>org.slf4j</groupId>

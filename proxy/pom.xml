@@ -80,6 +80,7 @@
                   <targetPath>client/${project.version}</targetPath>
                   <includes>
                     <include>client-${project.version}.jar</include>
+                    <include>client-${project.version}-sources.jar</include>
                     <include>.flattened-pom.xml</include>
                   </includes>
                 </resource>
@@ -88,6 +89,7 @@
                   <targetPath>client-spring-boot-starter/${project.version}</targetPath>
                   <includes>
                     <include>client-spring-boot-starter-${project.version}.jar</include>
+                    <include>client-spring-boot-starter-${project.version}-sources.jar</include>
                     <include>.flattened-pom.xml</include>
                   </includes>
                 </resource>

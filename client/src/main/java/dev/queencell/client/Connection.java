@@ -5,6 +5,7 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.Serial;
 import java.net.InetSocketAddress;
 import java.net.ProtocolException;
 import java.net.Socket;
@@ -13,7 +14,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
-import org.apache.hc.client5.http.ConnectTimeoutException;
 import org.apache.hc.core5.http.ContentLengthStrategy;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpException;
@@ -85,6 +85,15 @@ final class Connection {
   record Response(
       int status, byte[] body, int retryAfterSeconds, Header ignored, RatePace.Reading rate) {}
 
+  /** Signals that the connection or its TLS handshake was not made in time. */
+  static final class ConnectTimeoutException extends SocketTimeoutException {
+    @Serial private static final long serialVersionUID = 1;
+
+    ConnectTimeoutException(InetSocketAddress address) {
+      super("no connection to " + address + " in time");
+    }
+  }
+
   Connection(boolean throughSocks) throws IOException {
     channel = throughSocks ? null : SocketChannel.open();
     tcp = throughSocks ? new Socket() : channel.socket();
@@ -119,7 +128,7 @@ final class Connection {
       }
     } catch (IOException e) {
       throw expired || e instanceof SocketTimeoutException
-          ? new ConnectTimeoutException("no connection to " + address + " in time")
+          ? new ConnectTimeoutException(address)
           : e;
     }
     out = socket.getOutputStream();

@@ -8,26 +8,16 @@ import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
-import javax.net.ssl.SSLPeerUnverifiedException;
-import javax.net.ssl.SSLSession;
-import org.apache.hc.client5.http.ConnectTimeoutException;
-import org.apache.hc.client5.http.protocol.HttpClientContext;
-import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
-import org.apache.hc.client5.http.ssl.DefaultHostnameVerifier;
-import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
 import org.apache.hc.core5.http.ConnectionRequestTimeoutException;
-import org.apache.hc.core5.ssl.SSLContexts;
 
 /**
  * Sends HTTP requests and reads their responses over a pool of keep-alive connections. Only this
  * class, its {@link ConnectionPool} and their {@link Connection}s use the HTTP library, which
- * parses responses and sets up TLS.
+ * parses responses.
  *
  * <p>There are no cookies, redirects, compression or retries. Thread-safe; blocks the calling
  * thread, which should be a virtual one.
@@ -79,7 +69,7 @@ final class HttpTransport implements AutoCloseable {
   }
 
   HttpTransport(URI baseUrl, QueenTransport.Options options, List<Certificate> trusted) {
-    this(baseUrl, options, isHttps(baseUrl) ? tlsOf(trusting(trusted)) : null);
+    this(baseUrl, options, isHttps(baseUrl) ? new JdkTls(trusted) : null);
   }
 
   HttpTransport(URI baseUrl, QueenTransport.Options options, QueenTransport.Tls tls) {
@@ -100,38 +90,6 @@ final class HttpTransport implements AutoCloseable {
 
   private static boolean isHttps(URI url) {
     return "https".equals(url.getScheme());
-  }
-
-  private static QueenTransport.Tls tlsOf(DefaultClientTlsStrategy strategy) {
-    return (tcp, host, port) -> strategy.upgrade(tcp, host, port, null, HttpClientContext.create());
-  }
-
-  private static DefaultClientTlsStrategy trusting(List<Certificate> trusted) {
-    if (trusted.isEmpty()) {
-      return DefaultClientTlsStrategy.createDefault();
-    }
-    try {
-      var store = KeyStore.getInstance("PKCS12");
-      store.load(null, null);
-      for (var certificate : trusted) {
-        store.setCertificateEntry("trusted-" + store.size(), certificate);
-      }
-      return new DefaultClientTlsStrategy(
-          SSLContexts.custom().loadTrustMaterial(store, null).build(),
-          HostnameVerificationPolicy.CLIENT,
-          (host, session) -> isExpected(host, session, trusted));
-    } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalArgumentException("the certificates can't be used: " + e.getMessage(), e);
-    }
-  }
-
-  private static boolean isExpected(String host, SSLSession session, List<Certificate> trusted) {
-    try {
-      return trusted.contains(session.getPeerCertificates()[0])
-          || new DefaultHostnameVerifier().verify(host, session);
-    } catch (SSLPeerUnverifiedException e) {
-      return false;
-    }
   }
 
   private static int portOf(URI url) {
@@ -234,7 +192,7 @@ final class HttpTransport implements AutoCloseable {
     }
     return switch (e) {
       case ConnectionRequestTimeoutException full -> Failure.POOL_EXHAUSTED;
-      case ConnectTimeoutException late -> Failure.CONNECT_TIMEOUT;
+      case Connection.ConnectTimeoutException late -> Failure.CONNECT_TIMEOUT;
       case SocketTimeoutException silent -> Failure.TIMEOUT;
       case InterruptedIOException cut -> Failure.INTERRUPTED;
       case ConnectException refused -> Failure.REFUSED;
