@@ -2,6 +2,7 @@ package dev.queencell.broker;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineStats;
@@ -194,14 +195,14 @@ public final class FixtureEngine implements Engine {
   }
 
   @Override
-  public Optional<QueueView> declare(UUID tenant, QueueSettings sent, QueueCaps caps) {
+  public Declared declare(UUID tenant, QueueSettings sent, QueueCaps caps) {
     var queue = sent.queue();
     var options = sent.options();
     ask(
         tenant,
         "declare " + queue + " " + sent.namespace() + " " + sent.task() + " " + sent.replace(),
         options);
-    return Optional.of(view(queue));
+    return new Declared.Accepted(view(queue));
   }
 
   @Override

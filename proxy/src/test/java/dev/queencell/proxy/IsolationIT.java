@@ -115,7 +115,7 @@ class IsolationIT {
   }
 
   @Test
-  void aKeyThatProducesAndConsumesDeclaresOnlyANewOrUnchangedQueueOfItsOwn() {
+  void aKeyThatProducesAndConsumesChangesNoChosenOptionAndNoOtherTenantsQueue() {
     var path = "/api/v1/configure";
     var jobs = "{\"queue\":\"jobs\",%s}";
     var declared = jobs.formatted("\"options\":{\"delivery\":\"shared\",\"retryDelay\":500}");
@@ -136,6 +136,9 @@ class IsolationIT {
       var refused = declare.apply(jobs.formatted(change));
       assertEquals(403, refused.status(), change);
       assertEquals("missing_scope", refused.json().path("reason").asString());
+      var named = refused.json().path("differingOptions").toString();
+      var option = change.contains("replace") ? "\"retryDelay\"" : change.split(":", 2)[0];
+      assertEquals("[" + option + "]", named, change);
     }
     assertEquals(created.json(), declare.apply(declared).json());
     done(attacker, "POST", path, jobs.formatted("\"paused\":{\"pops\":true}"));

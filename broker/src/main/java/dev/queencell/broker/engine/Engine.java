@@ -136,11 +136,10 @@ public interface Engine extends AutoCloseable {
   }
 
   /**
-   * Like {@link #configure}, but never changes a queue that exists.
-   *
-   * @return empty when the call would change the queue
+   * Like {@link #configure}, for a caller that may not administer queues. Changes an existing queue
+   * only if nobody has chosen its options, and never so that messages are removed or held back.
    */
-  Optional<QueueView> declare(UUID tenant, QueueSettings settings, QueueCaps caps);
+  Declared declare(UUID tenant, QueueSettings settings, QueueCaps caps);
 
   /** Counts what {@link #configure} with these options would discard. Changes nothing. */
   ExpiringMessages expiringUnder(UUID tenant, String queue, ObjectNode options, boolean replace);

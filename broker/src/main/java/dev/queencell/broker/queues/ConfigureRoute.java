@@ -1,6 +1,7 @@
 package dev.queencell.broker.queues;
 
 import dev.queencell.api.header.InternalHeader;
+import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.ExpiringMessages;
 import dev.queencell.broker.engine.QueueSettings;
@@ -57,12 +58,11 @@ public record ConfigureRoute(Engine engine) {
     var settings = new QueueSettings(queue, namespace, task, options, replace);
     try {
       if (request.ctx.header(InternalHeader.DECLARE_ONLY.field) != null) {
-        var declared =
-            engine
-                .declare(tenant, settings, request.exchange.caps())
-                .orElseThrow(ConfigureRoute::changeRefusal);
-        return IgnoredFields.addOptions(
-            new QueueDocuments(declared).configured(), ignored.stream());
+        return switch (engine.declare(tenant, settings, request.exchange.caps())) {
+          case Declared.Accepted(var view) ->
+              IgnoredFields.addOptions(new QueueDocuments(view).configured(), ignored.stream());
+          case Declared.Refused(var differing) -> changeRefusal(differing);
+        };
       }
       var expiring = engine.expiringUnder(tenant, queue, options, replace);
       var view = engine.configure(tenant, settings, request.exchange.caps());
@@ -73,9 +73,15 @@ public record ConfigureRoute(Engine engine) {
     }
   }
 
-  private static HttpProblem changeRefusal() {
-    var text = "the queue exists with other options; changing them requires the scope admin";
-    return new HttpProblem(403, text, "forbidden").because("missing_scope");
+  private static Document changeRefusal(List<String> differing) {
+    var text =
+        "the queue exists with other options (%s); changing them requires the scope admin"
+            .formatted(String.join(", ", differing));
+    return Document.of("error", text)
+        .put("code", "forbidden")
+        .put("reason", "missing_scope")
+        .put("differingOptions", differing)
+        .withStatus(403);
   }
 
   private static Document withWarning(Document response, ExpiringMessages expiring) {

@@ -35,7 +35,7 @@ public enum Scope {
     };
   }
 
-  /** True when these scopes allow a configure call only for a new or unchanged queue. */
+  /** True when these scopes allow a configure call only to declare a queue. */
   public static boolean onlyDeclare(Set<Scope> held) {
     return held.contains(PRODUCE) && held.contains(CONSUME) && !held.contains(ADMIN);
   }

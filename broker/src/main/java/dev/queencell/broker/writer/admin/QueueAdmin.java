@@ -1,8 +1,10 @@
 package dev.queencell.broker.writer.admin;
 
+import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.engine.QueueSettings;
 import dev.queencell.broker.engine.QueueView;
+import dev.queencell.broker.rule.DeclareRules;
 import dev.queencell.broker.rule.DeliveryOptions;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueOptions;
@@ -17,8 +19,8 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.Seek;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
 /** Applies management requests to queues: creates, configures and purges them. */
@@ -49,18 +51,35 @@ public record QueueAdmin(
     return QueueViews.of(queue, directory.timeline());
   }
 
-  /** Creates a missing queue, or finds one as the call describes it; else empty. */
-  public Optional<QueueView> declare(UUID tenant, QueueSettings sent) {
+  /** Configures a queue as far as the {@link DeclareRules} allow: wholly, or not at all. */
+  public Declared declare(UUID tenant, QueueSettings sent) {
     var queue = directory.find(tenant, sent.queue());
     if (queue == null) {
-      return Optional.of(configure(tenant, sent));
+      return new Declared.Accepted(configure(tenant, sent));
     }
-    boolean isUnchanged =
-        OptionsJson.apply(queue.options, sent.options(), sent.replace()).equals(queue.options)
-            && sentOr(sent.namespace(), sent.replace() ? "" : queue.namespace)
-                .equals(queue.namespace)
-            && sentOr(sent.task(), sent.replace() ? "" : queue.task).equals(queue.task);
-    return isUnchanged ? Optional.of(QueueViews.of(queue, directory.timeline())) : Optional.empty();
+    var differing = differing(queue, sent);
+    if (differing.isEmpty()) {
+      return new Declared.Accepted(QueueViews.of(queue, directory.timeline()));
+    }
+    boolean mayChange =
+        QueueDirectory.hasImplicitOptions(queue)
+            && DeclareRules.areHarmless(differing)
+            && (queue.groups.isEmpty() || !differing.contains("delivery"));
+    return mayChange
+        ? new Declared.Accepted(configure(tenant, sent))
+        : new Declared.Refused(differing);
+  }
+
+  private static List<String> differing(Queue queue, QueueSettings sent) {
+    var options = OptionsJson.apply(queue.options, sent.options(), sent.replace());
+    var names = new ArrayList<>(DeclareRules.differing(queue.options, options));
+    if (!sentOr(sent.namespace(), sent.replace() ? "" : queue.namespace).equals(queue.namespace)) {
+      names.add("namespace");
+    }
+    if (!sentOr(sent.task(), sent.replace() ? "" : queue.task).equals(queue.task)) {
+      names.add("task");
+    }
+    return names;
   }
 
   public Queue create(

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.calls;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.Declared;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.Engine.Role;
@@ -327,9 +328,8 @@ public abstract class EngineCalls implements Engine {
   }
 
   @Override
-  public Optional<QueueView> declare(UUID tenant, QueueSettings settings, QueueCaps caps) {
-    WriterTask.Body<Optional<QueueView>> declare =
-        writer -> writer.queueAdmin.declare(tenant, settings);
+  public Declared declare(UUID tenant, QueueSettings settings, QueueCaps caps) {
+    WriterTask.Body<Declared> declare = writer -> writer.queueAdmin.declare(tenant, settings);
     return calls.inSteps(tenant, underCaps(caps, settings.destinations(), declare));
   }
 

@@ -6,6 +6,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.SqsCommands.SqsQueue;
+import dev.queencell.broker.rule.DeclareRules;
 import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.QueueCount;
 import dev.queencell.broker.store.QueueOptions;
@@ -189,6 +190,15 @@ public final class QueueDirectory {
     return queue != null
         ? queue
         : create(tenant, name, part(name, 0), part(name, 1), underPlan(tenant, options));
+  }
+
+  /** Whether a queue's options, namespace and task are those that a push would have given it. */
+  public static boolean hasImplicitOptions(Queue queue) {
+    var implicit = OptionsJson.retaining(IMPLICIT, queue.options.defaultRetentionSeconds());
+    return queue.options.sqs() == null
+        && DeclareRules.differing(queue.options, implicit).isEmpty()
+        && queue.namespace.equals(part(queue.key.name(), 0))
+        && queue.task.equals(part(queue.key.name(), 1));
   }
 
   /** The options of a tenant's new queue: these, with its plan's default retention. */

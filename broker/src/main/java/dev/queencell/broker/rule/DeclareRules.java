@@ -1,0 +1,60 @@
+package dev.queencell.broker.rule;
+
+import dev.queencell.broker.store.OptionTable;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.platform.Json;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The rules for declaring a queue: a configure call by a key that may produce and consume, but not
+ * administer. A producer's first push may create the queue before its worker starts. Nobody has
+ * chosen that queue's options, so the worker's declaration may still set them, unless that would
+ * remove or hold back messages.
+ */
+public final class DeclareRules {
+  /** An allow list, so that a new option needs the scope admin until it is added here. */
+  private static final Set<String> HARMLESS =
+      Set.of(
+          "namespace",
+          "task",
+          "priority",
+          "delivery",
+          "leaseTime",
+          "leaseDurability",
+          "retryLimit",
+          "retryLimitCounts",
+          "retryDelay",
+          "retryDelayMax",
+          "partitionConcurrency",
+          "partitionRate",
+          "partitionRateSeconds",
+          "minPopWaitTime",
+          "dedupWindowSeconds",
+          "emptyPartitionSeconds",
+          "backPressure",
+          "encryptionEnabled");
+
+  private DeclareRules() {}
+
+  /** Whether the named options can change while every stored message stays deliverable. */
+  public static boolean areHarmless(List<String> options) {
+    return HARMLESS.containsAll(options);
+  }
+
+  /**
+   * The names of the options that differ. An option that is off until it is set also differs from
+   * its own default, once it has been set.
+   */
+  public static List<String> differing(QueueOptions one, QueueOptions other) {
+    var these = Json.mapper().valueToTree(one);
+    var those = Json.mapper().valueToTree(other);
+    return OptionTable.ROWS.stream()
+        .filter(
+            row ->
+                !these.path(row.name()).equals(those.path(row.name()))
+                    || !these.path(row.spec().sentFlag()).equals(those.path(row.spec().sentFlag())))
+        .map(OptionTable.Row::name)
+        .toList();
+  }
+}

@@ -1,0 +1,94 @@
+package dev.queencell.broker.writer;
+
+import static dev.queencell.broker.writer.SimulatedQueue.texts;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import dev.queencell.broker.engine.Declared;
+import dev.queencell.broker.engine.QueueCaps;
+import dev.queencell.broker.engine.QueueSettings;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.platform.Json;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what a caller that may not administer queues can change by declaring one. */
+class DeclareTest {
+  private static final String WORKER = "'delivery':'shared','retryLimit':5,'retryDelay':1000";
+
+  private final Simulation simulation = new Simulation(1, 1 << 20, 1 << 20, config -> config);
+  private final SimulatedQueue queue =
+      new SimulatedQueue(simulation, UUID.randomUUID(), "shop.orders");
+
+  @BeforeEach
+  void createTheQueueByAPushUnderAPlan() {
+    var plan = TenantLimits.parse("{\"default_retention_seconds\":86400}");
+    simulation.engine().calls().admit(queue.tenant(), plan);
+    queue.push("first");
+  }
+
+  @AfterEach
+  void close() {
+    simulation.close();
+  }
+
+  /** The options that a refusal names; empty when the declaration is accepted. */
+  private List<String> declare(String options) {
+    var json = ("{" + options + "}").replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    var settings = new QueueSettings("shop.orders", null, null, Json.readObject(json), false);
+    return switch (simulation.engine().declare(queue.tenant(), settings, QueueCaps.NONE)) {
+      case Declared.Accepted _ -> List.of();
+      case Declared.Refused(var differing) -> differing;
+    };
+  }
+
+  @Test
+  void theFirstDeclarationSetsTheOptionsAndLaterOnesCanOnlyRepeatThem() {
+    assertEquals(List.of(), declare(WORKER));
+    assertEquals(List.of(), declare(WORKER));
+    assertEquals(List.of("leaseTime", "retryLimit"), declare("'retryLimit':6,'leaseTime':9"));
+
+    assertEquals("shared", queue.view().options().delivery());
+    assertEquals(5, queue.view().options().retryLimit());
+    assertEquals(List.of("first"), texts(queue.pop(9)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "'ttl':3600",
+        "'retentionSeconds':1",
+        "'completedRetentionSeconds':1",
+        "'maxWaitTimeSeconds':1",
+        "'paused':{'pops':true}",
+        "'delayedProcessing':60",
+        "'windowBuffer':60",
+        "'maxSize':1",
+        "'deadLetterQueue':false"
+      })
+  void anOptionThatRemovesOrHoldsBackMessagesRefusesTheWholeDeclaration(String option) {
+    var before = queue.view().options();
+
+    assertEquals(List.of("leaseTime", option.split("'", 3)[1]), declare("'leaseTime':9," + option));
+
+    assertEquals(before, queue.view().options());
+  }
+
+  @Test
+  void anAdminsChoiceStaysEvenIfItIsTheDefault() {
+    queue.configure("'retryLimit':3");
+    assertEquals(List.of("retryLimit", "retryDelay", "delivery"), declare(WORKER));
+  }
+
+  @Test
+  void aPopFixesTheDeliveryButNotTheOtherOptions() {
+    queue.pop(1);
+    assertEquals(List.of("delivery"), declare("'delivery':'shared'"));
+    assertEquals(List.of(), declare("'retryLimit':5"));
+  }
+}
