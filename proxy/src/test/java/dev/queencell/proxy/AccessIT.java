@@ -154,8 +154,11 @@ class AccessIT extends EdgeFixture {
     assertStatus(200, tenant, read, "GET", "/api/v1/kv/ns/k");
     assertStatus(403, tenant, read, "PUT", "/api/v1/kv/ns/k");
     assertStatus(200, tenant, consume, "PUT", "/api/v1/kv/ns/k");
-    var health = client.get("/health").host(tenant.host()).key(produce).send();
-    assertEquals("missing_scope", health.json().path("reason").asString());
+    var refused = client.get("/ready").host(tenant.host()).key(produce).send();
+    assertEquals("missing_scope", refused.json().path("reason").asString());
+    for (var key : List.of(produce, consume, admin, read)) {
+      assertStatus(200, tenant, key, "GET", "/health");
+    }
   }
 
   private void assertStatus(

@@ -153,6 +153,21 @@ class OutageIT extends ForwardingFixture {
   }
 
   @Test
+  void aHealthCheckWaitsForNoAbsentBrokerAndFindsItBack() {
+    start(
+        Map.of(
+            "QUEENCELL_PROXY_BROKER_WAIT_MS",
+            "600000",
+            "QUEEN_PROXY_UPSTREAM_TIMEOUT_MS",
+            "600000"));
+    int port = broker.port();
+    broker.close();
+    assertEquals(502, call("GET", "/health").send().status());
+    broker = new RecordingBroker(port);
+    Await.until("the broker is healthy", () -> call("GET", "/health").send().status() == 200);
+  }
+
+  @Test
   void knownTenantsOutliveTheStateServiceAndRevokedKeysDont() {
     var revoked = state.tenant("bench");
     assertEquals(200, get(tenant).status());

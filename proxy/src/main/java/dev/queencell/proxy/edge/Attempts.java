@@ -302,11 +302,21 @@ final class Attempts {
     // A broker whose database is unavailable spools pushes to its disk.
     boolean needsOwner =
         !exchange.route.is(Operation.PUSH) || trouble != Trouble.UNREACHABLE || inDoubt;
-    long waitMs = sharesItsWait() ? popMs() : exchange.wire.brokerWaitMs(policy);
-    long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(waitMs);
+    long deadlineNs = exchange.startedNs + TimeUnit.MILLISECONDS.toNanos(brokerWaitMs());
     return edge.outageQueue.enter(
         new OutageQueue.WaitingRequest(
             cell(), cluster.id(), !query.waits(), body.length, needsOwner, deadlineNs, back, late));
+  }
+
+  /**
+   * How long after its start the request may wait for its broker. A health check is queued only to
+   * start the probes, which find a standby that has taken over.
+   */
+  private long brokerWaitMs() {
+    if (exchange.route.is(Operation.HEALTH)) {
+      return 0;
+    }
+    return sharesItsWait() ? popMs() : exchange.wire.brokerWaitMs(policy);
   }
 
   /**

@@ -77,7 +77,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
       last.tenant = lasts ? new LastKey.Tenant(host, revision, exchange.key, cluster) : null;
       return cluster;
     }
-    checkKey(known.key(), known.cluster(), exchange.route, exchange.route.routeClass());
+    checkKey(known.key(), known.cluster(), exchange.route, neededClass(exchange.route));
     noteKey(exchange, known.key());
     return known.cluster();
   }
@@ -191,7 +191,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
       refuseByStatus(cluster, exchange.route);
     }
     if (!onlyDeclares(principal.key(), exchange.route)) {
-      authorize(principal, exchange.route.routeClass());
+      authorize(principal, neededClass(exchange.route));
     }
     if (principal.key() != null) {
       noteKey(exchange, principal.key());
@@ -202,8 +202,13 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     return cluster;
   }
 
+  /** A health check is limited and metered as any read, but every scope allows it. */
+  private static RouteClass neededClass(Route route) {
+    return route.is(Operation.HEALTH) ? RouteClass.GATED_READ : route.routeClass();
+  }
+
   /**
-   * Whether the broker decides about a configure call: it refuses a change of an existing queue.
+   * Whether the broker decides about a configure call: it refuses most changes of a queue.
    *
    * @param key null for a session
    */
