@@ -154,7 +154,7 @@ class AccessIT extends EdgeFixture {
     assertStatus(200, tenant, read, "GET", "/api/v1/kv/ns/k");
     assertStatus(403, tenant, read, "PUT", "/api/v1/kv/ns/k");
     assertStatus(200, tenant, consume, "PUT", "/api/v1/kv/ns/k");
-    var refused = client.get("/ready").host(tenant.host()).key(produce).send();
+    var refused = client.get("/api/v1/resources/queues").host(tenant.host()).key(produce).send();
     assertEquals("missing_scope", refused.json().path("reason").asString());
     for (var key : List.of(produce, consume, admin, read)) {
       assertStatus(200, tenant, key, "GET", "/health");
