@@ -47,9 +47,9 @@ import org.slf4j.LoggerFactory;
  * refused, or the lease expires, the pop's unstarted messages are given back. Without a time limit,
  * a handler's call is logged after five lease times.
  *
- * <p>A handler that ignores its time limit keeps its thread, and this loop starts no other message
- * of its partition meanwhile, unless the queue is {@code shared}, and so keeps no order. Another
- * process may.
+ * <p>A handler that ignores its time limit is overdue. It holds its partition in this loop for a
+ * while, though not in other processes, and too many such handlers cost the loop its threads; see
+ * {@link QueenClient#consume(Settings, Duration, int, Handler)}.
  */
 public final class Consumption implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Consumption.class);
@@ -153,7 +153,7 @@ public final class Consumption implements AutoCloseable {
   Consumption(
       QueenClient client,
       Settings settings,
-      Duration timeLimit,
+      TimedHandler.Limit timeLimit,
       Handler handler,
       boolean oneByOne) {
     this.client = client;
@@ -288,9 +288,9 @@ public final class Consumption implements AutoCloseable {
 
   /**
    * Stops, and gives the running handlers this long. Then it interrupts them and waits up to 5 s
-   * more. A handler that throws by then gives its message back, which costs no retry.
+   * more. The messages of a handler that throws or still runs are given back, which costs no retry.
    *
-   * @return false when the loop still runs; its leases are then left to expire
+   * @return false when the loop still runs
    */
   public boolean close(Duration timeout) throws InterruptedException {
     stop();
@@ -300,11 +300,28 @@ public final class Consumption implements AutoCloseable {
     handler.cancel();
     boolean hasEnded = await(CANCEL_TIME);
     renewals.shutdown();
+    if (!hasEnded) {
+      giveBackUnfinished();
+    }
     return hasEnded;
+  }
+
+  /** Left to expire, their leases would count as a crash of the worker. */
+  private void giveBackUnfinished() throws InterruptedException {
+    var batch = new AckBatch(group);
+    workers.forEach(worker -> worker.giveBackTo(batch));
+    if (batch.size() > 0) {
+      var sending = new LoopThread(() -> acks.send(batch, false), "queen-acks");
+      sending.start();
+      sending.join(CANCEL_TIME);
+    }
   }
 
   /** A thread that runs handlers or listeners of any consume loop. */
   private static final class LoopThread extends Thread {
+    /** What this thread passes to the handler during its turn; null between turns. */
+    volatile Delivery delivery;
+
     LoopThread(Runnable task, String name) {
       super(task, name);
       setDaemon(true);
@@ -313,7 +330,7 @@ public final class Consumption implements AutoCloseable {
 
   /** One thread of the consume loop, which alternates between pops and handler calls. */
   private final class Worker {
-    private final Thread thread;
+    private final LoopThread thread;
     private final Hangup hangup = new Hangup();
     private final Backoff backoff = new Backoff(stopped);
 
@@ -328,7 +345,7 @@ public final class Consumption implements AutoCloseable {
           if (overdue.holdsCallingThread()) {
             overdue.standstill(settings.threads()).ifPresent(e -> LOG.error("{}", e.getMessage()));
           }
-          overdue.awaitEnd();
+          overdue.awaitPlace();
         }
       } finally {
         if (looping.decrementAndGet() == 0) {
@@ -348,6 +365,15 @@ public final class Consumption implements AutoCloseable {
         }
       } catch (RuntimeException | Error e) {
         report(e);
+      } finally {
+        thread.delivery = null;
+      }
+    }
+
+    void giveBackTo(AckBatch batch) {
+      var delivery = thread.delivery;
+      if (delivery != null) {
+        delivery.giveBackRestTo(batch);
       }
     }
 
@@ -362,7 +388,7 @@ public final class Consumption implements AutoCloseable {
         if (!popped.isEmpty()) {
           mode = splitsPops ? modeOf(popped) : DeliveryMode.SPAN;
           warnOfIdleThreads(popped.message(0));
-          jobs = jobsOf(popped, mode, renew(popped, sentNanos));
+          jobs = jobsOf(popped.ofLoop(Consumption.this::isStopped), mode, renew(popped, sentNanos));
         }
       } catch (RuntimeException | Error e) {
         if (!isStopped()) {
@@ -478,21 +504,22 @@ public final class Consumption implements AutoCloseable {
   private List<PoppedMessage> withoutOverduePartitions(PopResult popped, Renewal lease) {
     var free = new ArrayList<PoppedMessage>(popped.size());
     for (var part : JobScheduler.independentParts(popped.messages())) {
-      var end = overdue.endBefore(part.getFirst());
-      if (end == null) {
+      var release = overdue.releaseOf(part.getFirst());
+      if (release == null) {
         free.addAll(part);
       } else {
-        giveBackLater(part, lease, end);
+        giveBackLater(part, lease, release);
       }
     }
     return free.size() == popped.size() ? popped.messages() : free;
   }
 
   /**
-   * Keeps messages leased until an overdue call ends, or for a few seconds. Given back at once,
-   * they would come again with every pop.
+   * Keeps messages leased until an overdue call releases their partition, or for a few seconds.
+   * Given back at once, they would come again with every pop.
    */
-  private void giveBackLater(List<PoppedMessage> part, Renewal lease, CompletableFuture<Void> end) {
+  private void giveBackLater(
+      List<PoppedMessage> part, Renewal lease, CompletableFuture<Void> release) {
     var hold = heldAcks.begin(lease);
     delivery(part, hold::add).oneByOne(() -> true);
     lease.judged(part);
@@ -504,7 +531,7 @@ public final class Consumption implements AutoCloseable {
     var limit =
         new CompletableFuture<Void>()
             .completeOnTimeout(null, withinLease(GIVE_BACK_DELAY_MS), TimeUnit.MILLISECONDS);
-    var ignored = CompletableFuture.anyOf(end, limit).thenRun(hold::release);
+    var ignored = CompletableFuture.anyOf(release, limit).thenRun(hold::release);
   }
 
   /**
@@ -579,10 +606,12 @@ public final class Consumption implements AutoCloseable {
    */
   private JobScheduler.Pop workAndAckTogether(List<PoppedMessage> part, Renewal lease) {
     var hold = heldAcks.begin(lease);
+    var ends = endOfWork(lease);
     if (oneByOne) {
-      delivery(part, hold::add).oneByOne(endOfWork(lease));
+      delivery(part, hold::add).oneByOne(ends);
     } else {
-      delivery(part, hold::add).together(endOfWork(lease));
+      delivery(part, hold::add)
+          .together(() -> ends.getAsBoolean() || overdue.holdsPartitionOfAny(part));
     }
     var verdicts = hold.end();
     lease.judged(part);
@@ -630,7 +659,9 @@ public final class Consumption implements AutoCloseable {
 
   private Delivery delivery(List<PoppedMessage> messages, Consumer<Verdict> verdicts) {
     Consumer<Verdict> watched = quickDeaths::judged;
-    return new Delivery(messages, handler, this::report, watched.andThen(verdicts));
+    var delivery = new Delivery(messages, handler, this::report, watched.andThen(verdicts));
+    ((LoopThread) Thread.currentThread()).delivery = delivery;
+    return delivery;
   }
 
   /** The calling thread's next pop with these acks; null when they must be sent alone. */

@@ -3,6 +3,8 @@ package dev.queencell.client;
 import java.io.Serial;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -11,7 +13,7 @@ import java.util.function.Consumer;
  * Passes the messages of one pop to a handler, and reports the ack status of each, so that only a
  * message on which the handler failed uses up a retry. In a queue that keeps order, a failure stops
  * the processing of its partition, whose later messages are redelivered; other partitions continue.
- * Used by one thread.
+ * Used by one thread, except for {@link #giveBackRestTo}.
  */
 final class Delivery {
   /**
@@ -27,6 +29,12 @@ final class Delivery {
   private final Consumption.Handler handler;
   private final Consumer<RuntimeException> onFailure;
   private final Consumer<Verdict> verdicts;
+
+  /** The partitions that a failure has stopped. */
+  private final Set<String> ended = ConcurrentHashMap.newKeySet();
+
+  /** How many of the first messages need no further verdict. */
+  private volatile int judged;
 
   Delivery(
       List<PoppedMessage> messages,
@@ -56,6 +64,7 @@ final class Delivery {
     } else if (leased) {
       oneByOne(stopped);
     }
+    judged = messages.size();
   }
 
   /** Counts the delivery, so that a batch whose handler hangs comes again one by one. */
@@ -70,8 +79,8 @@ final class Delivery {
 
   /** Hands over message after message; once {@code stopped}, the rest is given back. */
   void oneByOne(BooleanSupplier stopped) {
-    var ended = new HashSet<String>();
-    for (var message : messages) {
+    for (int i = 0; i < messages.size(); judged = ++i) {
+      var message = messages.get(i);
       if (!leased) {
         failureOf(List.of(message));
       } else if (ended.contains(message.partitionId())) {
@@ -81,6 +90,17 @@ final class Delivery {
         }
       } else if (!completes(message, stopped) && message.delivery() != DeliveryMode.SHARED) {
         ended.add(message.partitionId());
+      }
+    }
+  }
+
+  /** Gives back the message whose handler still runs, and those that would follow it. */
+  void giveBackRestTo(AckBatch acks) {
+    var spans = new HashSet<>(ended);
+    for (var message : messages.subList(judged, messages.size())) {
+      // In a span, one ack returns the later messages, and a second would complete the earlier.
+      if (leased && (message.delivery() != DeliveryMode.SPAN || spans.add(message.partitionId()))) {
+        acks.giveBack(message);
       }
     }
   }

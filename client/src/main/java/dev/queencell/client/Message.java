@@ -59,6 +59,11 @@ public record Message<T>(T payload, PoppedMessage popped) {
     return popped.transactionId();
   }
 
+  /** Whether its consume loop has begun to stop. A long handler polls this, to end early. */
+  public boolean stopping() {
+    return popped.stopping();
+  }
+
   /** Empty when it has none. */
   public Map<String, String> headers() {
     return popped.headers();

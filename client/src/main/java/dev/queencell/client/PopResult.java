@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import java.util.AbstractList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * The messages of one pop, as slices of the response's bytes. One pass locates each value, and a
@@ -15,7 +16,14 @@ public final class PopResult {
 
   private final String queue;
 
+  private final BooleanSupplier stopping;
+
   PopResult(Rows rows, String queue) {
+    this(rows, queue, () -> false);
+  }
+
+  private PopResult(Rows rows, String queue, BooleanSupplier stopping) {
+    this.stopping = stopping;
     this.queue = queue;
     this.rows = rows;
   }
@@ -28,6 +36,11 @@ public final class PopResult {
   static PopResult parse(byte[] body, String queue) {
     return new PopResult(
         new Rows("pop", body, Rows.Shape.UNDER_MESSAGES, PoppedMessage.COLUMNS), queue);
+  }
+
+  /** The same messages, which tell their handlers when the consume loop stops. */
+  PopResult ofLoop(BooleanSupplier isStopped) {
+    return new PopResult(rows, queue, isStopped);
   }
 
   public int size() {
@@ -43,7 +56,7 @@ public final class PopResult {
     if (index < 0 || index >= size()) {
       throw new IndexOutOfBoundsException("message " + index + " of " + size());
     }
-    return new PoppedMessage(rows, index, queue);
+    return new PoppedMessage(rows, index, queue, stopping);
   }
 
   /** All messages, views on this result. */

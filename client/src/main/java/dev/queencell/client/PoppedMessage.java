@@ -5,6 +5,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
 public final class PoppedMessage {
@@ -44,8 +45,10 @@ public final class PoppedMessage {
   private final Rows rows;
   private final int row;
   private final String poppedQueue;
+  private final BooleanSupplier stopping;
 
-  PoppedMessage(Rows rows, int row, String poppedQueue) {
+  PoppedMessage(Rows rows, int row, String poppedQueue, BooleanSupplier stopping) {
+    this.stopping = stopping;
     this.poppedQueue = poppedQueue;
     this.rows = rows;
     this.row = row;
@@ -113,6 +116,11 @@ public final class PoppedMessage {
   /** 1 on its first delivery. A {@code span} queue counts the deliveries of the whole batch. */
   public int deliveryAttempt() {
     return (int) rows.number(row, ATTEMPT);
+  }
+
+  /** Whether the consume loop that popped it has begun to stop; false without such a loop. */
+  public boolean stopping() {
+    return stopping.getAsBoolean();
   }
 
   /** The bytes that hold the payload, shared with the other messages: never change them. */

@@ -1,7 +1,6 @@
 package dev.queencell.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -460,17 +459,32 @@ public final class QueenClient implements Sender {
 
   /**
    * The same with a time limit for each call of the handler, or null for none. At the limit the
-   * handler is interrupted and counts as failed; one that does not end keeps its thread of the
-   * loop.
+   * handler is interrupted and counts as failed. {@code maxOverdue} is the number of threads.
    */
   public Consumption consume(
       Consumption.Settings settings, Duration timeLimit, Consumption.Handler handler) {
-    return new Consumption(this, settings, timeLimit, watched(settings, handler), false);
+    return consume(settings, timeLimit, settings.threads(), handler);
   }
 
   /**
-   * The same message by message. A payload that the codec can't read becomes a dead letter at once,
-   * unless the codec throws a {@link RetryLaterException}.
+   * The same with a bound on overdue handlers: those that ignore the interrupt at their time limit.
+   * In a queue that keeps order, such a handler holds its partition for one more time limit.
+   *
+   * @param maxOverdue how many may run beside the loop's threads; each further one takes a thread's
+   *     place. With 0 an overdue handler keeps its place and its partition until it ends
+   */
+  public Consumption consume(
+      Consumption.Settings settings,
+      Duration timeLimit,
+      int maxOverdue,
+      Consumption.Handler handler) {
+    var limit = TimedHandler.Limit.of(timeLimit, maxOverdue);
+    return new Consumption(this, settings, limit, watched(settings, handler), false);
+  }
+
+  /**
+   * Consumes message by message. A payload that the codec can't read fails like a handler, and is
+   * retried: during a rolling deployment, a newer instance may read it.
    */
   public <T> Consumption consume(
       Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
@@ -483,8 +497,22 @@ public final class QueenClient implements Sender {
       Duration timeLimit,
       Codec<T> codec,
       Message.Handler<T> handler) {
+    return consume(settings, timeLimit, settings.threads(), codec, handler);
+  }
+
+  /**
+   * The same with {@linkplain #consume(Consumption.Settings, Duration, int, Consumption.Handler) a
+   * bound on overdue handlers}.
+   */
+  public <T> Consumption consume(
+      Consumption.Settings settings,
+      Duration timeLimit,
+      int maxOverdue,
+      Codec<T> codec,
+      Message.Handler<T> handler) {
+    var limit = TimedHandler.Limit.of(timeLimit, maxOverdue);
     return new Consumption(
-        this, settings, timeLimit, watched(settings, decoding(codec, handler)), true);
+        this, settings, limit, watched(settings, decoding(codec, handler)), true);
   }
 
   /**
@@ -508,17 +536,7 @@ public final class QueenClient implements Sender {
   }
 
   private static <T> Consumption.Handler decoding(Codec<T> codec, Message.Handler<T> handler) {
-    return one -> handler.handle(new Message<>(decoded(one.getFirst(), codec), one.getFirst()));
-  }
-
-  private static <T> T decoded(PoppedMessage message, Codec<T> codec) {
-    try {
-      return message.decode(codec);
-    } catch (RetryLaterException | PermanentFailureException e) {
-      throw e;
-    } catch (IOException | RuntimeException e) {
-      throw new PermanentFailureException(e);
-    }
+    return one -> handler.handle(new Message<>(one.getFirst().decode(codec), one.getFirst()));
   }
 
   private Consumption.Handler watched(Consumption.Settings settings, Consumption.Handler handler) {

@@ -24,7 +24,7 @@ final class TimedHandler implements Consumption.Handler {
   /** A handler that takes longer to heed its interrupt is overdue. */
   private static final Duration INTERRUPT_TIME = Duration.ofSeconds(1);
 
-  final OverdueCalls overdue = new OverdueCalls();
+  final OverdueCalls overdue;
 
   private final Consumption.Handler handler;
   private final Duration limit;
@@ -37,20 +37,35 @@ final class TimedHandler implements Consumption.Handler {
 
   private record Call(PoppedMessage first, long sinceNanos, boolean isLogged) {}
 
-  /** Takes a null limit for none. */
-  TimedHandler(Consumption.Handler handler, Duration limit, ThreadFactory threads) {
-    if (limit != null && !limit.isPositive()) {
-      throw new IllegalArgumentException("the time limit is " + limit + "; it must be positive");
+  /** The time limit of a call, and the allowance of {@link OverdueCalls}. */
+  record Limit(Duration time, int maxOverdue) {
+    Limit {
+      if (!time.isPositive()) {
+        throw new IllegalArgumentException("the time limit is " + time + "; it must be positive");
+      }
+      if (maxOverdue < 0) {
+        throw new IllegalArgumentException("maxOverdue is " + maxOverdue + "; it must be ≥ 0");
+      }
     }
+
+    /** Null without a time. */
+    static Limit of(Duration time, int maxOverdue) {
+      return time == null ? null : new Limit(time, maxOverdue);
+    }
+  }
+
+  /** Takes a null limit for none. */
+  TimedHandler(Consumption.Handler handler, Limit limit, ThreadFactory threads) {
     this.handler = handler;
-    this.limit = limit;
+    this.limit = limit == null ? null : limit.time;
+    this.overdue = new OverdueCalls(limit == null ? 0 : limit.maxOverdue);
     this.threads = threads;
   }
 
   @Override
   public void handle(List<PoppedMessage> batch) throws Exception {
     // Messages without a lease can't be given back, so they wait here.
-    overdue.awaitEnd();
+    overdue.awaitPlace();
     running.put(Thread.currentThread(), new Call(batch.getFirst(), System.nanoTime(), false));
     try {
       if (cancelled) {
@@ -90,7 +105,7 @@ final class TimedHandler implements Consumption.Handler {
       var late = at(thread, "the job exceeded its time limit of " + limit.toMillis() + " ms");
       call.cancel(true);
       if (!thread.join(INTERRUPT_TIME)) {
-        overdue.add(batch, end);
+        overdue.add(batch, limit, end);
       }
       throw late;
     } finally {

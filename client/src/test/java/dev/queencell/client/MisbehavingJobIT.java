@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.testsupport.Await;
@@ -73,11 +74,59 @@ class MisbehavingJobIT {
   }
 
   @Test
-  void aHandlerThatIgnoresItsInterruptFailsAtItsTimeLimitAndKeepsItsThread() {
+  void aHandlerThatIgnoresItsInterruptFailsAtItsTimeLimitAndFreesItsThread() {
+    queue(SHARED.retryLimit(0), "a", "b");
+    try (var _ =
+        queen.consume(
+            settings, Duration.ofMillis(100), Codec.TEXT, _ -> never.acquireUninterruptibly())) {
+      assertEquals(
+          2, errorsAtTheEnd().stream().filter(text -> text.contains("time limit")).count());
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void oneCallThatNeverEndsDoesNotStopItsPartition(DeliveryMode mode) {
+    queue(QueueOptions.UNCHANGED.delivery(mode));
+    List.of("a", "b", "c").forEach(job -> queen.send(NewMessage.of("q", job)));
+    var calls = new AtomicInteger();
+    var done = ConcurrentHashMap.<String>newKeySet();
+    Message.Handler<String> handler =
+        job -> {
+          never.acquireUninterruptibly(calls.incrementAndGet() == 1 ? 1 : 0);
+          done.add(job.payload());
+        };
+    try (var loop = queen.consume(settings, SHORT, Codec.TEXT, handler)) {
+      Await.until("all are done", () -> done.size() == 3);
+      assertTrue(never.hasQueuedThreads() && loop.pollFailure().isEmpty());
+    }
+  }
+
+  @Test
+  void overdueHandlersBeyondTheirBoundTakeTheThreadsPlacesUntilAnyOfThemEnds() {
+    queue(SHARED.retryLimit(0), "a", "b", "c");
+    var begun = new AtomicInteger();
+    Message.Handler<String> handler =
+        _ -> {
+          begun.incrementAndGet();
+          never.acquireUninterruptibly();
+        };
+    try (var loop = queen.consume(settings, SHORT, Codec.TEXT, handler)) {
+      Await.until("the loop stands still", () -> loop.pollFailure().isPresent());
+      Await.until("two jobs have failed", () -> queen.depth("q", "").pending() == 1);
+      assertEquals(2, begun.get());
+      never.release();
+      Await.until("the third job begins", () -> begun.get() == 3);
+      never.release(2);
+    }
+  }
+
+  @Test
+  void withoutAnAllowanceAnOverdueHandlerKeepsItsThread() {
     queue(SHARED.retryLimit(0), "a", "b");
     try (var log = new LibraryLog();
         var loop =
-            queen.consume(settings, SHORT, Codec.TEXT, _ -> never.acquireUninterruptibly())) {
+            queen.consume(settings, SHORT, 0, Codec.TEXT, _ -> never.acquireUninterruptibly())) {
       Await.until("the first job has failed", () -> queen.depth("q", "").pending() == 1);
       assertTrue(loop.pollFailure().orElseThrow().getMessage().contains("hang"));
       Await.until("it is logged", () -> log.count("all 1 handlers of queue q hang") == 1);
@@ -90,7 +139,7 @@ class MisbehavingJobIT {
 
   @ParameterizedTest
   @EnumSource(names = {"SPAN", "ORDERED"})
-  void noJobOvertakesTheOverdueHandlerOfItsPartition(DeliveryMode mode) {
+  void withoutAnAllowanceNoJobOvertakesTheOverdueHandlerOfItsPartition(DeliveryMode mode) {
     queue(QueueOptions.UNCHANGED.delivery(mode).retryLimit(0));
     List.of("a", "b").forEach(job -> queen.send(NewMessage.of("q", job).partition("p")));
     var ended = new CopyOnWriteArrayList<String>();
@@ -101,7 +150,7 @@ class MisbehavingJobIT {
           }
           ended.add(job.payload());
         };
-    try (var loop = queen.consume(settings.withThreads(2), SHORT, Codec.TEXT, handler)) {
+    try (var loop = queen.consume(settings.withThreads(2), SHORT, 0, Codec.TEXT, handler)) {
       Await.until(
           "the next job is leased",
           () -> queen.depth("q", "").equals(new QueueDepth(1, 1, Map.of("p", 1L))));
@@ -127,10 +176,25 @@ class MisbehavingJobIT {
             handled.add(batch.getFirst().partition());
           }
         };
-    try (var loop = queen.consume(settings, SHORT, handler)) {
+    try (var loop = queen.consume(settings, SHORT, 0, handler)) {
       Await.until("the batch is overdue", () -> loop.pollFailure().isPresent());
       never.release();
       Await.until("both are handled", () -> handled.size() == 2);
+    }
+  }
+
+  @Test
+  void anOverdueBatchHoldsItsPartitionsSoThatTheyAreDeliveredAgain() {
+    queue(QueueOptions.UNCHANGED, "a", "b");
+    var attempts = new CopyOnWriteArrayList<Integer>();
+    Consumption.Handler handler =
+        batch -> {
+          never.acquireUninterruptibly(batch.size() - 1);
+          attempts.add(batch.getFirst().deliveryAttempt());
+        };
+    try (var _ = queen.consume(settings, SHORT, handler)) {
+      Await.until("both are handled", () -> attempts.size() == 2);
+      assertTrue(attempts.stream().allMatch(attempt -> attempt > 1), attempts::toString);
     }
   }
 
@@ -152,9 +216,9 @@ class MisbehavingJobIT {
 
   @ParameterizedTest
   @EnumSource
-  void aPermanentFailureAndAnUnreadablePayloadGetNoRetry(DeliveryMode mode) {
+  void aPermanentFailureGetsNoRetry(DeliveryMode mode) {
     queue(QueueOptions.UNCHANGED.delivery(mode).retryDelayMs(3_600_000));
-    for (var json : List.of("1", "{}", "2", "3")) {
+    for (var json : List.of("1", "2", "3")) {
       queen.send(NewMessage.of("q", Codec.JSON_TEXT, json));
     }
     var handled = new CopyOnWriteArrayList<Integer>();
@@ -167,14 +231,78 @@ class MisbehavingJobIT {
           }
         };
     try (var _ = queen.consume(settings, Codec.json(Integer.class), handler)) {
-      var errors = errorsAtTheEnd().stream().sorted().toList();
-      assertEquals(2, errors.size());
-      assertTrue(errors.getFirst().startsWith("com.fasterxml.jackson"), errors.getFirst());
+      var errors = errorsAtTheEnd();
+      assertEquals(1, errors.size());
       assertTrue(
           errors.getLast().matches("(?s).*no such customer\n  at .*\nCaused by: .*disk full\n.*"),
           errors.getLast());
     }
     assertEquals(List.of(1, 2, 3), handled);
+  }
+
+  @Test
+  void aPayloadThatAnOldInstanceCannotReadWaitsForANewOneAndKeepsItsPlace() {
+    queue(
+        QueueOptions.UNCHANGED.delivery(DeliveryMode.ORDERED).retryLimit(1_000).retryDelayMs(100));
+    List.of("1", "\"new\"", "3")
+        .forEach(json -> queen.send(NewMessage.of("q", Codec.JSON_TEXT, json)));
+    var handled = new CopyOnWriteArrayList<Object>();
+    var failures = new AtomicInteger();
+    var old = settings.withOnFailure(_ -> failures.incrementAndGet());
+    try (var _ = queen.consume(old, Codec.json(Integer.class), job -> handled.add(job.payload()))) {
+      Await.until("it is retried", () -> failures.get() >= 2);
+    }
+    try (var _ =
+        queen.consume(settings, Codec.json(Object.class), job -> handled.add(job.payload()))) {
+      assertEquals(List.of(), errorsAtTheEnd());
+    }
+    assertEquals(List.of(1, "new", 3), handled);
+  }
+
+  @Test
+  void aPayloadBeyondTheLimitsOfTheParserFailsAlone() {
+    queue(SHARED.retryLimit(0));
+    for (var json : List.of("[".repeat(2_000) + "]".repeat(2_000), "9".repeat(5_000), "1")) {
+      queen.send(NewMessage.of("q", Codec.JSON_TEXT, json));
+    }
+    var handled = new CopyOnWriteArrayList<Object>();
+    try (var _ =
+        queen.consume(settings, Codec.json(Object.class), job -> handled.add(job.payload()))) {
+      Await.until("the queue is worked off", () -> queen.depth("q", "").pending() == 0);
+    }
+    assertEquals(List.of(1), handled);
+  }
+
+  @Test
+  void aJobSeesThatItsLoopStops() {
+    queue(SHARED, "a");
+    var seen = new CopyOnWriteArrayList<Boolean>();
+    Message.Handler<String> handler =
+        job -> {
+          seen.add(job.stopping());
+          Await.until("the loop stops", job::stopping);
+        };
+    try (var _ = queen.consume(settings, Codec.TEXT, handler)) {
+      Await.until("the job runs", () -> !seen.isEmpty());
+    }
+    assertEquals(List.of(false), seen);
+    assertEquals(0, queen.depth("q", "").pending());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SPAN", "ORDERED"})
+  void aStopWithALimitGivesBackTheJobsOfAHandlerThatIgnoresItsInterrupt(DeliveryMode mode)
+      throws InterruptedException {
+    queue(QueueOptions.UNCHANGED.delivery(mode).retryLimit(0));
+    List.of("a", "b", "hang", "c", "d").forEach(job -> queen.send(NewMessage.of("q", job)));
+    Message.Handler<String> handler =
+        job -> never.acquireUninterruptibly(job.payload().equals("hang") ? 1 : 0);
+    var loop = queen.consume(settings, Codec.TEXT, handler);
+    Await.until("the handler hangs", never::hasQueuedThreads);
+    assertFalse(loop.close(Duration.ZERO));
+    var rest = queen.pop(POP).messages();
+    assertEquals(List.of(2L, 3L, 4L), rest.stream().map(PoppedMessage::offset).toList());
+    assertEquals(1, rest.getFirst().deliveryAttempt());
   }
 
   @Test

@@ -104,9 +104,10 @@ final class ScenarioDriver {
                     revoked.completeExceptionally(failure);
                   }
                 });
+    int maxOverdue = seconds.size() > 3 ? Integer.parseInt(seconds.get(3)) : threads;
     try (var worker =
         queen
-            .consume(settings, limit(seconds, 1, null), Codec.TEXT, this::handle)
+            .consume(settings, limit(seconds, 1, null), maxOverdue, Codec.TEXT, this::handle)
             .keepAlive(limit(seconds, 2, Duration.ofSeconds(leaseSeconds)))) {
       // Shutdown hooks run in any order, and "stopping" must not be printed before the stop.
       Runnable announceStop =

@@ -29,7 +29,7 @@ record HealthCheck(QueenClient client, QueenListeners listeners) {
       client.get("/health");
       return null;
     } catch (QueenException e) {
-      // A key that may only produce or consume can't read the broker's health.
+      // Some servers show their health only to a key with the scope read.
       boolean lacksScope =
           e instanceof QueenStatusException refusal
               && refusal.reason().equals(QueenStatusException.MISSING_SCOPE);

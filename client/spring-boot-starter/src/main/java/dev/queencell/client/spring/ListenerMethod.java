@@ -33,7 +33,8 @@ record ListenerMethod(
     boolean takesMessage,
     Codec<Object> codec,
     Consumption.Settings settings,
-    Duration timeLimit) {
+    Duration timeLimit,
+    int maxOverdue) {
   private static final long WAIT_MS = 20_000;
 
   /** The listeners of a class, with the inherited ones. */
@@ -95,7 +96,16 @@ record ListenerMethod(
         takesMessage,
         codecs.of(takesMessage ? payloadOf(type) : type),
         settings,
-        listener.timeoutSeconds() == 0 ? null : Duration.ofSeconds(listener.timeoutSeconds()));
+        listener.timeoutSeconds() == 0 ? null : Duration.ofSeconds(listener.timeoutSeconds()),
+        maxOverdue(resolve.apply(listener.maxOverdue()), settings.threads(), method));
+  }
+
+  private static int maxOverdue(String given, int threads, Method method) {
+    int count = given.isEmpty() ? threads : Integer.parseInt(given);
+    if (count < 0) {
+      throw new IllegalStateException("maxOverdue of a @QueenListener is negative: " + method);
+    }
+    return count;
   }
 
   /** Looks at the bean's proxy too, since {@code @EnableAsync} may name another annotation. */
@@ -118,7 +128,7 @@ record ListenerMethod(
   }
 
   Consumption start(QueenClient client) {
-    return client.consume(settings, timeLimit, codec, this::call);
+    return client.consume(settings, timeLimit, maxOverdue, codec, this::call);
   }
 
   private void call(Message<Object> message) throws Exception {

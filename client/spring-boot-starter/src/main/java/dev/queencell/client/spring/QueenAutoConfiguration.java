@@ -103,13 +103,20 @@ public class QueenAutoConfiguration {
   }
 
   @Bean
+  StopDeadline queenStopDeadline() {
+    return new StopDeadline();
+  }
+
+  @Bean
   QueenListeners queenListeners(
       ConfigurableListableBeanFactory beans,
       QueenClient client,
       PayloadCodecs codecs,
       Declarations declarations,
+      StopDeadline deadline,
       QueenProperties properties) {
-    return new QueenListeners(beans, client, codecs, declarations, properties.listenersEnabled());
+    return new QueenListeners(
+        beans, client, codecs, declarations, deadline, properties.listenersEnabled());
   }
 
   @Bean

@@ -44,9 +44,13 @@ public @interface QueenListener {
   /** How long the messages of a dead process stay leased. A live one renews its leases. */
   int leaseSeconds() default 60;
 
-  /**
-   * A call is interrupted and its message fails after this time; 0 sets no limit. A call that
-   * ignores the interrupt keeps its thread.
-   */
+  /** A call is interrupted and its message fails after this time; 0 sets no limit. */
   int timeoutSeconds() default 0;
+
+  /**
+   * How many calls that ignore the interrupt of {@link #timeoutSeconds} may run beside the {@link
+   * #threads}; by default as many again. Each further one takes a thread's place. Such a call holds
+   * its partition for one more time limit, or with 0 until it ends.
+   */
+  String maxOverdue() default "";
 }

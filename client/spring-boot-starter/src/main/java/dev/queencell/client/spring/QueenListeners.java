@@ -14,13 +14,15 @@ import org.springframework.util.ClassUtils;
 /**
  * Runs the {@link QueenListener} methods of all beans, and keeps the program alive meanwhile. The
  * listeners start last, once the queues are declared, and stop first: a running handler finishes
- * and acks while the beans that it uses are still there.
+ * and acks while the beans that it uses are still there. {@link StopDeadline} ends those that take
+ * too long.
  */
 public final class QueenListeners implements SmartLifecycle {
   private final ConfigurableListableBeanFactory beans;
   private final QueenClient client;
   private final PayloadCodecs codecs;
   private final Declarations declarations;
+  private final StopDeadline deadline;
   private final boolean enabled;
   private volatile List<Consumption> loops = List.of();
   private volatile boolean running;
@@ -33,11 +35,13 @@ public final class QueenListeners implements SmartLifecycle {
       QueenClient client,
       PayloadCodecs codecs,
       Declarations declarations,
+      StopDeadline deadline,
       boolean enabled) {
     this.beans = beans;
     this.client = client;
     this.codecs = codecs;
     this.declarations = declarations;
+    this.deadline = deadline;
     this.enabled = enabled;
   }
 
@@ -123,6 +127,7 @@ public final class QueenListeners implements SmartLifecycle {
     running = false;
     stop.complete(null);
     loops.forEach(Consumption::stop);
+    deadline.watch(loops);
     return loops;
   }
 

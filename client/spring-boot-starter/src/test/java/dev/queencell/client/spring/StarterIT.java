@@ -31,6 +31,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationContextException;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
 /** Tests a Spring Boot application that uses the starter, as the application's authors would. */
@@ -107,6 +108,28 @@ class StarterIT {
     shop.mayFinish.countDown();
     stopped.await();
     assertEquals(1, queen.pop(PopRequest.fromQueue("slow")).message(0).offset());
+  }
+
+  @Test
+  void aJobThatOutlastsSpringsStopIsGivenBack(QueenClient queen) throws InterruptedException {
+    application.getBean(QueenListeners.class).stop();
+    try (var deployed = new AnnotationConfigApplicationContext()) {
+      deployed.registerBean(QueenClient.class, () -> queen);
+      deployed.registerBean(
+          "lifecycleProcessor",
+          DefaultLifecycleProcessor.class,
+          () -> {
+            var impatient = new DefaultLifecycleProcessor();
+            impatient.setTimeoutPerShutdownPhase(1);
+            return impatient;
+          });
+      deployed.register(QueenAutoConfiguration.class, Shop.class);
+      deployed.refresh();
+      template.send("slow", "export");
+      assertEquals("export", deployed.getBean(Shop.class).seen.take());
+    }
+    var again = queen.pop(PopRequest.fromQueue("slow").waitUpTo(20_000));
+    assertEquals(1, again.message(0).deliveryAttempt());
   }
 
   @Test
