@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * <ul>
  *   <li>An error of the whole server or tenant: the push is retried after a wait.
  *   <li>A temporary error of one queue: its partitions back off, and their messages stay pending.
- *   <li>A refusal that a single message may have caused: the batch is split, and the halves are
- *       sent one after the other.
+ *   <li>A refusal that a single message may have caused, or an upload that was too slow: the batch
+ *       is split, and the halves are sent one after the other.
  * </ul>
  */
 final class BatchSender {
@@ -30,6 +30,12 @@ final class BatchSender {
 
   /** A request for which callers wait is hedged after half of their time, or after this long. */
   private static final long SILENCE_MS_MAX = 10_000;
+
+  /**
+   * The speed at which an upload is expected, before its response is overdue. The client can't see
+   * the progress of what it has handed to its kernel. This is half of what the proxy demands.
+   */
+  private static final long UPLOAD_BYTES_PER_SECOND_MIN = 32 * 1024;
 
   /** Sends one push request, which times out after the given time without a response. */
   interface Push {
@@ -156,6 +162,7 @@ final class BatchSender {
   }
 
   private Pushed hedged(List<Message> batch) throws InterruptedException {
+    long uploadMs = Message.sizeBytes(batch) * 1000 / UPLOAD_BYTES_PER_SECOND_MIN;
     return Hedging.firstOutcome(
         () -> request(batch, false),
         () -> {
@@ -163,7 +170,7 @@ final class BatchSender {
           wanted.forEach(message -> message.outcomeUnknown = true);
           return () -> wanted.isEmpty() ? new Pushed(wanted, null) : request(wanted, true);
         },
-        () -> Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, SILENCE_MS_MAX));
+        () -> Math.clamp(leftMs(batch) / 2, REQUEST_MS_MIN, SILENCE_MS_MAX) + uploadMs);
   }
 
   private boolean refused(
@@ -175,6 +182,9 @@ final class BatchSender {
       return false;
     }
     if (batch.size() > 1 && (status == 400 || status == 403 || status == 413)) {
+      return false;
+    }
+    if (batch.size() > 1 && e.code().equals(Codes.REQUEST_TIMEOUT)) {
       return false;
     }
     if (e.code().equals(Codes.QUEUE_FULL)) {
@@ -225,12 +235,8 @@ final class BatchSender {
   }
 
   private PushBatch body(List<Message> batch) {
-    long bytes = 0;
-    for (var message : batch) {
-      bytes += message.sizeBytes;
-    }
     var body = new PushBatch();
-    body.reserve(Math.toIntExact(bytes));
+    body.reserve(Math.toIntExact(Message.sizeBytes(batch)));
 
     var ids = new TransactionIds();
     for (var message : batch) {

@@ -11,6 +11,7 @@ final class Codes {
   static final String IN_DOUBT = "in_doubt";
   static final String NOT_COMMITTED = "not_committed";
   static final String RATE_LIMITED = "rate_limited";
+  static final String REQUEST_TIMEOUT = "request_timeout";
   static final String QUEUE_FULL = "queue_full";
   static final String SPOOL_FULL = "spool_full";
   static final String DATABASE_REFUSED = "database_refused";

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -107,6 +108,14 @@ final class Lane {
               + payload.length
               + optionalFields.length
               + (transactionId == null ? 0 : transactionId.length());
+    }
+
+    static long sizeBytes(List<Message> batch) {
+      long bytes = 0;
+      for (var message : batch) {
+        bytes += message.sizeBytes;
+      }
+      return bytes;
     }
 
     long leftMs(long nowNanos) {

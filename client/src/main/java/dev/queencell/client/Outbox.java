@@ -35,6 +35,7 @@ final class Outbox {
   /** Threads that run the callbacks of a push, whose lanes they hold meanwhile. */
   private final Set<Thread> completing = new HashSet<>();
 
+  private final UploadWindow window = new UploadWindow();
   private long readyMessages;
   private long usedBytes;
   private int pushes;
@@ -129,7 +130,7 @@ final class Outbox {
     lock.lock();
     try {
       while (!pending.isEmpty()) {
-        if (ready.isEmpty() || pushes == options.pushesMax()) {
+        if (ready.isEmpty() || pushes == options.pushesMax() || window.isFull()) {
           work.await();
           continue;
         }
@@ -160,6 +161,7 @@ final class Outbox {
         batch.add(lane.waiting.removeFirst());
       }
     }
+    window.began(bytes);
     return batch;
   }
 
@@ -173,10 +175,11 @@ final class Outbox {
    * Frees a push's slot and the memory of its settled messages, whose futures this thread completes
    * next.
    */
-  void pushEnded(List<Message> batch) {
+  void pushEnded(List<Message> batch, long tookNanos) {
     lock.lock();
     try {
       pushes--;
+      window.ended(Message.sizeBytes(batch), tookNanos);
       completing.add(Thread.currentThread());
       for (var message : batch) {
         usedBytes -= message.settled() ? message.sizeBytes : 0;

@@ -235,8 +235,9 @@ public final class Producer implements AutoCloseable {
   }
 
   private void push(List<Message> batch) {
+    long beganNanos = System.nanoTime();
     var backingOff = sender.deliver(batch);
-    outbox.pushEnded(batch);
+    outbox.pushEnded(batch, System.nanoTime() - beganNanos);
     batch.forEach(Message::completeFuture);
     if (backingOff.isEmpty()) {
       outbox.giveBack(batch);

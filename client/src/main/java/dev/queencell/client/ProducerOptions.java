@@ -6,7 +6,8 @@ package dev.queencell.client;
  * @param lingerMs how long a message waits for others, unless {@code batchMessages} are waiting
  * @param batchMessages the most messages in a push
  * @param batchBytes the most bytes in a push; a larger message is sent alone
- * @param pushesMax the most pushes in flight, each with different partitions
+ * @param pushesMax the most pushes in flight, each with different partitions; large ones overlap
+ *     only on a fast line
  * @param bufferBytes the most memory for pending messages
  * @param deliveryTimeoutMs the age of a message from which no further attempt begins
  */
@@ -17,9 +18,9 @@ public record ProducerOptions(
     int pushesMax,
     long bufferBytes,
     long deliveryTimeoutMs) {
-  /** A push fits the batch size of every plan and the proxy's largest body. */
+  /** A push fits the batch size of every plan, and crosses a slow line before the proxy cuts it. */
   public static final ProducerOptions DEFAULTS =
-      new ProducerOptions(5, 500, 1 << 20, 8, 32 << 20, 120_000);
+      new ProducerOptions(5, 500, 512 << 10, 8, 32 << 20, 120_000);
 
   public ProducerOptions {
     require("lingerMs", lingerMs, 0);

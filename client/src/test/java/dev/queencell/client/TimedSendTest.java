@@ -78,6 +78,14 @@ class TimedSendTest {
   }
 
   @Test
+  void aLargeSendIsNotRepeatedWhileItsUploadMayStillProgress() {
+    var large = NewMessage.of("q", "x".repeat(500_000));
+    assertThrows(SendException.class, () -> queen.send(large, Duration.ofSeconds(3)));
+    Await.until("the push has arrived", () -> !server.seen().isEmpty());
+    assertEquals(1, server.seen().size());
+  }
+
+  @Test
   void aGatheringSendThrowsTheRefusalOfItsRequest() {
     mayRespond.countDown();
     var huge = NewMessage.of("q", "huge");
