@@ -9,6 +9,7 @@ import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.Certificate;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -205,10 +206,12 @@ final class HttpTransport implements AutoCloseable {
     var code = "";
     var reason = "";
     var error = "";
+    var differingOptions = new ArrayList<String>();
     try {
       var node = Json.MAPPER.readTree(response.body());
       code = node.path("code").asText("").toLowerCase(Locale.ROOT);
       reason = node.path("reason").asText("");
+      node.path("differingOptions").forEach(name -> differingOptions.add(name.asText()));
       // State and timers repeat the code under "error".
       error = node.path(node.has("detail") ? "detail" : "error").asText("");
     } catch (IOException e) {
@@ -218,7 +221,13 @@ final class HttpTransport implements AutoCloseable {
       error = error.substring(0, ERROR_TEXT_MAX) + "…";
     }
     return new QueenStatusException(
-        request, response.status(), code, reason, error, response.retryAfterSeconds());
+        request,
+        response.status(),
+        code,
+        reason,
+        error,
+        response.retryAfterSeconds(),
+        differingOptions);
   }
 
   /** Requests so far that waited for a connection. */

@@ -375,10 +375,28 @@ public final class QueenClient implements Sender {
     return new LeaseExtension(node.path("renewed").asInt(0), node.path("newExpiresAt").asText(""));
   }
 
-  /** Creates a queue or changes the options that are set; logs those that the server ignores. */
+  /**
+   * Creates a queue or changes the options that are set; logs those that the server ignores.
+   *
+   * <p>If the key may declare the queue but not change it, the queue keeps its options, and the
+   * call logs a warning, so that a worker starts after an admin has tuned its queue. It throws
+   * instead if {@code delivery}, {@code partitionConcurrency} or {@code encryptionEnabled} differs.
+   */
   public void configure(String queue, QueueOptions options) {
     var request = Map.of("queue", queue, "options", options.values());
-    var response = document("POST", "/api/v1/configure", request);
+    JsonNode response;
+    try {
+      response = document("POST", "/api/v1/configure", request);
+    } catch (QueenStatusException e) {
+      var differing = e.differingOptions();
+      if (differing.isEmpty() || differing.stream().anyMatch(QueueOptions.ESSENTIAL::contains)) {
+        throw e;
+      }
+      warnings.once(
+          "queue %s keeps its options, because changing %s needs the scope admin"
+              .formatted(queue, String.join(", ", differing)));
+      return;
+    }
     if (response.has("warning")) {
       LOG.warn("queue {}: {}", queue, response.path("warning").asText());
     }

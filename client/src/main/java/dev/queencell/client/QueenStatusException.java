@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.io.Serial;
+import java.util.List;
 
 /** Thrown when the server responds with an HTTP status that is not a success. */
 public final class QueenStatusException extends QueenException {
@@ -13,9 +14,21 @@ public final class QueenStatusException extends QueenException {
   private final String code;
   private final String reason;
   private final int retryAfterSeconds;
+  private final String[] differingOptions;
 
   QueenStatusException(
       String request, int status, String code, String reason, String error, int retryAfterSeconds) {
+    this(request, status, code, reason, error, retryAfterSeconds, List.of());
+  }
+
+  QueenStatusException(
+      String request,
+      int status,
+      String code,
+      String reason,
+      String error,
+      int retryAfterSeconds,
+      List<String> differingOptions) {
     super(
         "%s answered %d%s: %s"
             .formatted(request, status, code.isEmpty() ? "" : " (" + code + ")", error),
@@ -24,6 +37,7 @@ public final class QueenStatusException extends QueenException {
     this.code = code;
     this.reason = Codes.reason(reason, status, error);
     this.retryAfterSeconds = retryAfterSeconds;
+    this.differingOptions = differingOptions.toArray(String[]::new);
   }
 
   public int status() {
@@ -43,6 +57,11 @@ public final class QueenStatusException extends QueenException {
   /** Value of {@code Retry-After} in seconds; -1 when the response has none. */
   public int retryAfterSeconds() {
     return retryAfterSeconds;
+  }
+
+  /** The options of a queue that the key may not change; empty for any other refusal. */
+  public List<String> differingOptions() {
+    return List.of(differingOptions);
   }
 
   @Override

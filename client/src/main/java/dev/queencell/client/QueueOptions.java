@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Options to set on a queue; what is not set keeps its value. Immutable.
@@ -12,6 +13,10 @@ import java.util.Map;
 public final class QueueOptions {
   /** Sets nothing: creates the queue with the broker's defaults where it doesn't exist. */
   public static final QueueOptions UNCHANGED = new QueueOptions(Map.of());
+
+  /** The options on which a program's correctness or secrecy may depend. */
+  static final Set<String> ESSENTIAL =
+      Set.of("delivery", "partitionConcurrency", "encryptionEnabled");
 
   private final Map<String, Object> values;
 

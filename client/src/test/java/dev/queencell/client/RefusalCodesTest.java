@@ -1,15 +1,19 @@
 package dev.queencell.client;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.client.ScriptedServer.Reply;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -92,6 +96,29 @@ class RefusalCodesTest {
       var client = transport.client(Caller.ANONYMOUS);
       var message = NewMessage.of("q", "text");
       assertTrue(assertThrows(SendException.class, () -> client.send(message)).outcomeUnknown());
+    }
+  }
+
+  @Test
+  void aQueueThatKeepsItsOptionsIsAWarningUnlessAnEssentialOneDiffers() {
+    var differing = new ArrayDeque<>(List.of("\"retryLimit\",\"ttl\"", "\"ttl\",\"delivery\"", ""));
+    try (var log = new LibraryLog();
+        var server =
+            new ScriptedServer(
+                _ ->
+                    ScriptedServer.Reply.json(
+                        403,
+                        "{\"code\":\"forbidden\",\"differingOptions\":[%s]}"
+                            .formatted(differing.remove())));
+        var transport = new QueenTransport(server.url())) {
+      Executable declare =
+          () -> transport.client(Caller.ANONYMOUS).configure("q", QueueOptions.UNCHANGED);
+      assertDoesNotThrow(declare);
+      assertEquals(1, log.count("q keeps its options, because changing retryLimit, ttl needs"));
+      assertEquals(
+          List.of("ttl", "delivery"),
+          assertThrows(QueenStatusException.class, declare).differingOptions());
+      assertEquals(403, assertThrows(QueenStatusException.class, declare).status());
     }
   }
 
