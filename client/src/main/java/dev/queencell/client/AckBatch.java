@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the body of a request that acknowledges a batch of messages, directly as JSON bytes.
@@ -44,7 +45,7 @@ public final class AckBatch extends Batch {
    *
    * @param error the reason, kept with a dead letter; null sends none
    */
-  public AckBatch add(PoppedMessage message, AckStatus status, String error) {
+  public AckBatch add(PoppedMessage message, AckStatus status, @Nullable String error) {
     var json = next();
     writeItem(json, message, status, error);
     json.raw('}');

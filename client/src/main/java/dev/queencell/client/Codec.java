@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns values into payloads and back. A payload is one JSON value in UTF-8. Codecs are shared by
@@ -11,7 +12,7 @@ import java.nio.charset.StandardCharsets;
  *
  * @param <T> the type of the values
  */
-public interface Codec<T> {
+public interface Codec<T extends @Nullable Object> {
   /** A text as a JSON string. A payload that is no string is read as its JSON text. */
   Codec<String> TEXT =
       of(
@@ -41,12 +42,13 @@ public interface Codec<T> {
    * @param <R> the result type
    */
   @FunctionalInterface
-  interface Conversion<F, R> {
+  interface Conversion<F extends @Nullable Object, R extends @Nullable Object> {
     R apply(F from) throws IOException;
   }
 
   /** A codec of two functions, such as those of your own JSON mapper. */
-  static <T> Codec<T> of(Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
+  static <T extends @Nullable Object> Codec<T> of(
+      Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder) {
     return new Codec<>() {
       @Override
       public byte[] encode(T value) throws IOException {
@@ -66,7 +68,7 @@ public interface Codec<T> {
   }
 
   /** The same for a generic type. */
-  static <T> Codec<T> json(TypeReference<T> type) {
+  static <T extends @Nullable Object> Codec<T> json(TypeReference<T> type) {
     return ofType(type.getType());
   }
 
@@ -75,7 +77,7 @@ public interface Codec<T> {
     return ofType(type);
   }
 
-  private static <T> Codec<T> ofType(Type type) {
+  private static <T extends @Nullable Object> Codec<T> ofType(Type type) {
     var reader = Json.PAYLOADS.readerFor(Json.PAYLOADS.constructType(type));
     return of(Json.PAYLOADS::writeValueAsBytes, reader::readValue);
   }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cron expression and options that define when a schedule runs, for {@link
@@ -72,7 +73,7 @@ public final class Cron {
   }
 
   @Override
-  public boolean equals(Object other) {
+  public boolean equals(@Nullable Object other) {
     return other instanceof Cron cron && fields.equals(cron.fields);
   }
 

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client for ephemeral queues, which are kept only in the broker's memory, so that a restart
@@ -74,7 +75,7 @@ public final class EphemeralQueues {
       long depth,
       long bytes,
       Map<String, Long> drops,
-      Map<String, Object> options) {}
+      Map<String, @Nullable Object> options) {}
 
   /**
    * The union of the fields of all responses of the ephemeral API; each response sets only its own.
@@ -100,13 +101,16 @@ public final class EphemeralQueues {
    *
    * @param partition null takes {@code Default}
    */
-  public int push(String queue, String partition, List<byte[]> payloads) {
+  public int push(String queue, @Nullable String partition, List<byte[]> payloads) {
     return push(queue, partition, payloads, Map.of());
   }
 
   /** The same with headers, which each of the messages gets. */
   public int push(
-      String queue, String partition, List<byte[]> payloads, Map<String, String> headers) {
+      String queue,
+      @Nullable String partition,
+      List<byte[]> payloads,
+      Map<String, String> headers) {
     var sent = headers.isEmpty() ? null : headers;
     var messages =
         payloads.stream()

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client for the broker's key-value store. A failed condition and a missing key are results,
@@ -25,19 +26,24 @@ public final class KeyValues {
   public record Result(
       boolean found,
       boolean applied,
-      String reason,
-      byte[] value,
+      @Nullable String reason,
+      byte @Nullable [] value,
       long version,
-      String expiresAt,
-      List<Row> rows,
-      List<String> missing,
+      @Nullable String expiresAt,
+      @Nullable List<Row> rows,
+      @Nullable List<String> missing,
       boolean truncated,
-      String nextAfter) {}
+      @Nullable String nextAfter) {}
 
   /**
    * An entry of the key-value store: a key with its value as JSON text, its version and its times.
    */
-  public record Row(String key, byte[] value, long version, String expiresAt, String updatedAt) {}
+  public record Row(
+      String key,
+      byte @Nullable [] value,
+      long version,
+      @Nullable String expiresAt,
+      String updatedAt) {}
 
   /**
    * The result of a batch of key-value operations.

@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One operation on key-value state. A value holds one JSON value, taken as it is. Every put and
@@ -31,7 +32,8 @@ public final class KvOperation {
    *
    * @param after {@code nextAfter} of the page before; null for the first page
    */
-  public static KvOperation getPrefix(String namespace, String prefix, String after, int limit) {
+  public static KvOperation getPrefix(
+      String namespace, String prefix, @Nullable String after, int limit) {
     return of("getPrefix", namespace, null)
         .with("prefix", prefix)
         .with("after", after)

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A consumed message with its decoded payload.
@@ -10,7 +11,7 @@ import java.util.Map;
  * @param popped the message as it came, for acks in transactions and for its other fields
  * @param <T> the type of the payload
  */
-public record Message<T>(T payload, PoppedMessage popped) {
+public record Message<T extends @Nullable Object>(T payload, PoppedMessage popped) {
   /**
    * Processes one message. Returning completes the message; throwing makes the broker deliver it
    * again, up to the queue's retry limit.
@@ -18,7 +19,7 @@ public record Message<T>(T payload, PoppedMessage popped) {
    * @param <T> the type of the payload
    */
   @FunctionalInterface
-  public interface Handler<T> {
+  public interface Handler<T extends @Nullable Object> {
     void handle(Message<T> message) throws Exception;
   }
 
@@ -28,7 +29,8 @@ public record Message<T>(T payload, PoppedMessage popped) {
    * @param attempt 1 for a first delivery
    * @throws UncheckedIOException when the codec can't read the payload
    */
-  public static <T> Message<T> of(NewMessage sent, Codec<T> codec, int attempt) {
+  public static <T extends @Nullable Object> Message<T> of(
+      NewMessage sent, Codec<T> codec, int attempt) {
     var json = new JsonBytes(sent.payload.length).asciiText("{\"messages\":[{\"partition\":");
     json.string(Lane.Key.of(sent.queue, sent.partition).partition());
     json.asciiText(",\"transactionId\":").string(sent.identified().transactionId);

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** A message to send. Immutable: each method returns a changed copy. */
 public final class NewMessage {
@@ -44,7 +45,7 @@ public final class NewMessage {
    *
    * @throws IllegalArgumentException when the codec fails, or does not return one JSON value
    */
-  public static <T> NewMessage of(String queue, Codec<T> codec, T value) {
+  public static <T extends @Nullable Object> NewMessage of(String queue, Codec<T> codec, T value) {
     byte[] payload;
     try {
       payload = codec.encode(value);
@@ -58,12 +59,12 @@ public final class NewMessage {
   }
 
   /** Messages of one partition keep their order; without one it is {@code Default}. */
-  public NewMessage partition(String name) {
+  public NewMessage partition(@Nullable String name) {
     return new NewMessage(queue, payload, name, transactionId, delaySeconds, headers);
   }
 
   /** The key by which the partition stores a repeated message once. */
-  public NewMessage transactionId(String id) {
+  public NewMessage transactionId(@Nullable String id) {
     return new NewMessage(queue, payload, partition, id, delaySeconds, headers);
   }
 

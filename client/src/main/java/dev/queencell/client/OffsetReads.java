@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads messages from partitions by offset, without a lease and without affecting consumer groups.
@@ -18,7 +19,7 @@ public final class OffsetReads {
    *     that name
    */
   public record From(
-      String queue, String partition, long offset, int maxBytes, String partitionId) {
+      String queue, String partition, long offset, int maxBytes, @Nullable String partitionId) {
     public From(String queue, String partition, long offset, int maxBytes) {
       this(queue, partition, offset, maxBytes, null);
     }
@@ -27,7 +28,7 @@ public final class OffsetReads {
      * The same position, with the error {@code PARTITION_RECREATED} if the partition has another
      * id.
      */
-    public From inPartition(String id) {
+    public From inPartition(@Nullable String id) {
       return new From(queue, partition, offset, maxBytes, id);
     }
 
@@ -64,15 +65,15 @@ public final class OffsetReads {
       List<Message> records,
       long highWatermark,
       long logStartOffset,
-      String error,
-      String partitionId) {
+      @Nullable String error,
+      @Nullable String partitionId) {
     public Fetched(
         String queue,
         String partition,
         List<Message> records,
         long highWatermark,
         long logStartOffset,
-        String error) {
+        @Nullable String error) {
       this(queue, partition, records, highWatermark, logStartOffset, error, null);
     }
   }
@@ -87,7 +88,11 @@ public final class OffsetReads {
    * @param next null on the last page
    * @param error null, {@code UNKNOWN_TOPIC_OR_PARTITION} or {@code BAD_CURSOR}
    */
-  public record Changed(Instant safeTime, List<Partition> partitions, String next, String error) {}
+  public record Changed(
+      Instant safeTime,
+      List<Partition> partitions,
+      @Nullable String next,
+      @Nullable String error) {}
 
   private record FetchResponse(List<Fetched> entries) {}
 
@@ -113,7 +118,7 @@ public final class OffsetReads {
    * @param since null lists all partitions, by name
    * @param after {@code next} of the page before; null for the first page
    */
-  public Changed changed(String queue, Instant since, String after) {
+  public Changed changed(String queue, @Nullable Instant since, @Nullable String after) {
     var entry =
         Documents.with(Documents.with(Map.of("queue", queue), "since", since), "after", after);
     var response =

@@ -1,16 +1,17 @@
 package dev.queencell.client;
 
 import java.io.Serial;
+import org.jspecify.annotations.Nullable;
 
 /** Thrown by a handler to make its message a dead letter at once, without a retry. */
 public final class PermanentFailureException extends RuntimeException {
   @Serial private static final long serialVersionUID = 1;
 
-  public PermanentFailureException(String reason) {
+  public PermanentFailureException(@Nullable String reason) {
     super(reason);
   }
 
-  public PermanentFailureException(String reason, Throwable cause) {
+  public PermanentFailureException(@Nullable String reason, @Nullable Throwable cause) {
     super(reason, cause);
   }
 

@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** A view on one message of a {@link PopResult}; holds no bytes of its own. Immutable. */
 public final class PoppedMessage {
@@ -147,7 +148,7 @@ public final class PoppedMessage {
    *
    * @throws IOException when the codec can't read it
    */
-  public <T> T decode(Codec<T> codec) throws IOException {
+  public <T extends @Nullable Object> T decode(Codec<T> codec) throws IOException {
     return codec.decode(payload());
   }
 

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Batches single messages: collects what is sent within a few milliseconds into pushes, and retries
@@ -71,7 +72,7 @@ public final class Producer implements AutoCloseable {
   }
 
   /** Sends a message under a transaction id that the producer makes. */
-  public CompletableFuture<Receipt> send(String queue, String partition, byte[] payload)
+  public CompletableFuture<Receipt> send(String queue, @Nullable String partition, byte[] payload)
       throws InterruptedException {
     return send(queue, partition, null, payload);
   }
@@ -91,7 +92,7 @@ public final class Producer implements AutoCloseable {
    *     twice the buffer in use
    */
   public CompletableFuture<Receipt> send(
-      String queue, String partition, String transactionId, byte[] payload)
+      String queue, @Nullable String partition, @Nullable String transactionId, byte[] payload)
       throws InterruptedException {
     if (instrumentation.equals(Instrumentation.NONE)) {
       return enqueue(Lane.Key.of(queue, partition), transactionId, payload.clone(), NO_FIELDS);
@@ -187,7 +188,7 @@ public final class Producer implements AutoCloseable {
   }
 
   /** Lets a halted partition take messages again. Those that were sent before still fail. */
-  public void resume(String queue, String partition) {
+  public void resume(String queue, @Nullable String partition) {
     outbox.resume(Lane.Key.of(queue, partition));
   }
 

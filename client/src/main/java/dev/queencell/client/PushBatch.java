@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the body of a request that pushes a batch of messages, directly as JSON bytes. Reusable
@@ -36,8 +37,8 @@ public final class PushBatch extends Batch {
    */
   public PushBatch add(
       String queue,
-      String partition,
-      String transactionId,
+      @Nullable String partition,
+      @Nullable String transactionId,
       byte[] payload,
       int payloadOffset,
       int payloadLength) {
@@ -67,7 +68,7 @@ public final class PushBatch extends Batch {
   }
 
   /** Adds a message with a whole array as its payload. */
-  public PushBatch add(String queue, String partition, byte[] payload) {
+  public PushBatch add(String queue, @Nullable String partition, byte[] payload) {
     return add(queue, partition, null, payload, 0, payload.length);
   }
 

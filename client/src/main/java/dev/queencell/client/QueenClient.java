@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -320,7 +321,8 @@ public final class QueenClient implements Sender {
   }
 
   /** Acks one message. */
-  public AckResult ack(String group, PoppedMessage message, AckStatus status, String error) {
+  public AckResult ack(
+      String group, PoppedMessage message, AckStatus status, @Nullable String error) {
     var json = new JsonBytes(256);
     AckBatch.writeItem(json, message, status, error);
     if (!group.isEmpty()) {
@@ -480,7 +482,7 @@ public final class QueenClient implements Sender {
    * handler is interrupted and counts as failed. {@code maxOverdue} is the number of threads.
    */
   public Consumption consume(
-      Consumption.Settings settings, Duration timeLimit, Consumption.Handler handler) {
+      Consumption.Settings settings, @Nullable Duration timeLimit, Consumption.Handler handler) {
     return consume(settings, timeLimit, settings.threads(), handler);
   }
 
@@ -493,7 +495,7 @@ public final class QueenClient implements Sender {
    */
   public Consumption consume(
       Consumption.Settings settings,
-      Duration timeLimit,
+      @Nullable Duration timeLimit,
       int maxOverdue,
       Consumption.Handler handler) {
     var limit = TimedHandler.Limit.of(timeLimit, maxOverdue);
@@ -504,15 +506,15 @@ public final class QueenClient implements Sender {
    * Consumes message by message. A payload that the codec can't read fails like a handler, and is
    * retried: during a rolling deployment, a newer instance may read it.
    */
-  public <T> Consumption consume(
+  public <T extends @Nullable Object> Consumption consume(
       Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
     return consume(settings, null, codec, handler);
   }
 
   /** Consumes message by message, with a time limit for each, or null for none. */
-  public <T> Consumption consume(
+  public <T extends @Nullable Object> Consumption consume(
       Consumption.Settings settings,
-      Duration timeLimit,
+      @Nullable Duration timeLimit,
       Codec<T> codec,
       Message.Handler<T> handler) {
     return consume(settings, timeLimit, settings.threads(), codec, handler);
@@ -522,9 +524,9 @@ public final class QueenClient implements Sender {
    * The same with {@linkplain #consume(Consumption.Settings, Duration, int, Consumption.Handler) a
    * bound on overdue handlers}.
    */
-  public <T> Consumption consume(
+  public <T extends @Nullable Object> Consumption consume(
       Consumption.Settings settings,
-      Duration timeLimit,
+      @Nullable Duration timeLimit,
       int maxOverdue,
       Codec<T> codec,
       Message.Handler<T> handler) {
@@ -539,7 +541,8 @@ public final class QueenClient implements Sender {
    *
    * @throws QueenException when a request fails
    */
-  public <T> void drain(Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
+  public <T extends @Nullable Object> void drain(
+      Consumption.Settings settings, Codec<T> codec, Message.Handler<T> handler) {
     var patient = retrying(DRAIN_RETRIES);
     var pop = settings.request().leaseSeconds(settings.leaseSeconds()).waitUpTo(DRAIN_WAIT_MS);
     var one = watched(settings, decoding(codec, handler));

@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A queue as the broker lists it.
@@ -18,7 +19,7 @@ public record QueueInfo(
     long partitions,
     long messages,
     long pending,
-    Map<String, Object> options) {
+    Map<String, @Nullable Object> options) {
 
   static QueueInfo of(JsonNode node) {
     var partitions = node.path("partitions");

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Options to set on a queue; what is not set keeps its value. Immutable.
@@ -100,7 +101,7 @@ public final class QueueOptions {
    * Any other option by its name on the wire. An {@code Optional} is sent as its content, an enum
    * as its {@code toString}, and a tree of Jackson 2 or 3 as its JSON.
    */
-  public QueueOptions with(String name, Object value) {
+  public QueueOptions with(String name, @Nullable Object value) {
     var changed = new LinkedHashMap<>(values);
     changed.put(name, value);
     return new QueueOptions(changed);

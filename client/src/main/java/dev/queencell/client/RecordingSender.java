@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fake {@link Sender} that records the sent messages, for a test without a broker. Nothing is
@@ -25,7 +26,7 @@ public final class RecordingSender implements Sender {
   }
 
   /** The messages sent to a queue so far, in order, as a handler would get them. */
-  public <T> List<Message<T>> sent(String queue, Codec<T> codec) {
+  public <T extends @Nullable Object> List<Message<T>> sent(String queue, Codec<T> codec) {
     return sent.stream()
         .filter(message -> message.queue.equals(queue))
         .map(message -> Message.of(message, codec, 1))

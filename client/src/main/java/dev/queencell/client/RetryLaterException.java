@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import java.io.Serial;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** Thrown by a handler to fail its message, with a delay that replaces the queue's backoff. */
 public final class RetryLaterException extends RuntimeException {
@@ -10,7 +11,7 @@ public final class RetryLaterException extends RuntimeException {
   private final Duration delay;
 
   /** A negative delay, such as the time until a past instant, counts as none. */
-  public RetryLaterException(Duration delay, String reason) {
+  public RetryLaterException(Duration delay, @Nullable String reason) {
     super(reason);
     this.delay = delay.isNegative() ? Duration.ZERO : delay;
   }

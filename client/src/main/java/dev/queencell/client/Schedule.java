@@ -2,6 +2,7 @@ package dev.queencell.client;
 
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A recurring timer, as the broker reports it. {@link Timers#get} reads its message.
@@ -23,7 +24,7 @@ public record Schedule(
     int jitterSeconds,
     List<Instant> nextRuns,
     long runs,
-    Instant lastRunAt,
+    @Nullable Instant lastRunAt,
     Skipped skipped) {
 
   /**
@@ -42,5 +43,5 @@ public record Schedule(
   }
 
   /** The schedules among a page of timers. A truncated page may have none. */
-  public record Page(List<Schedule> rows, boolean truncated, String nextAfter) {}
+  public record Page(List<Schedule> rows, boolean truncated, @Nullable String nextAfter) {}
 }

@@ -1,6 +1,7 @@
 package dev.queencell.client;
 
 import java.io.Serial;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports that a producer or a client has given up sending a message. The cause, if any, is the
@@ -38,7 +39,7 @@ public final class SendException extends RuntimeException {
   }
 
   /** The id with which to send the message again; null when it was never sent and had none. */
-  public String transactionId() {
+  public @Nullable String transactionId() {
     return transactionId;
   }
 

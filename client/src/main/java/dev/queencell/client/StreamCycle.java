@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One atomic step of a stream processor (a query) on one partition of its source queue: state
@@ -38,7 +39,7 @@ public final class StreamCycle {
    *
    * @param partition null takes {@code Default}
    */
-  public StreamCycle push(String queue, String partition, byte[] payload) {
+  public StreamCycle push(String queue, @Nullable String partition, byte[] payload) {
     pushes.add(Documents.with(Map.of("queue", queue, "payload", payload), "partition", partition));
     return this;
   }

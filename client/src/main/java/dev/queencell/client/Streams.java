@@ -3,6 +3,7 @@ package dev.queencell.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client for stream queries: named stream processors that read a source queue, and keep state
@@ -32,7 +33,11 @@ public final class Streams {
    * @param reset accepts another hash, and drops the query's state
    */
   public String register(
-      String name, String sourceQueue, String sinkQueue, String configHash, boolean reset) {
+      String name,
+      String sourceQueue,
+      @Nullable String sinkQueue,
+      String configHash,
+      boolean reset) {
     var request = Json.MAPPER.createObjectNode().put("name", name).put("source_queue", sourceQueue);
     request.put("config_hash", configHash).put("reset", reset);
     if (sinkQueue != null) {

@@ -3,6 +3,7 @@ package dev.queencell.client;
 import java.util.Base64;
 import java.util.Map;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An operation that sets or cancels a timer or a schedule, which is identified by its queue and
@@ -46,7 +47,7 @@ public final class TimerOperation {
     return new TimerOperation(Map.of("op", "cancel", "queue", queue, "timerKey", key));
   }
 
-  public TimerOperation partition(String name) {
+  public TimerOperation partition(@Nullable String name) {
     return with("partition", name);
   }
 
@@ -56,7 +57,7 @@ public final class TimerOperation {
   }
 
   /** The message's transaction id. Each run of a schedule adds a colon and its planned instant. */
-  public TimerOperation transactionId(String id) {
+  public TimerOperation transactionId(@Nullable String id) {
     return with("txn", id);
   }
 

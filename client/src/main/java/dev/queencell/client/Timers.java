@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The client for timers: messages that the broker pushes later, once or on a {@link Schedule}. A
@@ -21,7 +22,12 @@ public final class Timers {
    *     {@code absent} (the timer may have fired) or {@code too_late}
    * @param txn the transaction id of the message
    */
-  public record Result(boolean ok, String status, String txn, String messageId, String deliverAt) {}
+  public record Result(
+      boolean ok,
+      String status,
+      @Nullable String txn,
+      @Nullable String messageId,
+      @Nullable String deliverAt) {}
 
   /**
    * A pending timer.
@@ -35,7 +41,7 @@ public final class Timers {
       String deliverAt,
       String txn,
       String messageId,
-      String payload,
+      @Nullable String payload,
       boolean encrypted,
       int attempts,
       Map<String, String> headers) {
@@ -50,7 +56,7 @@ public final class Timers {
         String deliverAt,
         String txn,
         String messageId,
-        String payload,
+        @Nullable String payload,
         boolean encrypted,
         int attempts) {
       this(timerKey, partition, deliverAt, txn, messageId, payload, encrypted, attempts, Map.of());
@@ -58,7 +64,7 @@ public final class Timers {
   }
 
   /** A page of pending timers, ordered by key. */
-  public record Page(List<Pending> rows, boolean truncated, String nextAfter) {}
+  public record Page(List<Pending> rows, boolean truncated, @Nullable String nextAfter) {}
 
   record Response(List<Result> results) {}
 
@@ -131,12 +137,12 @@ public final class Timers {
    *
    * @param after {@code nextAfter} of the page before; null for the first page
    */
-  public Page list(String queue, String after, int limit) {
+  public Page list(String queue, @Nullable String after, int limit) {
     return documents.get(pagePath(queue, after, limit), Page.class);
   }
 
   /** The schedules among the timers that {@link #list} returns for the same arguments. */
-  public Schedule.Page listSchedules(String queue, String after, int limit) {
+  public Schedule.Page listSchedules(String queue, @Nullable String after, int limit) {
     var page = documents.get(pagePath(queue, after, limit), Schedule.Page.class);
     var schedules = page.rows().stream().filter(row -> row.cron() != null).toList();
     return new Schedule.Page(schedules, page.truncated(), page.nextAfter());

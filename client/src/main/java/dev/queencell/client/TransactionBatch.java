@@ -1,5 +1,7 @@
 package dev.queencell.client;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Builds the body of a transaction: acks and pushes that commit together or not at all. Written
  * directly as JSON bytes. Reusable after {@link #clear()}; not thread-safe.
@@ -39,7 +41,7 @@ public final class TransactionBatch extends Batch {
   public TransactionBatch push(
       String queue,
       String partition,
-      String transactionId,
+      @Nullable String transactionId,
       byte[] payload,
       int payloadOffset,
       int payloadLength) {

@@ -5,5 +5,11 @@
  * with its lease renewals; and the few control-plane calls that create tenants. Never interprets a
  * payload: payloads are JSON bytes, which a {@link dev.queencell.client.Codec} turns into values.
  * Start at {@link dev.queencell.client.QueenTransport}.
+ *
+ * <p>In the public API, only what is marked {@code @Nullable} may be null. Internal code says so in
+ * its comments.
  */
+@NullMarked
 package dev.queencell.client;
+
+import org.jspecify.annotations.NullMarked;

@@ -3,6 +3,7 @@ package dev.queencell.client.spring;
 import dev.queencell.client.Caller;
 import java.net.URI;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.io.Resource;
@@ -26,7 +27,7 @@ public record QueenProperties(
     @DefaultValue("") String apiKey,
     @DefaultValue("") String tenant,
     @DefaultValue("") String host,
-    Resource trustedCertificates,
+    @Nullable Resource trustedCertificates,
     @DefaultValue("256") int connectionsMax,
     @DefaultValue("5s") Duration connectTimeout,
     @DefaultValue("30s") Duration responseTimeout,

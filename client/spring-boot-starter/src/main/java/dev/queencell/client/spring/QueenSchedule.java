@@ -5,6 +5,7 @@ import dev.queencell.client.TimerOperation;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cron schedule for pushing a message, which the application declares as a bean. Every instance
@@ -24,7 +25,7 @@ public record QueenSchedule(
     String key,
     Cron cron,
     Object payload,
-    String partition,
+    @Nullable String partition,
     Map<String, String> headers) {
   public QueenSchedule {
     Objects.requireNonNull(queue, "queue");
@@ -39,7 +40,7 @@ public record QueenSchedule(
     this(queue, key, cron, payload, null, Map.of());
   }
 
-  public QueenSchedule partition(String name) {
+  public QueenSchedule partition(@Nullable String name) {
     return new QueenSchedule(queue, key, cron, payload, name, headers);
   }
 

@@ -7,6 +7,7 @@ import dev.queencell.client.Sender;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Spring bean that sends objects as messages. A send returns when the message is durable.
@@ -42,7 +43,7 @@ public class QueenTemplate {
     return send(message(queue, payload));
   }
 
-  public Receipt send(String queue, String partition, Object payload) {
+  public Receipt send(String queue, @Nullable String partition, Object payload) {
     return send(message(queue, payload).partition(partition));
   }
 
