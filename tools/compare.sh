@@ -26,7 +26,7 @@ LOADER-OPTIONS apply to both sides, and override the shapes' options.
   --resume            continue the interrupted run in --out, keeping its finished points
 
   --paired            measure the running cell as it is, without restarts or deletions: one run for each
-                      rate, which alternates between the sides in slices of --seconds (A B B A B A A B …).
+                      rate, which alternates between the sides in slices of --seconds, in random order.
                       Before the first run, both sides get $WARM_UP_RATE messages/s for --warmup seconds.
                       Ends with the added CPU and latency, each with a 95% confidence interval, and writes
                       report.html. Defaults: --rates $PAIRED_RATE --rounds $PAIRED_ROUNDS --seconds $PAIRED_SECONDS --warmup $PAIRED_WARMUP, under 4 minutes.

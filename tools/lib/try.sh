@@ -26,7 +26,7 @@ cmd_try() {
     -mode cloud -tenants "$TRY_TENANTS" -partitions 8 -pop-partitions 8 -rate "$OPT_RATE" -report 2 \
     -ramp-sec "$OPT_SECONDS" -duration "$((2 * OPT_SECONDS))" -drain "$((30 * PATIENCE))"
   say ''
-  measure_jar summary --out "$out" --run-id "$run_id"
+  measure_jar summary --brief --out "$out" --run-id "$run_id"
   say ''
   if ((STATUS != 0)); then say "the cause   $(quoted less "$log")"; fi
   say_console

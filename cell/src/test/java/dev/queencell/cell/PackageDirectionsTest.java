@@ -54,6 +54,7 @@ class PackageDirectionsTest {
     uses("sql", "postgres", "output");
     uses("home");
     uses("api");
+    uses("rate");
     uses("queue", "api", "home");
   }
 

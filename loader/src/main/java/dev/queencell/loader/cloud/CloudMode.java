@@ -145,7 +145,7 @@ public final class CloudMode {
     if (!sides.isEmpty()) {
       long rampNanos = TimeUnit.SECONDS.toNanos(options.get(RunOptions.RAMP_SEC));
       long sliceNanos = TimeUnit.SECONDS.toNanos(RunOptions.sliceSeconds(options));
-      aim = new Alternation(aim, tenants, rampNanos, sliceNanos);
+      aim = new Alternation(aim, tenants, rampNanos, sliceNanos, options.get(RunOptions.SEED));
     }
     return PacedLoad.of(bench, busyRate() + othersRate(tenants), aim);
   }

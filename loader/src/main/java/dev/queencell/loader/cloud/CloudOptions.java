@@ -40,11 +40,12 @@ final class CloudOptions {
           "all tenants use the same queue name; if false, each appends its number");
   static final Option<Integer> PARTITIONS =
       Option.integer("partitions", 1, 1, 1_000_000, "", "partitions per tenant");
-  static final Option<Double> RATE =
-      Option.decimal("rate", 100, 0.001, 1e7, "messages/s", "total rate of all tenants");
   static final Option<Double> PER_TENANT_RATE =
       Option.decimal(
           "per-tenant-rate", 0, 0, 1e7, "messages/s", "rate per active tenant; 0 = use -rate");
+  static final Option<Double> RATE =
+      Option.decimal("rate", 100, 0.001, 1e7, "messages/s", "total rate of all tenants")
+          .unless(PER_TENANT_RATE);
   static final Option<Integer> PRODUCERS =
       Option.integer(
           "producers-per-tenant", 1, 1, 10_000, "", "producers that share a tenant's partitions");
@@ -64,7 +65,8 @@ final class CloudOptions {
           "",
           "how many of the producing tenants send at -busy-rate");
   static final Option<Double> BUSY_RATE =
-      Option.decimal("busy-rate", 10, 0.001, 1e7, "messages/s", "rate per busy tenant");
+      Option.decimal("busy-rate", 10, 0.001, 1e7, "messages/s", "rate per busy tenant")
+          .onlyWith(BUSY_TENANTS);
   static final Option<Boolean> STAGGER =
       Option.flag(
           "stagger",
@@ -87,7 +89,8 @@ final class CloudOptions {
           "",
           "share of a -crowd that alternately sends and pauses, for -pause-sec each");
   static final Option<Integer> PAUSE_SEC =
-      Option.integer("pause-sec", 10, 1, RunOptions.DAY_SECONDS, "s", "length of a tenant's pause");
+      Option.integer("pause-sec", 10, 1, RunOptions.DAY_SECONDS, "s", "length of a tenant's pause")
+          .onlyWith(PAUSE_FRACTION);
   static final Option<Double> NEW_PARTITION_FRACTION =
       Option.decimal(
           "new-partition-fraction",
@@ -127,7 +130,7 @@ final class CloudOptions {
           .with(RunOptions.NOTE, RunOptions.SEND, ACTIVE_TENANTS, BUSY_TENANTS, BUSY_RATE, STAGGER)
           .with(RunOptions.ACK_AND_POP, RunOptions.CROWD, RECONNECT_FRACTION, PAUSE_FRACTION)
           .with(PAUSE_SEC, NEW_PARTITION_FRACTION, RunOptions.WHILE_LOCKED)
-          .with(RunOptions.SIDES, RunOptions.SLICE_SEC);
+          .with(RunOptions.SIDES, RunOptions.SLICE_SEC, RunOptions.SEED);
 
   private CloudOptions() {}
 }

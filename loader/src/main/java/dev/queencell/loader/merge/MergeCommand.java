@@ -1,5 +1,6 @@
 package dev.queencell.loader.merge;
 
+import dev.queencell.cell.rate.HeldRate;
 import dev.queencell.loader.measure.Reason;
 import dev.queencell.loader.measure.Template;
 import dev.queencell.loader.measure.WholeFile;
@@ -7,7 +8,6 @@ import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Exit;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.OptionSet;
-import dev.queencell.loader.record.HeldRate;
 import dev.queencell.loader.record.RecordMerge;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -89,7 +89,7 @@ public final class MergeCommand {
     WholeFile.write(target, merged);
     out.println("record: " + target);
     var verdict = merged.path("verdict").asString();
-    out.println("VERDICT: " + verdict + "; " + HeldRate.of(merged).text());
+    out.println("VERDICT: " + verdict + "; " + HeldRate.of(merged::path).text());
     return verdict.equals("FAIL") ? Exit.VERDICT_FAILED : 0;
   }
 }

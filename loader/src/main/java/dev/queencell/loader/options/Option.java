@@ -17,6 +17,7 @@ import java.util.function.Predicate;
  * @param accepts describes the valid values, for the help and for error messages
  * @param text what the option is for
  * @param parser throws {@link IllegalArgumentException} for an invalid value
+ * @param applies whether the option has an effect beside a command line's other options
  */
 public record Option<T>(
     String name,
@@ -24,7 +25,19 @@ public record Option<T>(
     String accepts,
     String text,
     Function<String, T> parser,
-    Predicate<T> accepted) {
+    Predicate<T> accepted,
+    Predicate<Options> applies) {
+
+  /** An option that applies to every run. */
+  public Option(
+      String name,
+      T fallback,
+      String accepts,
+      String text,
+      Function<String, T> parser,
+      Predicate<T> accepted) {
+    this(name, fallback, accepts, text, parser, accepted, _ -> true);
+  }
 
   /**
    * A whole number.
@@ -89,7 +102,17 @@ public record Option<T>(
 
   /** The same option with another default, for a mode that wants one. */
   public Option<T> withDefault(T other) {
-    return new Option<>(name, other, accepts, text, parser, accepted);
+    return new Option<>(name, other, accepts, text, parser, accepted, applies);
+  }
+
+  /** The same option, as one that has an effect only while {@code other} is on. */
+  public Option<T> onlyWith(Option<?> other) {
+    return new Option<>(name, fallback, accepts, text, parser, accepted, all -> all.isOn(other));
+  }
+
+  /** The same option, as one that has no effect while {@code other} is on. */
+  public Option<T> unless(Option<?> other) {
+    return new Option<>(name, fallback, accepts, text, parser, accepted, all -> !all.isOn(other));
   }
 
   /** The help's sentence, with what is accepted and the default. */

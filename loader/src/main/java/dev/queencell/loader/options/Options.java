@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -13,6 +14,8 @@ import java.util.stream.Collectors;
  * text does not change how an option is read. Tracks which options were read. Thread-safe.
  */
 public final class Options {
+  private static final Set<String> OFF = Set.of("null", "", "0", "false", "none");
+
   private final Map<String, Option<?>> declared = new LinkedHashMap<>();
   private final Map<String, Object> given;
   private final List<String> words;
@@ -85,8 +88,22 @@ public final class Options {
 
   /** Every option with the value in force, on one line, in the order of declaration. */
   public String line() {
+    return line(o -> value(o) != null);
+  }
+
+  /** As {@link #line()}, without the defaults that are off or have no effect on this run. */
+  public String lineOfApplying() {
+    return line(o -> isGiven(o) || (isOn(o) && o.applies().test(this)));
+  }
+
+  /** Whether the mode has the option, with a value other than 0, false, none or nothing. */
+  boolean isOn(Option<?> option) {
+    return declares(option) && !OFF.contains(Option.show(value(declared.get(option.name()))));
+  }
+
+  private String line(Predicate<Option<?>> shown) {
     return declared.values().stream()
-        .filter(o -> value(o) != null)
+        .filter(shown)
         .map(o -> o.name() + "=" + quoted(Option.show(value(o))))
         .collect(Collectors.joining(" "));
   }

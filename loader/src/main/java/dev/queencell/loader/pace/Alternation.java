@@ -1,26 +1,31 @@
 package dev.queencell.loader.pace;
 
+import java.util.SplittableRandom;
+
 /**
  * Alternates a load between the two set-ups (sides) of an A/B comparison, a time slice each. Side 0
  * has the first {@code tenants} tenant indexes, and side 1 the next.
  *
- * <p>The order is the Thue-Morse sequence, A B B A B A A B and so on. Every two slices include both
- * sides, a steady drift cancels within every four, and no periodic task of the server keeps falling
- * on the same side.
+ * <p>Every two slices are a round with both sides, and a coin decides which comes first. So drift
+ * and periodic tasks of the server favour neither side, as the comparison's confidence interval
+ * assumes. Any fixed order resonates with some period.
  *
  * @param aim the load of one side
  * @param rampNanos when slice 0 begins; the sides also alternate before it, to warm up both
  */
-public record Alternation(Aim aim, int tenants, long rampNanos, long sliceNanos) implements Aim {
-  /** The side of a slice, 0 or 1. */
-  public static int sideOf(long slice) {
-    return Long.bitCount(slice) % 2;
+public record Alternation(Aim aim, int tenants, long rampNanos, long sliceNanos, int seed)
+    implements Aim {
+  /** The side of a slice, 0 or 1, in the order that a seed gives. */
+  public static int sideOf(int seed, long slice) {
+    long round = Math.floorDiv(slice, 2);
+    int first = new SplittableRandom(((long) seed << Integer.SIZE) + round).nextInt(2);
+    return Math.floorMod(first + slice, 2);
   }
 
   @Override
   public int tenant(long event, long sinceStartNanos) {
     long slice = Math.floorDiv(sinceStartNanos - rampNanos, sliceNanos);
-    return sideOf(slice) * tenants + aim.tenant(event);
+    return sideOf(seed, slice) * tenants + aim.tenant(event);
   }
 
   @Override

@@ -103,6 +103,9 @@ public final class RecordMerge {
     for (var key : List.of("loaderSaturated", "partial", "latencyIncludesRamp")) {
       merged.put(key, merged.path(key).asBoolean(false) || record.path(key).asBoolean(false));
     }
+    merged.put(
+        "pushOnly",
+        merged.path("pushOnly").asBoolean(false) && record.path("pushOnly").asBoolean(false));
     for (var key : List.of("totals", "steadyTotals", "errors")) {
       sumAll((ObjectNode) merged.get(key), record.path(key));
     }

@@ -1,10 +1,10 @@
 package dev.queencell.loader.run;
 
+import dev.queencell.cell.rate.HeldRate;
 import dev.queencell.loader.account.Verdict;
 import dev.queencell.loader.fault.Fault;
 import dev.queencell.loader.measure.Health;
 import dev.queencell.loader.measure.Template;
-import dev.queencell.loader.record.HeldRate;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -18,6 +18,9 @@ record FinalLines(Console console, ObjectNode record) {
       "tenant {tenant} accepted {accepted} delivered {delivered} missing {missing}"
           + " backlog {backlog} duplicate {duplicate} extra {extra} cross {cross}"
           + " order {outOfOrder} refused {refused} failed {failed} shed {shed} {verdict}";
+  private static final String COUNTS =
+      "tenant {tenant} accepted {accepted} delivered {delivered} refused {refused}"
+          + " failed {failed} shed {shed} {verdict}";
   private static final String RATES =
       "offered {offeredPerSec:.1f}/s achieved {achievedPushPerSec:.1f}/s delivered"
           + " {deliveredPerSec:.1f}/s over {steadySeconds:.1f} s, shed {steadyTotals/shed}";
@@ -36,7 +39,8 @@ record FinalLines(Console console, ObjectNode record) {
   /** Prints all lines; the remark follows the verdict. */
   void print(Verdict verdict, Health health, String remark) {
     var tenants = record.get("tenants");
-    tenants.valueStream().limit(TENANT_LINES_MAX).forEach(tenant -> line(tenant, ACCOUNT));
+    var account = record.get("verified").booleanValue() ? ACCOUNT : COUNTS;
+    tenants.valueStream().limit(TENANT_LINES_MAX).forEach(tenant -> line(tenant, account));
     if (tenants.size() > TENANT_LINES_MAX) {
       console.line("… and %d more tenants".formatted(tenants.size() - TENANT_LINES_MAX));
     }
@@ -65,7 +69,10 @@ record FinalLines(Console console, ObjectNode record) {
     }
     verdict.reasons().forEach(reason -> console.line("  " + reason));
     verdict.offenders().forEach(offender -> console.line("  " + offender));
-    console.line("VERDICT: " + verdict.kind().text() + remark + "; " + HeldRate.of(record).text());
+    long backlog = record.path("backlog").asLong(0);
+    var queued = backlog > 0 ? "; %d undelivered, still queued".formatted(backlog) : "";
+    var rate = HeldRate.of(record::path).text();
+    console.line("VERDICT: " + verdict.kind().text() + remark + queued + "; " + rate);
   }
 
   private void latency(String name, String key) {

@@ -73,7 +73,7 @@ public final class RunFrame {
   }
 
   private RunFrame(Invocation invocation) {
-    options = invocation.options();
+    options = RunOptions.withSeed(invocation.options());
     interruption = invocation.interruption();
     home = Home.find(options, invocation.environment());
     console = new Console(invocation.out(), invocation.terminal());
@@ -131,13 +131,12 @@ public final class RunFrame {
       String url, String brokerUrl, String proxyUrl, int connections, ClientTls tls)
       throws IOException, InterruptedException {
     Files.createDirectories(out);
-    var line =
-        "config "
-            + options.line()
-            + (options.line().contains(" url=") ? "" : " url=" + url)
+    var found =
+        (options.line().contains(" url=") ? "" : " url=" + url)
             + (options.isGiven(RunOptions.RUN_ID) ? "" : " run-id=" + runId);
-    console.line(line);
-    record.json().put("note", options.get(RunOptions.NOTE)).put("config", line);
+    console.line("config " + options.lineOfApplying() + found);
+    record.json().put("note", options.get(RunOptions.NOTE));
+    record.json().put("config", "config " + options.line() + found);
     record.set("host", HostShape.read(out));
     record.set("cell", cell());
     record.set("builds", Builds.read(brokerUrl, proxyUrl));
@@ -236,6 +235,7 @@ public final class RunFrame {
             options.get(RunOptions.RAMP_SEC, 0),
             RunOptions.seconds(options));
     bench = load.bench;
+    record.json().put("pushOnly", consumers.isEmpty());
     bench.meter =
         new Meter(window, options.get(RunOptions.CROWD, false), RunOptions.sliceSeconds(options));
     try (var lock = new LoadLock(options);
@@ -284,7 +284,8 @@ public final class RunFrame {
     record.verdict(verdict, partial, tenants);
     record.numbers(bench.meter, health);
     if (!RunOptions.sides(options).isEmpty()) {
-      record.slices(bench.meter, RunOptions.sides(options), Alternation::sideOf);
+      int seed = options.get(RunOptions.SEED);
+      record.slices(bench.meter, RunOptions.sides(options), i -> Alternation.sideOf(seed, i));
     }
     record.json().setAll(findings).set("faults", bench.judge.json());
     new FinalLines(console, record.json())

@@ -8,6 +8,7 @@ import dev.queencell.loader.options.BadOptionException;
 import dev.queencell.loader.options.Option;
 import dev.queencell.loader.options.Options;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** The command-line options that several load modes share, with the same meaning in each. */
 public final class RunOptions {
@@ -17,8 +18,6 @@ public final class RunOptions {
   private static final int PAYLOAD_MAX_BYTES = 1 << 20;
   private static final int WARMED_UP_SECONDS_MIN = 5;
 
-  public static final Option<String> TARGET =
-      Option.choice("target", "where the load goes", "proxy", "broker");
   public static final Option<String> SIDES =
       Option.text(
           "sides",
@@ -26,8 +25,19 @@ public final class RunOptions {
           "(proxy|broker),(proxy|broker)",
           "two targets, such as proxy,broker",
           "alternate between two targets in time slices, instead of loading -target");
+  public static final Option<String> TARGET =
+      Option.choice("target", "where the load goes", "proxy", "broker").unless(SIDES);
+  public static final Option<Integer> SEED =
+      Option.integer(
+          "seed",
+          0,
+          0,
+          Integer.MAX_VALUE,
+          "",
+          "decides which side comes first in each round, with -sides; 0 = a random seed");
   public static final Option<Integer> SLICE_SEC =
-      Option.integer("slice-sec", 4, 1, 3600, "s", "length of a time slice, with -sides");
+      Option.integer("slice-sec", 4, 1, 3600, "s", "length of a time slice, with -sides")
+          .onlyWith(SIDES);
   public static final Option<String> BROKER_URL =
       Option.url("url", "the broker's URL (default: from cell.env, else http://127.0.0.1:6632)");
   public static final Option<String> QUEUE = Option.name("queue", "orders", "queue name");
@@ -76,7 +86,8 @@ public final class RunOptions {
       Option.integer("pop-batch", 100, 1, 100_000, "messages", "maximum messages per pop");
   public static final Option<Boolean> POP_WAIT = Option.flag("pop-wait", true, "use long polls");
   public static final Option<Integer> POP_TIMEOUT =
-      Option.integer("pop-timeout", 5000, 1, 600_000, "ms", "timeout of a long poll");
+      Option.integer("pop-timeout", 5000, 1, 600_000, "ms", "timeout of a long poll")
+          .onlyWith(POP_WAIT);
   public static final Option<Integer> POP_PARTITIONS =
       Option.integer(
           "pop-partitions", 1, 0, 100_000, "", "maximum partitions per pop; 0 = no limit");
@@ -96,15 +107,17 @@ public final class RunOptions {
       Option.flag("ack-and-pop", false, "send acks in the request of the next pop");
   public static final Option<Integer> ACK_INFLIGHT =
       Option.integer(
-          "ack-inflight",
-          256,
-          1,
-          100_000,
-          "requests",
-          "maximum acks in flight per consumer, with -ack-async");
+              "ack-inflight",
+              256,
+              1,
+              100_000,
+              "requests",
+              "maximum acks in flight per consumer, with -ack-async")
+          .onlyWith(ACK_ASYNC);
   public static final Option<Integer> EMPTY_SLEEP =
       Option.integer(
-          "empty-sleep", 5, 0, 60_000, "ms", "delay after an empty pop, with -pop-wait=false");
+              "empty-sleep", 5, 0, 60_000, "ms", "delay after an empty pop, with -pop-wait=false")
+          .unless(POP_WAIT);
   public static final Option<Integer> PAYLOAD =
       Option.integer(
           "payload",
@@ -171,7 +184,7 @@ public final class RunOptions {
       Option.flag(
           "verify", true, "verify the delivery of every message; if false, only count messages");
   public static final Option<Boolean> FAIL_ON_VERIFY =
-      Option.flag("fail-on-verify", true, "exit with 3 when the verdict is FAIL");
+      Option.flag("fail-on-verify", true, "exit with 3 when the verdict is FAIL").onlyWith(VERIFY);
   public static final Option<FaultPlan> FAULT =
       new Option<>(
           "fault",
@@ -182,12 +195,13 @@ public final class RunOptions {
           _ -> true);
   public static final Option<Integer> FAULT_TENANT =
       Option.integer(
-          "fault-tenant",
-          Judge.ANY_TENANT,
-          Judge.ANY_TENANT,
-          100_000,
-          "",
-          "number of the tenant whose messages -fault hits; -1 = any");
+              "fault-tenant",
+              Judge.ANY_TENANT,
+              Judge.ANY_TENANT,
+              100_000,
+              "",
+              "number of the tenant whose messages -fault hits; -1 = any")
+          .onlyWith(FAULT);
   public static final Option<String> OUT =
       Option.text("out", ".", ".+", "a directory", "output directory");
   public static final Option<String> RUN_ID =
@@ -208,6 +222,13 @@ public final class RunOptions {
   public static List<String> sides(Options options) {
     var sides = options.get(SIDES, "");
     return sides.isEmpty() ? List.of() : List.of(sides.split(",", -1));
+  }
+
+  /** Gives a run with sides a random seed unless it has one, so that its record can repeat it. */
+  static Options withSeed(Options options) {
+    return options.get(SEED, 0) > 0 || sides(options).isEmpty()
+        ? options
+        : options.with(SEED, ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
   }
 
   /** The length of a time slice; 0 for a run without sides. */

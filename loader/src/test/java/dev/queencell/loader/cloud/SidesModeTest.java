@@ -8,12 +8,14 @@ import dev.queencell.loader.fixture.FixtureFaults;
 import dev.queencell.loader.fixture.FixtureServer;
 import dev.queencell.loader.fixture.ModeRun;
 import dev.queencell.loader.options.BadOptionException;
+import dev.queencell.loader.pace.Alternation;
 import dev.queencell.loader.provision.BenchTenant;
 import dev.queencell.loader.provision.TenantsFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,11 +53,11 @@ class SidesModeTest {
 
   @Test
   void eachSliceGoesToItsSideAndHasItsOwnLatencies() throws Exception {
-    var run = run("-sides broker,proxy -duration 3");
+    var run = run("-sides broker,proxy -duration 4");
 
     assertEquals(0, run.exit(), run::said);
     assertEquals(List.of(), run.schemaProblems());
-    assertEquals(20, broker.pushes().size());
+    assertEquals(40, broker.pushes().size());
     assertEquals(40, proxy.pushes().size());
     var slices =
         run.record()
@@ -64,8 +66,10 @@ class SidesModeTest {
             .map(
                 one ->
                     one.path("side") + " " + one.path("target") + " " + one.at("/latencyMs/count"));
+    int seed = Integer.parseInt(run.said().replaceFirst("(?s).* seed=(\\d+).*", "$1"));
+    var ofSide = List.of("\"a\" \"broker\" 20", "\"b\" \"proxy\" 20");
     assertEquals(
-        List.of("\"a\" \"broker\" 20", "\"b\" \"proxy\" 20", "\"b\" \"proxy\" 20"),
+        IntStream.range(0, 4).mapToObj(i -> ofSide.get(Alternation.sideOf(seed, i))).toList(),
         slices.toList());
   }
 

@@ -1,6 +1,7 @@
 package dev.queencell.loader.throughput;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -124,6 +125,12 @@ class ThroughputModeTest {
     assertEquals(0, run.exit(), run::said);
     assertEquals("UNVERIFIED", run.record().path("verdict").asString());
     assertEquals(1000, run.record().at("/totals/delivered").asInt(), run::said);
+    assertFalse(run.said().contains("missing"), run::said);
+    // The header leaves out what has no effect on this run; the record keeps it.
+    for (var idle : List.of(" ack-inflight=256", " fault=none", " fail-on-verify=true")) {
+      assertFalse(run.said().contains(idle), run::said);
+      assertTrue(run.record().path("config").asString().contains(idle), idle);
+    }
   }
 
   @Test

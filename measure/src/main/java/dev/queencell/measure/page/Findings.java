@@ -2,7 +2,6 @@ package dev.queencell.measure.page;
 
 import dev.queencell.measure.figure.Unit;
 import dev.queencell.measure.point.Doubt;
-import dev.queencell.measure.point.HeldRate;
 import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.series.Measured;
@@ -50,8 +49,8 @@ public record Findings(String outcome, String headline, List<Note> notes) {
     }
     var doubts = Doubt.warning("; ", points);
     var unfailed = open.isEmpty() && doubts.isEmpty() ? "pass" : "open";
-    var missed = points.stream().filter(point -> HeldRate.of(point).isMissed()).toList();
-    var slowRamps = points.stream().filter(point -> HeldRate.of(point).hasSlowRamp()).toList();
+    var missed = points.stream().filter(point -> point.heldRate().isMissed()).toList();
+    var slowRamps = points.stream().filter(point -> point.heldRate().hasSlowRamp()).toList();
     var headline =
         headline(points, failed, open)
             + names("; RATE NOT HELD: ", missed)
@@ -90,7 +89,7 @@ public record Findings(String outcome, String headline, List<Note> notes) {
       var reasons = point.record().path("reasons").valueStream();
       reasons.limit(REASONS_SHOWN).forEach(reason -> notes.add(reason.asString("")));
     }
-    var rate = HeldRate.of(point);
+    var rate = point.heldRate();
     if (rate.isMissed() || rate.hasSlowRamp()) {
       notes.add(rate.text());
     }

@@ -13,7 +13,7 @@ import java.util.List;
  */
 record PairedSection(String sentence, Group group, Table<ComparisonFigure.Measure> table) {
   private static final String METHOD =
-      "Each round is two consecutive slices of one run, one for each side. Each row of the table"
+      "Each round is two consecutive slices of one run, one for each side, in random order. Each row of the table"
           + " omits the 20% of rounds with the lowest difference, and the 20% with the highest."
           + " The rest of the report covers the whole run, with both sides together.";
 
@@ -22,7 +22,8 @@ record PairedSection(String sentence, Group group, Table<ComparisonFigure.Measur
     var sections = new ArrayList<PairedSection>();
     for (var sides : comparisons.stream().filter(Comparison::isPaired).toList()) {
       var figure = ComparisonFigure.ofSides(sides, sections.size() + 1);
-      var group = new Group(figure.id(), figure.title(), METHOD, List.of(figure));
+      var method = sides.isOfProxy() ? METHOD + " " + PairedText.IDLE_COSTS : METHOD;
+      var group = new Group(figure.id(), figure.title(), method, List.of(figure));
       sections.add(
           new PairedSection(PairedText.sentence(sides), group, new Compared(sides).table()));
     }

@@ -59,6 +59,11 @@ public enum Doubt {
     return text.toString();
   }
 
+  /** The name in texts, such as {@code busy machine}. */
+  public String title() {
+    return title;
+  }
+
   /** The name in JSON files, such as {@code busy-machine}. */
   public String key() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');

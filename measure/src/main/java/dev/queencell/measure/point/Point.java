@@ -1,6 +1,7 @@
 package dev.queencell.measure.point;
 
 import dev.queencell.cell.output.Json;
+import dev.queencell.cell.rate.HeldRate;
 import dev.queencell.measure.file.JsonFile;
 import dev.queencell.measure.sample.Sample;
 import dev.queencell.measure.sample.SampleFile;
@@ -135,6 +136,10 @@ public record Point(
 
   public LoaderVerdict verdict() {
     return LoaderVerdict.of(text("verdict"));
+  }
+
+  public HeldRate heldRate() {
+    return HeldRate.of(this::value);
   }
 
   /** How often each process was started again during the run, of those that were. */

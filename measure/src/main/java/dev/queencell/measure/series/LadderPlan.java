@@ -1,6 +1,6 @@
 package dev.queencell.measure.series;
 
-import dev.queencell.measure.point.HeldRate;
+import dev.queencell.cell.rate.HeldRate;
 import java.util.List;
 
 /**

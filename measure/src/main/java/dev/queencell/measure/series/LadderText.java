@@ -2,7 +2,6 @@ package dev.queencell.measure.series;
 
 import dev.queencell.cell.output.TextTable;
 import dev.queencell.measure.file.Numbers;
-import dev.queencell.measure.point.HeldRate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,7 +24,7 @@ final class LadderText {
             Metric.CELL_CORES.text(rung.point()),
             Metric.CELL_CPU.text(rung.point()),
             rung.passes() ? "passed" : rung.failure(),
-            HeldRate.of(rung.point()).text());
+            rung.point().heldRate().text());
   }
 
   static String table(Ladder ladder) {
@@ -81,7 +80,7 @@ final class LadderText {
         Stream.concat(ceiling.stream(), limit.stream())
             .anyMatch(rung -> rung.point().flag("loaderSaturated"));
     var text = found.orElse("no rate passed") + ", " + why.orElse("and no higher rate was tried");
-    text += ceiling.map(rung -> "; at the ceiling: " + HeldRate.of(rung.point()).text()).orElse("");
+    text += ceiling.map(rung -> "; at the ceiling: " + rung.point().heldRate().text()).orElse("");
     return saturated ? text + "; the loader was saturated, so latencies are partly its own" : text;
   }
 

@@ -10,6 +10,10 @@ import java.util.List;
  * table for the terminal, and a concluding sentence.
  */
 public final class PairedText {
+  /** Why the broker's side of a paired comparison has a cost for the proxy too. */
+  public static final String IDLE_COSTS =
+      "The idle proxy and tenant-state service count on both sides, so the difference leaves out what they cost at rest.";
+
   private static final List<Metric> ROWS =
       List.of(
           Metric.CELL_CPU,
@@ -89,6 +93,6 @@ public final class PairedText {
           one.differenceText(""),
           one.remark());
     }
-    return table.render();
+    return table.render() + (sides.isOfProxy() ? IDLE_COSTS + "\n" : "");
   }
 }

@@ -16,10 +16,9 @@ import tools.jackson.databind.JsonNode;
  *   <li>{@code nothing}: the rate was held.
  *   <li>{@code loader}: the loader reports that it was saturated.
  *   <li>{@code cpu-cap} again: without a cap, cell and loader used at least 90% of the machine.
- *   <li>{@code commits}: the cell had CPU to spare and still fell behind, so its requests were
- *       waiting for the broker's group commit.
- *   <li>{@code unknown}: enough was delivered, but late or with messages that the loader dropped
- *       unsent, and no rule explains it.
+ *   <li>{@code commits}: messages were delivered, and the broker waited for its commits at least
+ *       half of the time.
+ *   <li>{@code unknown}: nothing that was measured explains it, as when pops are paused.
  * </ol>
  *
  * <p>A saturated loader adds to the latencies, which the record notes in any case. On a small
@@ -37,24 +36,28 @@ enum Limit {
   static final double QUOTA_PART = 0.5;
   static final double MUCH_THROTTLED = 0.2;
   static final double CAP_USED = 0.9;
+  static final double MUCH_COMMITTING = 0.5;
 
   /**
    * The measurements from which a benchmark run's bottleneck is determined. An unknown number is
    * NaN, and satisfies no rule.
    *
-   * @param rateMissed whether the point failed to hold its rate
+   * @param rateHeld whether the point had a fixed rate, and held it
    * @param capped whether the cell has a cap
+   * @param deliveredPerSec in a run without consumers, the accepted messages
    * @param refusedPerSec messages refused by quota
+   * @param commitShare the part of the time in which the broker waited for a commit
    * @param cpus the cap, or the machine's CPUs where there is none
    * @param coresUsed against {@code cpus}: the cell's, and without a cap the loader's too
    */
   record Evidence(
-      boolean rateMissed,
+      boolean rateHeld,
       boolean loaderSaturated,
       boolean capped,
       double offeredPerSec,
       double deliveredPerSec,
       double refusedPerSec,
+      double commitShare,
       double throttledShare,
       double coresUsed,
       double cpus) {}
@@ -72,7 +75,7 @@ enum Limit {
     if (seen.throttledShare() >= MUCH_THROTTLED || (seen.capped() && full)) {
       return CPU_CAP;
     }
-    if (delivered && !seen.rateMissed()) {
+    if (delivered && seen.rateHeld()) {
       return NOTHING;
     }
     if (seen.loaderSaturated()) {
@@ -81,7 +84,7 @@ enum Limit {
     if (full) {
       return CPU_CAP;
     }
-    return delivered ? UNKNOWN : COMMITS;
+    return seen.deliveredPerSec() > 0 && seen.commitShare() >= MUCH_COMMITTING ? COMMITS : UNKNOWN;
   }
 
   /** As the summary spells it. */

@@ -2,9 +2,10 @@ package dev.queencell.measure.summary;
 
 import dev.queencell.measure.file.Numbers;
 import dev.queencell.measure.point.Doubt;
-import dev.queencell.measure.point.HeldRate;
+import dev.queencell.measure.point.LoaderVerdict;
 import dev.queencell.measure.point.Point;
 import java.util.List;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -17,6 +18,10 @@ public final class PointTable {
   private static final int WAITS_SHOWN = 4;
   private static final double MIB = 1024.0 * 1024.0;
   private static final String UNKNOWN = "?";
+
+  /** What a cell that has just started on somebody's own machine usually shows. */
+  private static final Set<Doubt> USUAL_AT_FIRST =
+      Set.of(Doubt.BUSY_COMPILERS, Doubt.BUSY_MACHINE, Doubt.LOADER_SATURATED);
 
   private final Point point;
   private final StringBuilder text = new StringBuilder();
@@ -32,16 +37,47 @@ public final class PointTable {
         + ", "
         + table.rate()
         + "; "
-        + HeldRate.of(point).text()
+        + point.heldRate().text()
         + Doubt.warning("; ", List.of(point));
   }
 
   static String render(Point point) {
     var table = new PointTable(point);
+    table.headline(Doubt.wasBusyDuring(point) ? "  ON A BUSY MACHINE" : "");
+    if (!Doubt.of(point).isEmpty()) {
+      table.row("", Doubt.warning("", List.of(point)));
+    }
     table.load();
     table.costs();
     table.notes();
     return table.text.toString();
+  }
+
+  /** The table of a run that checks delivery, and makes no claim about speed. */
+  static String renderBriefly(Point point) {
+    var table = new PointTable(point);
+    table.headline("");
+    table.load();
+    table.cpu();
+    table.latency();
+    table.slownessNote();
+    for (var doubt : Doubt.of(point)) {
+      table.noteIf(!USUAL_AT_FIRST.contains(doubt), doubt.title());
+    }
+    return table.text.toString();
+  }
+
+  private void slownessNote() {
+    var causes = new StringJoiner(" and ");
+    if (Doubt.BUSY_COMPILERS.appliesTo(point)) {
+      causes.add("the cell was still cold");
+    }
+    if (Doubt.BUSY_MACHINE.appliesTo(point) || Doubt.LOADER_SATURATED.appliesTo(point)) {
+      causes.add("the machine was busy");
+    }
+    noteIf(
+        causes.length() > 0,
+        "this run checks delivery; %s, so expect less latency and CPU later".formatted(causes));
   }
 
   private String verdict() {
@@ -57,24 +93,29 @@ public final class PointTable {
             number("steadySeconds", 1));
   }
 
-  private void load() {
+  private void headline(String remark) {
     var target = point.text("target");
     var id = point.summary().path("runId").asString(UNKNOWN);
     var way = target.isEmpty() ? "" : "  through " + target;
-    var busy = Doubt.wasBusyDuring(point) ? "  ON A BUSY MACHINE" : "";
-    row("point", id, verdict() + way + busy, HeldRate.of(point).text());
-    if (!Doubt.of(point).isEmpty()) {
-      row("", Doubt.warning("", List.of(point)));
-    }
+    row("point", id, verdict() + way + remark, point.heldRate().text());
+  }
+
+  private void load() {
     row("rate", rate());
+    if (point.verdict() == LoaderVerdict.NONE) {
+      row("delivery", "not verified");
+      return;
+    }
+    var queued =
+        point.number("backlog") > 0 ? "  undelivered, still queued " + number("backlog", 0) : "";
     row(
         "delivery",
         "missing " + number("missing", 0),
         "duplicate " + number("duplicate", 0),
-        "other tenant's " + number("crossTenant", 0));
+        "other tenant's " + number("crossTenant", 0) + queued);
   }
 
-  private void costs() {
+  private void cpu() {
     var noCap = point.summary().path("capped").isBoolean() ? " (not capped)" : "";
     var cap = Double.isFinite(point.number("capCpus")) ? " of " + number("capCpus", 2) : noCap;
     row(
@@ -85,12 +126,20 @@ public final class PointTable {
         number("walBytesPerMessage", 0) + " WAL bytes/msg");
     var cell = number("cellCpuMicrosPerMessage", 0);
     row("CPU µs/msg", perUnit("cpuMicrosPerMessage", 1), "cell " + cell);
-    row("peak MiB", perUnit("memoryPeakBytes", MIB));
+  }
+
+  private void latency() {
     row(
         "latency ms",
         Stream.of("p50", "p90", "p99", "p999", "max")
             .map(key -> key + " " + number("latencyMs." + key, 1))
             .toArray(String[]::new));
+  }
+
+  private void costs() {
+    cpu();
+    row("peak MiB", perUnit("memoryPeakBytes", MIB));
+    latency();
     if (Doubt.wasBusyDuring(point)) {
       row(
           "",
@@ -100,8 +149,11 @@ public final class PointTable {
     row("waits", waits());
     var sync = number("walFsyncMicrosMean", 0);
     row("WAL syncs", sync + " µs each", number("walFsyncsPerMessage", 3) + "/msg");
+    // A rate that was held met no limit, although the cap may have added to its latency.
+    boolean isNear =
+        point.heldRate().isHeld() && point.text("limitedBy").equals(Limit.CPU_CAP.word());
     row(
-        "limited by",
+        isNear ? "close to" : "limited by",
         point.summary().path("limitedBy").asString(UNKNOWN) + capUse(),
         "(cores beside the cell: loader " + number("loaderCores", 2),
         "sampler " + number("samplerCores", 2),

@@ -14,7 +14,7 @@ import java.util.Set;
 /**
  * Reads the counters of broker and proxy from a benchmark run's file of scraped metrics, which has
  * a line whenever a value changed between two scrapes, one second apart. To bound the memory for a
- * long run, only the increases of three counters are held.
+ * long run, only the increases of four counters are held.
  *
  * <p>Not thread-safe.
  */
@@ -28,7 +28,11 @@ final class ServiceCounters {
   /** Messages in the pushes that the broker received, from all tenants. */
   static final String PUSHED_MESSAGES = "queen_process_push_messages_total";
 
-  private static final Set<String> HELD = Set.of(PROXY_REQUESTS, PUSHED_MESSAGES, ALLOCATED_BYTES);
+  /** The time that the broker has waited for its commits, which it sends one at a time. */
+  static final String COMMIT_SECONDS = "queencell_commit_seconds_total";
+
+  private static final Set<String> HELD =
+      Set.of(PROXY_REQUESTS, PUSHED_MESSAGES, ALLOCATED_BYTES, COMMIT_SECONDS);
 
   /** How far the scrapes may fall short of an end of the window. */
   private static final long SILENCE_MAX_MS = 2_500;

@@ -2,7 +2,6 @@ package dev.queencell.measure.summary;
 
 import dev.queencell.cell.output.Json;
 import dev.queencell.measure.point.Doubt;
-import dev.queencell.measure.point.HeldRate;
 import dev.queencell.measure.point.Point;
 import dev.queencell.measure.point.Window;
 import dev.queencell.measure.sample.Sample;
@@ -110,7 +109,7 @@ final class Summary {
     out.set("runId", point.record().path("runId"));
     out.set("verdict", point.record().path("verdict"));
     copy(point.sampler(), "capped", "capCpus", "capMemoryBytes", "tunedForOtherCaps");
-    copy(point.record(), "target", "mode", "partial", "plans");
+    copy(point.record(), "target", "mode", "partial", "plans", "pushOnly");
     copy(point.record(), "offeredPerSec", "achievedPushPerSec", "deliveredPerSec");
     copy(point.record(), "missing", "duplicate", "crossTenant", "loaderSaturated", "latencyMs");
     copy(point.record(), "tenantP99Ms", "backlog", "steadyTotals");
@@ -249,20 +248,24 @@ final class Summary {
     }
   }
 
+  /** {@code commitTimeShare}: the part of the time in which the broker waited for a commit. */
   private void limit() {
-    var rate = HeldRate.of(Point.of(point.runId(), out));
-    out.put("rateHeld", Double.isFinite(rate.achievedShare()) ? !rate.isMissed() : null);
+    var rate = Point.of(point.runId(), out).heldRate();
+    out.put("rateHeld", rate.isJudged() ? rate.isHeld() : null);
+    double commitShare = counters.perSecond(window, "broker", ServiceCounters.COMMIT_SECONDS);
+    put("commitTimeShare", commitShare);
     boolean capped = point.sampler().path("capCpus").isNumber();
     double cores = cores("slice");
     double loaderCores = cores("loader");
     var evidence =
         new Limit.Evidence(
-            rate.isMissed(),
+            rate.isHeld(),
             point.flag("loaderSaturated"),
             capped,
             point.number("offeredPerSec"),
-            deliveredPerSec,
+            point.flag("pushOnly") ? point.number("achievedPushPerSec") : deliveredPerSec,
             Limit.refusedPerSec(point.record()),
+            commitShare,
             throttledShare(),
             capped || Double.isNaN(loaderCores) ? cores : cores + loaderCores,
             point.sampler().path(capped ? "capCpus" : "hostCpus").asDouble(Double.NaN));

@@ -23,13 +23,17 @@ public final class SummaryCommand extends Subcommand implements Callable<Integer
   @Option(names = "--run-id", required = true, description = "Name of the run.")
   private String runId;
 
+  @Option(names = "--brief", description = "Print only delivery, CPU and latency.")
+  private boolean brief;
+
   @Override
   public Integer call() throws IOException {
     var counters = ServiceCounters.read(out.resolve(runId + ".metrics.csv"));
     var threads = SampleFile.THREADS.read(out, runId);
     var summary = Summary.of(Point.recorded(out, runId), counters, threads);
     JsonFile.write(out.resolve(runId + ".summary.json"), summary);
-    print(PointTable.render(Point.of(runId, summary)));
+    var point = Point.of(runId, summary);
+    print(brief ? PointTable.renderBriefly(point) : PointTable.render(point));
     return 0;
   }
 }

@@ -11,7 +11,16 @@ class LimitTest {
       boolean saturated, double delivered, double refused, double throttled, double cores) {
     return Limit.of(
             new Limit.Evidence(
-                false, saturated, true, OFFERED, delivered, refused, throttled, cores, 1))
+                delivered >= 970,
+                saturated,
+                true,
+                OFFERED,
+                delivered,
+                refused,
+                0.9,
+                throttled,
+                cores,
+                1))
         .word();
   }
 
@@ -25,9 +34,9 @@ class LimitTest {
 
   @Test
   void withoutACapASaturatedLoaderOnAFullMachineIsTheLimit() {
-    var full = new Limit.Evidence(false, true, false, OFFERED, 500, 0, Double.NaN, 1.9, 2);
+    var full = new Limit.Evidence(false, true, false, OFFERED, 500, 0, 0.9, Double.NaN, 1.9, 2);
     assertEquals(Limit.LOADER, Limit.of(full));
-    var calm = new Limit.Evidence(false, false, false, OFFERED, 500, 0, Double.NaN, 1.9, 2);
+    var calm = new Limit.Evidence(false, false, false, OFFERED, 500, 0, 0.9, Double.NaN, 1.9, 2);
     assertEquals(Limit.CPU_CAP, Limit.of(calm));
   }
 
@@ -52,20 +61,24 @@ class LimitTest {
   }
 
   @Test
-  void aCellWithCpuToSpareThatFellBehindWaitsForCommits() {
+  void commitsAreTheLimitOnlyOfACellThatDeliveredAndWaitedForThem() {
     assertEquals("commits", limit(false, 500, 0, 0.19, 0.89));
+    assertEquals("unknown", limit(false, 0, 0, 0.19, 0.89));
+    var quickCommits = new Limit.Evidence(false, false, true, OFFERED, 500, 0, 0.49, 0.0, 0.4, 1);
+    assertEquals(Limit.UNKNOWN, Limit.of(quickCommits));
   }
 
   @Test
   void withoutAnOfferedRateTheCellAlwaysHasALimit() {
-    var closedLoop = new Limit.Evidence(false, false, true, Double.NaN, 9_000, 0, 0.0, 0.4, 1);
+    var closedLoop = new Limit.Evidence(false, false, true, 9_000, 9_000, 0, 0.9, 0.0, 0.4, 1);
     assertEquals(Limit.COMMITS, Limit.of(closedLoop));
   }
 
   @Test
   void whatIsNotKnownDecidesNothing() {
     var blind =
-        new Limit.Evidence(false, false, true, OFFERED, 500, 0, Double.NaN, Double.NaN, Double.NaN);
-    assertEquals(Limit.COMMITS, Limit.of(blind));
+        new Limit.Evidence(
+            false, false, true, OFFERED, 500, 0, Double.NaN, Double.NaN, Double.NaN, Double.NaN);
+    assertEquals(Limit.UNKNOWN, Limit.of(blind));
   }
 }

@@ -35,7 +35,7 @@ class RecordedFilesTest {
         ".json",
         """
         {"runId":"r","verdict":"PASS","offeredPerSec":100,"deliveredInSteady":600,
-         "achievedPushPerSec":100,"rampMaxLatencyMs":4700,
+         "achievedPushPerSec":100,"deliveredPerSec":100,"rampMaxLatencyMs":4700,
          "steadySeconds":6.0,"steadyStartEpochMs":%d,"loaderSaturated":false,"latencyMs":{}}
         """
             .formatted(EPOCH_MS + 2_000));

@@ -329,7 +329,60 @@ class SummaryTest {
     record.putObject("errors").put("push.413.payload_too_large", 900);
     assertEquals("quota", summary(record, usage(), database()).path("limitedBy").asString());
     record.putObject("errors").put("push.429.rate_limited", 100).put("push.timeout", 900);
-    assertEquals("commits", summary(record, usage(), database()).path("limitedBy").asString());
+    assertEquals("unknown", summary(record, usage(), database()).path("limitedBy").asString());
+  }
+
+  @Test
+  void aShortfallWhileTheBrokerWaitsForCommitsIsLimitedByThem() {
+    var counters = new ServiceCounters();
+    for (int second = 0; second <= 60; second++) {
+      counters.add("broker", second * 1_000L, ServiceCounters.COMMIT_SECONDS, 0.8 * second);
+    }
+    var record = record().put("deliveredInSteady", 40_000).put("deliveredPerSec", 1_000);
+    var summary =
+        Summary.of(point(record, sampler(), usage(), database(), List.of()), counters, List.of());
+    assertEquals("commits", summary.path("limitedBy").asString());
+  }
+
+  @Test
+  void aPointWhoseConsumersGotNothingMissesItsRateAndNamesItsBacklog() {
+    var record = record().put("deliveredInSteady", 0).put("deliveredPerSec", 0).put("backlog", 99);
+    var table = PointTable.render(Point.of("r1", summary(record, usage(), database())));
+    assertTrue(table.contains("RATE NOT HELD (achieved 0.0% of offered"), table);
+    assertTrue(table.contains("undelivered, still queued 99"), table);
+    assertTrue(table.contains("limited by  unknown"), table);
+
+    var pushOnly = summary(record.put("pushOnly", true), usage(), database());
+    assertTrue(pushOnly.path("rateHeld").booleanValue());
+    assertEquals("nothing", pushOnly.path("limitedBy").asString());
+  }
+
+  @Test
+  void anUnverifiedClosedLoopClaimsNeitherDeliveryNorARate() {
+    var summary =
+        summary(record().put("mode", "max").put("verdict", "UNVERIFIED"), usage(), database());
+    assertTrue(summary.path("rateHeld").isNull());
+    var table = PointTable.render(Point.of("r1", summary));
+    assertTrue(table.contains("delivery    not verified"), table);
+    assertFalse(table.contains("missing"), table);
+  }
+
+  @Test
+  void aHeldRateIsCloseToTheCapAndNotLimitedByIt() {
+    var summary = ((ObjectNode) summary(record(), usage(), database())).put("limitedBy", "cpu-cap");
+    var table = PointTable.render(Point.of("r1", summary));
+    assertTrue(table.contains("close to    cpu-cap"), table);
+  }
+
+  @Test
+  void theBriefTableMentionsAColdCellInOneLineAndKeepsOtherDoubts() {
+    var summary = (ObjectNode) summary(record(), usage(), database());
+    assertFalse(PointTable.renderBriefly(Point.of("r1", summary)).contains("note"));
+    summary.put("compilerCores", 0.3).withObjectProperty("restarts").put("broker", 1);
+    var table = PointTable.renderBriefly(Point.of("r1", summary));
+    assertTrue(table.contains("the cell was still cold, so"), table);
+    assertTrue(table.contains("note        process restarted"), table);
+    assertFalse(table.contains("DOUBTFUL") || table.contains("limited by"), table);
   }
 
   @Test
