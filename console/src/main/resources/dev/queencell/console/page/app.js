@@ -39,9 +39,12 @@ import SignIn from "./screens/sign-in.js";
 
 function Menu({ screens, current }) {
   const [open, setOpen] = useState(false);
-  const entries = screens.filter((screen) => !screen.under);
+  // Only an operator has screens of the cell, and needs them more often than those of a cluster.
+  const entries = screens
+    .filter((screen) => !screen.under)
+    .sort((a, b) => (b.section === "Cell") - (a.section === "Cell"));
   const entry = ({ path, title, section }, i) => html`
-    ${section !== entries[i - 1]?.section && html`<small class="quiet">${section}</small>`}
+    ${section !== entries[i - 1]?.section && html`<small class="quiet">${section ?? "Cluster"}</small>`}
     <a href=${link(path)} aria-current=${path === current && "page"}>${title}</a>`;
   const isOfCell = screens.find(({ path }) => path === current)?.section === "Cell";
   const leave = () => signOut().catch((error) => notify(error.message));

@@ -1,7 +1,7 @@
 // @ts-nocheck
 // Every screen, in the order of the menu. `path` is its address and its file under screens/.
 // `shown(session, features)` says for whom it exists. A screen `under` another has no entry of its
-// own in the menu. The screens of the section "Cell" need no cluster.
+// own in the menu. The screens of the section "Cell" need no cluster, and the menu lists them first.
 const having = (feature) => (session, features) => session.atBroker || features[feature];
 const atProxy = (session) => !session.atBroker;
 const admin = (session) => atProxy(session) && session.may("admin");

@@ -78,6 +78,56 @@ class ConsoleFrameIT extends ConsoleFixture {
   }
 
   @Test
+  void aTenantBeginsWithAProgramThatWorksAsPrinted() throws Exception {
+    open(ADMIN, "");
+    var panel = named(AriaRole.REGION, "Connect");
+    assertThat(panel).containsText("QUEEN_URL=" + cell.processes.proxyUrl());
+    look("connect");
+    var key =
+        cluster.post(
+            "/api/console/keys", Map.of("name", "first", "scopes", List.of("produce", "consume")));
+    var script = panel.locator("pre").innerText().replace("qk_…", key.path("key").stringValue());
+    var shell = new ProcessBuilder("bash", "-c", script).redirectErrorStream(true).start();
+    var output = new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertTrue(output.contains("\"data\":{\"n\":1}"), output);
+
+    assertThat(row("hello")).isVisible();
+    assertThat(panel.locator("pre")).hasCount(0);
+    assertThat(named(AriaRole.GROUP, "Backlog").locator(".scale span").last()).hasText("0");
+    look("connect-closed");
+    var expected =
+        Map.of(
+            "Python",
+            "pip install ./queencell-",
+            "TypeScript",
+            "npm install ./queencell-",
+            "Java",
+            "<version>0.",
+            "SQS",
+            "aws sqs");
+    expected.forEach(
+        (client, text) -> {
+          follow(client);
+          assertThat(panel).containsText(text);
+          look("connect-" + client);
+        });
+  }
+
+  @Test
+  void anOperatorsMenuBeginsWithTheCellAndStockPartitionsReadAsNoLimit() {
+    var id =
+        cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).findValue("id").stringValue();
+    cell.control(
+        "PUT", "/clusters/" + id + "/overrides", Map.of("max_partitions_per_queue", 1_000_000_000));
+    open(OPERATOR, "usage");
+    assertThat(named(AriaRole.NAVIGATION, "Screens").getByRole(AriaRole.LINK).first())
+        .hasText("Operations");
+    assertThat(named(AriaRole.GROUP, "Partitions with a backlog, per queue"))
+        .containsText("(no limit)");
+    look("operator-menu");
+  }
+
+  @Test
   void blockedPushesAreAnnounced() {
     var id =
         cell.control("GET", "/clusters/" + cluster.slug(), Map.of()).findValue("id").stringValue();

@@ -30,7 +30,8 @@ export function Chart(chart) {
   const values = lines.flatMap((line) => line.values).filter((value) => value != null);
   const peak = values.length > 0 ? Math.max(...values) : null;
   const highest = Math.max(peak, limit ?? 0) || 1;
-  const top = large ? 4 * roundUp(highest / 4) : highest;
+  const steps = large ? 4 : 2;
+  const top = highest === limit ? limit : steps * roundUp(highest / steps);
   const span = times.at(-1) - times[0];
   const x = (i) => (span ? (100 * (times[i] - times[0])) / span : 100);
   const y = (value) => 100 - (95 * value) / top;
@@ -46,7 +47,7 @@ export function Chart(chart) {
   const legend = (line, i) => html`
     <span class="series-${i}">${line.name} ${at != null && format(line.values[at])}</span>`;
   const summary = peak == null ? "no data" : `peak ${format(peak)}`;
-  const ticks = large ? [1, 0.75, 0.5, 0.25, 0].map((share) => share * top) : [];
+  const ticks = Array.from({ length: steps + 1 }, (_, i) => top * (1 - i / steps));
   const picture = html`
     <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img"
       aria-label="${lines.map((line) => line.name).join(", ")}: ${summary}"
@@ -60,7 +61,7 @@ export function Chart(chart) {
     openDialog(html`<${Dialog} title=${title} wide><${Chart} ...${chart} large /><//>`);
   return html`
     <figure class="chart ${large ? "large" : ""}">
-      ${large && html`<div class="scale">${ticks.map((tick) => html`<span>${format(tick)}</span>`)}</div>`}
+      <div class="scale" aria-hidden="true">${peak != null && ticks.map((tick) => html`<span>${format(tick)}</span>`)}</div>
       ${title && !large ? html`<button type="button" aria-label="Enlarge ${title}" onClick=${enlarge}>${picture}</button>` : picture}
       <div class="axis">
         <span>${times.length > 0 && formatTime(times[0])}</span>

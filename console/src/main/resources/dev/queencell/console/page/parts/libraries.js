@@ -3,12 +3,19 @@ import { Code, Loaded, get, html, useLoad } from "../kit.js";
 
 const FOLDER = "/console/libraries";
 
+export const MAVEN_REPOSITORY = `${location.origin}${FOLDER}/maven`;
+
+/** @typedef {{ python: string, typescript: string }} Libraries */
+
+/** @returns {{ data?: Libraries }} the file names of the libraries' packages */
+export const useLibraries = () => useLoad(() => get(`${FOLDER}/index.json`));
+
 /**
  * The user keeps the downloaded file, because an upgraded cell serves only its own version.
  * @param {string} installer
  * @param {string} file
  */
-const commands = (installer, file) =>
+export const installCommands = (installer, file) =>
   `curl -fsSO '${location.origin}${FOLDER}/${file}'\n${installer} install ./${file}`;
 
 /**
@@ -19,12 +26,12 @@ export const withBackoff = (queue) =>
   JSON.stringify({ queue, options: { retryLimit: 5, retryDelay: 1000, retryDelayMax: 60_000 } });
 
 export function InstallLibraries() {
-  /** @param {{ python: string, typescript: string }} files */
+  /** @param {Libraries} files */
   const show = (files) => html`
     <p>The library for jobs and workers in Python:</p>
-    <${Code} text=${commands("pip", files.python)} />
+    <${Code} text=${installCommands("pip", files.python)} />
     <p>In TypeScript or JavaScript:</p>
-    <${Code} text=${commands("npm", files.typescript)} />
+    <${Code} text=${installCommands("npm", files.typescript)} />
     <p>Both read your API key from <code>QUEEN_KEY</code>, and <code>${location.origin}</code> from <code>QUEEN_URL</code>.</p>`;
-  return html`<${Loaded} from=${useLoad(() => get(`${FOLDER}/index.json`))}>${show}<//>`;
+  return html`<${Loaded} from=${useLibraries()}>${show}<//>`;
 }

@@ -48,9 +48,16 @@ export const TERMS = Object.keys({ ...LIMITS, ...FEATURES });
 export const termTitle = (name) => FEATURES[name] ?? LIMITS[name][0];
 export const planText = (plan, name) => termText(name, plan[name] ?? plan.features[name]);
 
+/** The stock plans set these limits so high that storage always runs out first. */
+const BOUNDED_BY_STORAGE = ["max_partitions_per_queue", "max_message_groups"];
+const OUT_OF_REACH = 1_000_000_000;
+
+export const isUnlimited = (name, value) =>
+  value == null || (BOUNDED_BY_STORAGE.includes(name) && value >= OUT_OF_REACH);
+
 export function termText(name, value) {
   if (FEATURES[name]) return value ? "on" : "off";
-  if (value == null) return WITHOUT_VALUE[name] ?? "unlimited";
+  if (isUnlimited(name, value)) return WITHOUT_VALUE[name] ?? "unlimited";
   return LIMITS[name][1](value);
 }
 

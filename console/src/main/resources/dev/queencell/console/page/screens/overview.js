@@ -1,6 +1,7 @@
 // @ts-nocheck
-import { Loaded, Screen, Section, Strip, html, link, some } from "../kit.js";
+import { Loaded, Screen, Section, Strip, html, link, session, some } from "../kit.js";
 import { NoQueues, useCluster } from "../parts/cluster.js";
+import { Connect } from "../parts/connect.js";
 import { PushButton } from "../parts/push.js";
 import { QueueTable } from "../parts/queue-table.js";
 import { groupName, severity } from "../parts/standing.js";
@@ -21,13 +22,14 @@ function Troubled({ groups }) {
     <//>`;
 }
 
-export default function Overview() {
+export default function Overview({ features }) {
   const all = html`<a href=${link("queues")}>All queues</a>`;
   const show = ({ queues, groups }) => html`
     <${Troubled} groups=${groups} />
+    ${!session.atBroker && html`<${Connect} isNew=${queues.length === 0} features=${features} />`}
     ${
       queues.length === 0
-        ? html`<${NoQueues} />`
+        ? session.atBroker && html`<${NoQueues} />`
         : html`
       <${Traffic} queues=${queues} groups=${groups} />
       <${Section} title="Top queues by severity" actions=${all}>

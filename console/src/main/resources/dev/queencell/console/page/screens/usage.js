@@ -17,7 +17,15 @@ import {
   sum,
   useLoad,
 } from "../kit.js";
-import { LIMITS, MonthFilter, MonthUsage, termText, termTitle, thisMonth } from "../parts/plan.js";
+import {
+  LIMITS,
+  MonthFilter,
+  MonthUsage,
+  isUnlimited,
+  termText,
+  termTitle,
+  thisMonth,
+} from "../parts/plan.js";
 
 const NEAR = 0.8;
 const BUSIEST = "Average over the busiest minute of the last hour";
@@ -89,7 +97,7 @@ async function load(month) {
 
 function Gauge({ name, used, limit, isRefusing }) {
   const [title, format] = LIMITS[name];
-  const share = used == null || limit == null ? null : limit === 0 ? 1 : used / limit;
+  const share = used == null || isUnlimited(name, limit) ? null : limit === 0 ? 1 : used / limit;
   const [tone, words] = isRefusing
     ? ["bad", ", refusing requests"]
     : share >= 1
@@ -98,7 +106,7 @@ function Gauge({ name, used, limit, isRefusing }) {
         ? ["warn", ", near the limit"]
         : ["", ""];
   return html`
-    <${Tile} label=${title} value=${format(used)} tone=${tone} note=${limit == null ? "(no limit)" : `of ${format(limit)}${words}`}>
+    <${Tile} label=${title} value=${format(used)} tone=${tone} note=${isUnlimited(name, limit) ? "(no limit)" : `of ${format(limit)}${words}`}>
       ${share != null && html`<progress value=${share} aria-label="${percent(share)} of the limit" />`}
       <small class="quiet">${MEASURES[name]}</small>
     <//>`;
