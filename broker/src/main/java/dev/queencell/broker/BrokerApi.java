@@ -57,6 +57,8 @@ import dev.queencell.broker.system.ApiDocument;
 import dev.queencell.broker.system.MetricsPages;
 import dev.queencell.broker.system.StatusRoutes;
 import dev.queencell.broker.system.SystemRoutes;
+import dev.queencell.broker.targets.DelivererRoutes;
+import dev.queencell.broker.targets.TargetRoutes;
 import dev.queencell.broker.timers.Firing;
 import dev.queencell.broker.timers.Schedules;
 import dev.queencell.broker.timers.SkippingSchedules;
@@ -266,6 +268,9 @@ public final class BrokerApi implements AutoCloseable {
         .register(api);
     var schedules = new Schedules(store);
     new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls), schedules)
+        .register(api);
+    new TargetRoutes(new QueueCalls(calls)).register(api);
+    new DelivererRoutes(new QueueCalls(calls), gates.cipher(), gates.maintenance()::popPaused)
         .register(api);
     new InventoryRoutes(calls, schedules).register(api);
     new DeadLetterRoutes(new DeadLetters(calls), gates.maintenance(), gates.cipher()).register(api);

@@ -89,7 +89,9 @@ class BrokerArchitectureTest {
               Map.entry("writer", List.of("rule", "journal", "engine", "crypto", "store")),
               Map.entry("rule", List.of("engine", "store")),
               Map.entry("retention", List.of("writer", "engine", "store")),
-              Map.entry("queues", List.of("http", "json", "timers", "writer", "engine", "store")),
+              Map.entry(
+                  "queues", List.of("http", "json", "timers", "writer", "rule", "engine", "store")),
+              Map.entry("targets", List.of("http", "writer", "rule", "engine", "crypto", "store")),
               Map.entry(
                   "groups",
                   List.of("http", "json", "maintenance", "writer", "rule", "engine", "store")),
@@ -139,19 +141,36 @@ class BrokerArchitectureTest {
           Map.entry(
               "residency",
               List.of(
-                  "admin", "retention", "paging", "pop", "delivery", "dedup", "state", "inbox")),
+                  "admin",
+                  "retention",
+                  "paging",
+                  "pop",
+                  "targets",
+                  "delivery",
+                  "dedup",
+                  "state",
+                  "inbox")),
           Map.entry("paging", List.of("retention", "delivery", "dedup", "state", "inbox")),
           Map.entry("dedup", List.of("state", "inbox")),
           Map.entry("entries", List.of("state", "inbox")),
           Map.entry("intake", List.of("dedup", "entries", "state", "inbox")),
           Map.entry("delivery", List.of("intake", "state")),
-          Map.entry("pop", List.of("paging", "delivery", "intake", "state", "inbox")),
-          Map.entry("ack", List.of("delivery", "state", "inbox")),
+          Map.entry("targets", List.of("paging", "state")),
+          Map.entry("pop", List.of("targets", "paging", "delivery", "intake", "state", "inbox")),
+          Map.entry("ack", List.of("targets", "delivery", "state", "inbox")),
           Map.entry("retention", List.of("dedup", "state")),
           Map.entry(
               "admin",
               List.of(
-                  "paging", "retention", "ack", "pop", "delivery", "entries", "state", "inbox")),
+                  "paging",
+                  "retention",
+                  "ack",
+                  "pop",
+                  "targets",
+                  "delivery",
+                  "entries",
+                  "state",
+                  "inbox")),
           Map.entry(
               "sqs", List.of("admin", "pop", "delivery", "intake", "entries", "state", "inbox")));
 

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.api.targets.TargetCall;
 import dev.queencell.broker.store.Slice;
 
 /**
@@ -12,6 +13,7 @@ import dev.queencell.broker.store.Slice;
  *     against this one
  * @param offset distinguishes uncompleted messages with the same transaction id; -1 for none
  * @param retryDelayMs replaces the queue's backoff after this failure; -1 for none
+ * @param call the outcome of the message's delivery to its queue's target; null from a consumer
  */
 public record AckItem(
     Slice transactionId,
@@ -21,7 +23,30 @@ public record AckItem(
     String error,
     boolean retriesPerMessage,
     long offset,
-    int retryDelayMs) {
+    int retryDelayMs,
+    TargetCall call) {
+  /** A consumer's acknowledgement. */
+  public AckItem(
+      Slice transactionId,
+      String partitionId,
+      AckStatus status,
+      String leaseId,
+      String error,
+      boolean retriesPerMessage,
+      long offset,
+      int retryDelayMs) {
+    this(
+        transactionId,
+        partitionId,
+        status,
+        leaseId,
+        error,
+        retriesPerMessage,
+        offset,
+        retryDelayMs,
+        null);
+  }
+
   /** An acknowledgement that leaves the backoff to its queue. */
   public AckItem(
       Slice transactionId,
@@ -32,6 +57,12 @@ public record AckItem(
       boolean retriesPerMessage,
       long offset) {
     this(transactionId, partitionId, status, leaseId, error, retriesPerMessage, offset, -1);
+  }
+
+  /** The same acknowledgement from the deliverer, which judges each message by its own call. */
+  public AckItem after(TargetCall ended) {
+    return new AckItem(
+        transactionId, partitionId, status, leaseId, error, true, offset, retryDelayMs, ended);
   }
 
   /** How long the message waits after this failure, given the backoff of its queue. */

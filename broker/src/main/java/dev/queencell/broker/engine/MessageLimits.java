@@ -16,9 +16,25 @@ import java.util.function.Function;
  * @param redrive when a message moves to a dead-letter queue; null for none
  * @param deferredBytesMax what the tenant's messages that wait only in database rows may take in
  *     all
+ * @param targetRevision of the queue's target, if the pop is the deliverer's; else 0
  */
 public record MessageLimits(
-    int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive, long deferredBytesMax) {
+    int openMax,
+    int leaseSeconds,
+    boolean passesDelayed,
+    Redrive redrive,
+    long deferredBytesMax,
+    long targetRevision) {
+  /** The limits of a consumer's pop. */
+  public MessageLimits(
+      int openMax,
+      int leaseSeconds,
+      boolean passesDelayed,
+      Redrive redrive,
+      long deferredBytesMax) {
+    this(openMax, leaseSeconds, passesDelayed, redrive, deferredBytesMax, 0);
+  }
+
   /** Limits without a bound on deferred messages. */
   public MessageLimits(int openMax, int leaseSeconds, boolean passesDelayed, Redrive redrive) {
     this(openMax, leaseSeconds, passesDelayed, redrive, Long.MAX_VALUE);
@@ -26,7 +42,18 @@ public record MessageLimits(
 
   /** The same limits for a tenant whose deferred messages may take so many stored bytes. */
   public MessageLimits deferring(long bytesMax) {
-    return new MessageLimits(openMax, leaseSeconds, passesDelayed, redrive, bytesMax);
+    return new MessageLimits(
+        openMax, leaseSeconds, passesDelayed, redrive, bytesMax, targetRevision);
+  }
+
+  /** The same limits for the deliverer, which calls this revision of the queue's target. */
+  public MessageLimits ofTarget(long revision) {
+    return new MessageLimits(
+        openMax, leaseSeconds, passesDelayed, redrive, deferredBytesMax, revision);
+  }
+
+  public boolean isForTarget() {
+    return targetRevision != 0;
   }
 
   /** The lease of an ordinary pop: the request's, or else the queue's. */

@@ -106,7 +106,8 @@ final class PostgresSnapshot implements Snapshot {
         new TenantSummary.Lag(row.getLong(11), row.getLong(12), row.getLong(13)),
         new TenantSummary.DeadLetters(
             row.getLong(14), row.getLong(15), row.getString(16), row.getLong(17)),
-        new TenantSummary.Unfinished(row.getLong(18), row.getLong(19), row.getLong(20)));
+        new TenantSummary.Unfinished(row.getLong(18), row.getLong(19), row.getLong(20)),
+        row.getLong(21));
   }
 
   @Override

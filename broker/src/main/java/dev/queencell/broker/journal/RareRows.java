@@ -196,6 +196,7 @@ final class RareRows {
         summary.unfinished().queues(),
         summary.unfinished().leases(),
         summary.unfinished().leasedMessages(),
+        summary.targetDueMicros(),
         row.inventory());
   }
 

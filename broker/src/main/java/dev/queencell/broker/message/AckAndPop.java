@@ -64,7 +64,7 @@ final class AckAndPop {
    * @throws HttpProblem 400 when the body or the query is invalid; then nothing is started
    */
   void start(Engine engine, byte[] body) {
-    var acks = AckBody.parseBatch(body, exchange.ignored);
+    var acks = AckBody.parseBatch(body, exchange.ignored).sentIn(exchange);
     check(acks.items());
     var endBurst = engine.burst();
     CompletableFuture<List<AckOutcome>> outcomes;

@@ -1,9 +1,12 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.header.InternalHeader;
+import dev.queencell.api.targets.TargetCall;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.Transactions.Ack;
+import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.platform.HttpProblem;
@@ -64,5 +67,13 @@ public record AckBody(String group, List<AckItem> items) {
       items.add(ack.item());
     }
     return new AckBody(group, items);
+  }
+
+  /** The same with the outcome of a target's call, if the request is the deliverer's. */
+  AckBody sentIn(BrokerExchange exchange) {
+    var call = TargetCall.parse(exchange.header(InternalHeader.TARGET.field));
+    return call == null
+        ? this
+        : new AckBody(group, items.stream().map(item -> item.after(call)).toList());
   }
 }

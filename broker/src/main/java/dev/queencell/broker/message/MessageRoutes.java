@@ -240,7 +240,7 @@ public record MessageRoutes(
                   ? AckBody.parseBatch(body, exchange.ignored)
                   : AckBody.parseSingle(body, exchange.ignored);
           exchange.then(
-              engine.startAck(tenant, ack.group(), ack.items()),
+              engine.startAck(tenant, ack.group(), ack.sentIn(exchange).items()),
               outcomes -> exchange.send(200, AckResponse.write(ack.items(), outcomes)));
         });
   }

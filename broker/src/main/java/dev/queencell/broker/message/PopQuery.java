@@ -1,6 +1,8 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.api.targets.TargetCall;
 import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
@@ -107,8 +109,11 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
   }
 
   private static MessageLimits terms(UnaryOperator<String> header) {
-    return MessageLimits.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
-        .deferring(TenantLimits.retainedBytesMax(header));
+    var terms =
+        MessageLimits.ordinary(PlanHeaders.limit(header, PlanHeaders.OPEN_MESSAGES_MAX))
+            .deferring(TenantLimits.retainedBytesMax(header));
+    var call = TargetCall.parse(header.apply(InternalHeader.TARGET.field));
+    return call == null ? terms : terms.ofTarget(call.revision());
   }
 
   /** How long the engine may park a pop whose client waits for {@code timeoutMs}. */

@@ -31,6 +31,7 @@ final class PopResponse {
   private static final byte[] ATTEMPT = JsonOut.ascii(",\"deliveryAttempt\":");
   private static final byte[] DELIVERY = JsonOut.ascii(",\"delivery\":");
   private static final byte[] SUSPECT = JsonOut.ascii(",\"suspect\":true");
+  private static final byte[] UNDECRYPTABLE = JsonOut.ascii(",\"undecryptable\":true");
   private static final byte[] OFFSET = JsonOut.ascii(",\"offset\":");
   private static final byte[] NO_LEASE = JsonOut.ascii("\"\"");
 
@@ -52,9 +53,18 @@ final class PopResponse {
   private final PayloadCipher cipher;
   private final Timeline timeline;
 
-  private PopResponse(PopResult result, String group, PayloadCipher cipher, Timeline timeline) {
+  /** The deliverer must not send what it can't read, so it is told. */
+  private final boolean isForTarget;
+
+  private PopResponse(
+      PopResult result,
+      String group,
+      PayloadCipher cipher,
+      Timeline timeline,
+      boolean isForTarget) {
     this.result = result;
     this.group = group;
+    this.isForTarget = isForTarget;
     this.cipher = cipher;
     this.timeline = timeline;
     this.out = new JsonOut(Math.toIntExact(HEAD_BYTES + result.bytes()));
@@ -73,8 +83,9 @@ final class PopResponse {
       String group,
       Chosen chosen,
       PayloadCipher cipher,
-      Timeline timeline) {
-    return new PopResponse(result, group, cipher, timeline).document(queue, chosen);
+      Timeline timeline,
+      boolean isForTarget) {
+    return new PopResponse(result, group, cipher, timeline, isForTarget).document(queue, chosen);
   }
 
   /** The empty response for a conflating group, or for a pop that conflicts with that setting. */
@@ -199,6 +210,9 @@ final class PopResponse {
       out.raw(HEADERS).raw(headers);
     }
     out.raw(PRODUCER).string(frame.producer());
+    if (isForTarget && opened == null && cipher.lacksKeyOf(frame.payload())) {
+      out.raw(UNDECRYPTABLE);
+    }
   }
 
   private void lease(JsonOut to) {

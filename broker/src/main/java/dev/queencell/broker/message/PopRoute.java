@@ -80,7 +80,8 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
             query.request().group(),
             query.chosen(),
             cipher,
-            pops.timeline());
+            pops.timeline(),
+            query.request().terms().isForTarget());
     counters.popResponseBytes.add(json.size());
     return json;
   }

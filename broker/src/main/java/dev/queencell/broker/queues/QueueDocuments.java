@@ -5,6 +5,8 @@ import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.MessageCounts;
 import dev.queencell.broker.http.OptionsDocument;
+import dev.queencell.broker.rule.TargetRules;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -37,6 +39,7 @@ record QueueDocuments(QueueView queue) {
     return row()
         .putUnlessNull("delivery", delivery)
         .putUnlessNull("sqs", sqs())
+        .putUnlessNull("target", target())
         .putAll(storage())
         .put("messages", messages);
   }
@@ -53,6 +56,15 @@ record QueueDocuments(QueueView queue) {
             .put("maxReceiveCount", sqs.redrive().maxReceiveCount());
   }
 
+  /** The host and the state of the queue's target; null without one. */
+  private Document target() {
+    var target = queue.options().target();
+    return target == null
+        ? null
+        : Document.of("host", URI.create(target.settings().url()).getHost())
+            .put("state", TargetRules.state(target.health()).word());
+  }
+
   Document statusRow() {
     return row().put("messages", totals());
   }
@@ -62,6 +74,7 @@ record QueueDocuments(QueueView queue) {
     return identity()
         .put("options", options.put("namespace", queue.namespace()).put("task", queue.task()))
         .put("enforced", enforced())
+        .putUnlessNull("target", target())
         .put("partitions", partitions.map(QueueDocuments::detailOf))
         .put("totals", totals())
         .putAll(storage());

@@ -6,7 +6,9 @@ import dev.queencell.broker.engine.OptionRefusedException;
 import dev.queencell.broker.store.OptionTable;
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.store.Target;
 import dev.queencell.platform.Json;
+import java.util.Collections;
 import java.util.Map;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -68,6 +70,9 @@ public final class OptionsJson {
     require(
         options.sqs() == null || options.delivery().equals(current.delivery()),
         "delivery of an SQS queue can't be changed");
+    require(
+        options.target() == null || !options.leasesSpans(),
+        "delivery can't be \"span\" while the queue has a target");
     DeliveryOptions.check(options, changes);
     return options;
   }
@@ -171,6 +176,11 @@ public final class OptionsJson {
   /** A copy with other SQS options. */
   public static QueueOptions withSqs(QueueOptions options, SqsOptions sqs) {
     return with(options, Map.of("sqs", sqs));
+  }
+
+  /** A copy with another target, or with none for null. */
+  public static QueueOptions withTarget(QueueOptions options, Target target) {
+    return with(options, Collections.singletonMap("target", target));
   }
 
   /** A copy with {@code encryptionEnabled}. */

@@ -24,6 +24,7 @@ import dev.queencell.platform.Json;
  * @param pauser who began the latest pause; null without a pause, or if unknown
  * @param timeShift null unless a move between cells has converted the stored times
  * @param sqs the additional options of an SQS queue; null for a native queue
+ * @param target the endpoint to which the messages are delivered; null for none
  */
 public record QueueOptions(
     @Option(byDefault = "300", unit = "s") int leaseTime,
@@ -81,7 +82,8 @@ public record QueueOptions(
     int partitionsMax,
     Pauser pauser,
     TimeShift timeShift,
-    SqsOptions sqs) {
+    SqsOptions sqs,
+    Target target) {
 
   /**
    * The client that paused a queue, and when; see {@link Caller.Shown}.
@@ -164,6 +166,11 @@ public record QueueOptions(
   /** A broker time as the queue's first cell would count it, so that no move changes it. */
   public long unshiftedMicros(long micros) {
     return timeShift == null ? micros : micros - timeShift.totalMicros;
+  }
+
+  /** The broker time of an {@link #unshiftedMicros} value. */
+  public long shiftedMicros(long unshifted) {
+    return timeShift == null ? unshifted : unshifted + timeShift.totalMicros;
   }
 
   /** Whether a lease covers a span of a partition, and not single messages. */

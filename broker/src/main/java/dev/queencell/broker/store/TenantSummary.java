@@ -13,6 +13,8 @@ package dev.queencell.broker.store;
  * @param pending the messages that the slowest group of each queue has not completed
  * @param storedBytes of the messages, as they count towards the storage quota
  * @param fingerprint a hash of the queues, by which changes are detected for the proxies
+ * @param targetDueMicros when a queue's target may next have a message to get; {@code
+ *     Long.MAX_VALUE} for never
  */
 public record TenantSummary(
     long wakeAtMicros,
@@ -26,7 +28,8 @@ public record TenantSummary(
     long fingerprint,
     Lag lag,
     DeadLetters deadLetters,
-    Unfinished unfinished) {
+    Unfinished unfinished,
+    long targetDueMicros) {
   /** The placeholder for a tenant that was still loaded when the last term ended. */
   public static final TenantSummary UNKNOWN =
       new TenantSummary(
@@ -41,7 +44,8 @@ public record TenantSummary(
           0,
           new Lag(0, 0, 0),
           new DeadLetters(0, 0, null, 0),
-          Unfinished.NONE);
+          Unfinished.NONE,
+          Long.MAX_VALUE);
 
   /**
    * The consumer lag of an unloaded tenant: the messages that its groups have yet to complete.
@@ -101,7 +105,8 @@ public record TenantSummary(
         fingerprint + more.fingerprint,
         lag.plus(more.lag),
         deadLetters.plus(more.deadLetters),
-        unfinished.plus(more.unfinished));
+        unfinished.plus(more.unfinished),
+        Math.min(targetDueMicros, more.targetDueMicros));
   }
 
   /** Whether this is a real summary rather than {@link #UNKNOWN}; every queue takes some heap. */

@@ -112,7 +112,7 @@ final class Writer {
 
   private long untilAlarmNanos() {
     long now = parts.clock.nanoTime();
-    return parts.residency.hasNews() || parts.pager.isDue()
+    return parts.residency.hasNews() || parts.pager.isDue() || parts.dueTargets.hasNews()
         ? 0
         : parts.clock.untilAlarmNanos(now, parts.committer.untilCheckpointNanos(now));
   }
@@ -163,6 +163,7 @@ final class Writer {
     parts.sealer.seal();
     parts.match.run(now);
     parts.pager.run();
+    parts.dueTargets.run(parts.commit.nowMicros());
     // A retried command must be alone in its commit, in case that is refused again.
     parts.committer.flush(now, gathered.size() != 1 || gathered.getFirst().strikes == 0);
     gathered.clear();
@@ -191,6 +192,7 @@ final class Writer {
   List<Command> close() {
     parts.reader.close();
     parts.residency.close();
+    parts.dueTargets.close();
     parts.shares.pushHolds.freeAll();
     var waiting = parts.dispatcher.waiting();
     for (var pop : parts.parkedPops()) {

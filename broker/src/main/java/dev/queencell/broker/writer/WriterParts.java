@@ -21,6 +21,7 @@ import dev.queencell.broker.writer.admin.GroupAdmin;
 import dev.queencell.broker.writer.admin.GroupStates;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.admin.QueueAdmin;
+import dev.queencell.broker.writer.admin.TargetAdmin;
 import dev.queencell.broker.writer.dedup.DedupWindows;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
@@ -74,6 +75,8 @@ import dev.queencell.broker.writer.state.QueueMinutes;
 import dev.queencell.broker.writer.state.StorageQuota;
 import dev.queencell.broker.writer.state.TailCache;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.targets.DueTargets;
+import dev.queencell.broker.writer.targets.TargetOutcomes;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import dev.queencell.broker.writer.tenant.Tenants;
 import java.sql.SQLException;
@@ -121,6 +124,9 @@ public final class WriterParts {
   public final RetentionSchedule retention;
   public final QueueAdmin queueAdmin;
   public final GroupAdmin groupAdmin;
+  public final DueTargets dueTargets;
+  public final TargetOutcomes targetOutcomes;
+  public final TargetAdmin targetAdmin;
   public final SqsQueues sqsQueues;
   public final GroupStates groupStates;
   public final BacklogRanking backlogs;
@@ -182,7 +188,9 @@ public final class WriterParts {
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);
     var touched = new LinkedHashSet<GroupPops>();
-    directory = newDirectory(ids, group -> new GroupPops(group, touched, discovery));
+    directory = newDirectory(ids, group -> newGroupPops(group, touched));
+    dueTargets = new DueTargets(clock, tenants, directory, this::beginTurn);
+    targetOutcomes = new TargetOutcomes(commit, directory, dueTargets);
     growth = new GrowthLimits(directory, tenants, accounting);
     cache = newCache(config.tailCacheBytes());
     reader = newReader(term, storage, config, counters);
@@ -211,6 +219,7 @@ public final class WriterParts {
     retention = newRetention(config.retention().partitionCleanupDays());
     queueAdmin = new QueueAdmin(directory, growth, encryption, cursors, discovery, retention);
     groupAdmin = newGroupAdmin(errors, deadLetters);
+    targetAdmin = newTargetAdmin(config);
     sqsQueues = new SqsQueues(commit, directory, growth, entries, queueAdmin);
     groupStates = new GroupStates(clock, commit, directory, cursors, discovery, errors);
     backlogs = new BacklogRanking(commit, directory, tenants, groupStates);
@@ -230,7 +239,26 @@ public final class WriterParts {
 
   private Acknowledgements newAcknowledgements(RecentErrors errors, DeadLetterFiling deadLetters) {
     return new Acknowledgements(
-        commit, directory, cursors, reader, leases, ended, history, errors, deadLetters, responses);
+        commit,
+        directory,
+        cursors,
+        reader,
+        leases,
+        ended,
+        history,
+        errors,
+        deadLetters,
+        responses,
+        targetOutcomes);
+  }
+
+  private GroupPops newGroupPops(Group group, Set<GroupPops> touched) {
+    return new GroupPops(group, touched, discovery, dueTargets);
+  }
+
+  private TargetAdmin newTargetAdmin(EngineConfig config) {
+    return new TargetAdmin(
+        commit, directory, growth, config.cipher(), cursors, parked, queueAdmin, dueTargets);
   }
 
   private RetentionSchedule newRetention(int cleanupDays) {
@@ -337,6 +365,7 @@ public final class WriterParts {
         parked,
         retention,
         backlogs,
+        dueTargets,
         dispatcher::isWaitedFor);
   }
 
@@ -345,7 +374,16 @@ public final class WriterParts {
     Function<TenantRows, TenantLoader> build =
         rows -> new TenantLoader(directory, cursors, retention, clock, rows);
     return new Residency(
-        clock, commit, inbox, tenants, newReader, accounting::use, build, unloader, backlogSamples);
+        clock,
+        commit,
+        inbox,
+        tenants,
+        newReader,
+        accounting::use,
+        build,
+        unloader,
+        backlogSamples,
+        dueTargets);
   }
 
   private boolean beginTurn(UUID tenant) {

@@ -25,7 +25,7 @@ FROM queen.clock, queen.safe_time;
 -- whole index on the queues' names, which up to 45 queues a tenant is cheaper than a step of it for each tenant.
 SELECT tenant, wake_at_micros, heap_bytes, queues, partitions, groups, messages, pending, stored_bytes, fingerprint,
   backlog, dormant_at_micros, troubled_groups, dead_letters, dead_letter_bytes, deepest_queue, deepest_letters,
-  queues_with_pending, leases, leased_messages
+  queues_with_pending, leases, leased_messages, target_due_micros
 FROM (SELECT DISTINCT tenant FROM queen.queues) stored
 LEFT JOIN queen.absent_tenants USING (tenant);
 

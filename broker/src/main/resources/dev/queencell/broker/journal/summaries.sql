@@ -1,8 +1,8 @@
 -- name: insert
 INSERT INTO queen.absent_tenants (tenant, wake_at_micros, heap_bytes, queues, partitions, groups, messages, pending,
   stored_bytes, fingerprint, backlog, dormant_at_micros, troubled_groups, dead_letters, dead_letter_bytes,
-  deepest_queue, deepest_letters, queues_with_pending, leases, leased_messages, inventory)
-VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?);
+  deepest_queue, deepest_letters, queues_with_pending, leases, leased_messages, target_due_micros, inventory)
+VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?);
 
 -- name: delete
 -- By primary key.

@@ -99,7 +99,8 @@ abstract class StorageContract extends StorageFixture {
             8,
             lag,
             new TenantSummary.DeadLetters(12, 13, "q", 14),
-            new TenantSummary.Unfinished(16, 17, 18));
+            new TenantSummary.Unfinished(16, 17, 18),
+            19);
     write(commit -> commit.summaries.add(new Commit.SummaryRow(tenant, summary, "[]")));
     assertEquals(summary, tenants().get(tenant));
     assertEquals(TenantSummary.UNKNOWN, tenants().get(queue(neighbour).tenant()));

@@ -44,7 +44,8 @@ class PopResponseTest {
     var run = new Run(0, 0, frames.toBytes(), 0, messages, 1, 0, false);
     var result = new PopResult(LEASE, List.of(claim("p", 1, run)));
     var response =
-        PopResponse.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
+        PopResponse.write(
+            result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY, false);
     var text = new String(response.toBytes(), StandardCharsets.US_ASCII);
     int at = 0;
     for (int i = 0; i < messages; i++) {
@@ -143,7 +144,8 @@ class PopResponseTest {
         new PopResult(
             LEASE, List.of(claim("p", 1, new Run(0, 0, frames.toBytes(), 0, 1, 1, 0, false))));
     var out =
-        PopResponse.write(result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY);
+        PopResponse.write(
+            result, "q", "g", new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY, false);
     var text = new String(out.toBytes(), UTF_8);
     int at = text.indexOf(",\"data\":") + 8;
     assertEquals(
@@ -181,7 +183,13 @@ class PopResponseTest {
     return Json.mapper()
         .readTree(
             PopResponse.write(
-                    result, queue, group, new Chosen(0, 0), PayloadCipher.NONE, Timeline.STEADY)
+                    result,
+                    queue,
+                    group,
+                    new Chosen(0, 0),
+                    PayloadCipher.NONE,
+                    Timeline.STEADY,
+                    false)
                 .toBytes());
   }
 }

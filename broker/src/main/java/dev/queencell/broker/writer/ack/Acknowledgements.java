@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.ack;
 
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.rule.AckRules.Verdict;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
 import dev.queencell.broker.writer.delivery.Cursors;
@@ -14,6 +15,7 @@ import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.QueueMinutes;
+import dev.queencell.broker.writer.targets.TargetOutcomes;
 import java.util.Arrays;
 import java.util.UUID;
 
@@ -32,7 +34,8 @@ public record Acknowledgements(
     QueueMinutes history,
     RecentErrors errors,
     DeadLetterFiling deadLetters,
-    TenantShares responses) {
+    TenantShares responses,
+    TargetOutcomes targets) {
   /** Decides, and changes nothing that a client could see. */
   public Step prepare(AckBatch batch, WriterCommand<?> waiter) {
     var partition = directory.find(waiter.tenant, batch.partitionId);
@@ -80,6 +83,22 @@ public record Acknowledgements(
             search(batch, lookup, sinceMicros, waiter);
           }
         });
+  }
+
+  /** Applies a batch that is ready, with the outcomes of a target's calls that it reports. */
+  AckOutcome[] apply(AckBatch batch) {
+    for (int i = 0; i < batch.items.size(); i++) {
+      var item = batch.items.get(i);
+      // A repeated request finds its messages settled, so each call counts once.
+      if (item.call() != null
+          && batch.acks.verdict(i) == Verdict.DONE
+          && batch.cursor instanceof MessageCursor cursor) {
+        var message = cursor.open.at(item.offset());
+        boolean isFirstAttempt = message == null || message.deliveries == 1;
+        targets.called(cursor.partition.queue, item.call(), isFirstAttempt, item.error());
+      }
+    }
+    return batch.acks.apply();
   }
 
   /** Counts a batch's outcomes in the history of its queue, if that is the tenant's. */

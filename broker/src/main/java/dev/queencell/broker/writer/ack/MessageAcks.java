@@ -7,6 +7,7 @@ import dev.queencell.broker.engine.Limits;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules;
 import dev.queencell.broker.rule.AckRules.Verdict;
+import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.share.TenantShares;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.ack.AckBatch.Step;
@@ -443,7 +444,7 @@ final class MessageAcks implements Acks {
       cursor.close(message);
       return;
     }
-    long delayMicros = item.backoffMs(cursor.options().retryDelayMs(message.deliveries)) * 1_000;
+    long delayMicros = item.backoffMs(backoffMs(message, item)) * 1_000;
     message.failures = decision.retries();
     message.unanswered = 0;
     message.alone |=
@@ -453,5 +454,12 @@ final class MessageAcks implements Acks {
             && cursor.singlesOut();
     var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
     cursor.place(message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
+  }
+
+  private long backoffMs(OpenMessage message, AckItem item) {
+    return item.call() == null
+        ? cursor.options().retryDelayMs(message.deliveries)
+        : TargetRules.backoffMs(
+            cursor.options(), message.deliveries, commit.nowMicros() + message.offset);
   }
 }

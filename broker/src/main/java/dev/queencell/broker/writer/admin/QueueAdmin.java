@@ -121,7 +121,7 @@ public record QueueAdmin(
       }
     }
     queue.groups.values().stream()
-        .filter(group -> group.unread > 0)
+        .filter(group -> group.unread > 0 || options.target() != null)
         .forEach(group -> group.consumers.touchAll());
     // A new namespace or task may match other discovery pops.
     discovery.touch(queue.key.tenant());

@@ -209,7 +209,8 @@ public record Cursors(
     group.queue.charge.registered(group);
     group.conflation =
         request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
-    if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
+    boolean readsAll = group.isQueueMode() && !request.terms().isForTarget();
+    if (readsAll || (request.from() == null && !request.fromNew())) {
       group.mode = Group.MODE_ALL;
       group.subscribedFromMicros = 0;
     } else if (request.from() == null) {

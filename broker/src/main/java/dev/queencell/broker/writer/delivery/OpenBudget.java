@@ -245,6 +245,10 @@ public final class OpenBudget {
   void leased(MessageCursor cursor, int more) {
     account(cursor).leased += more;
     cursor.group.leasedMessages += more;
+    if (more < 0 && cursor.options().target() != null) {
+      // The free place may serve any partition.
+      cursor.group.consumers.touch(null);
+    }
   }
 
   void opened(MessageCursor cursor) {

@@ -516,7 +516,7 @@ public final class PagedQueue implements PagedOut {
   }
 
   /** When the next delayed backlog falls due; {@code Long.MAX_VALUE} for never. */
-  long dueMicros() {
+  public long dueMicros() {
     return hasDeferred() || groups.values().stream().anyMatch(PagedGroup::hasDelayedBacklog)
         ? dueAfter.micros()
         : Long.MAX_VALUE;

@@ -1,6 +1,7 @@
 package dev.queencell.broker.writer.pop;
 
 import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.targets.DueTargets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -37,7 +38,11 @@ public final class GroupPops implements Group.Consumers {
 
   private final PopDiscovery discovery;
 
-  public GroupPops(Group group, Set<GroupPops> touched, PopDiscovery discovery) {
+  private final DueTargets targets;
+
+  public GroupPops(
+      Group group, Set<GroupPops> touched, PopDiscovery discovery, DueTargets targets) {
+    this.targets = targets;
     this.group = group;
     this.touched = touched;
     this.discovery = discovery;
@@ -64,6 +69,14 @@ public final class GroupPops implements Group.Consumers {
     }
     touched.add(this);
     discovery.mark(group);
+    targets.mark(group);
+  }
+
+  /** Notes that a pop has leased messages. */
+  void served(PopCommand pop) {
+    if (pop.request.terms().isForTarget()) {
+      targets.advanced(group.queue);
+    }
   }
 
   @Override
@@ -84,6 +97,9 @@ public final class GroupPops implements Group.Consumers {
   }
 
   void park(PopCommand pop) {
+    if (pop.request.terms().isForTarget()) {
+      targets.popped(group.queue);
+    }
     touched.add(this);
     if (pop.request.partition() == null) {
       parked.add(pop);
@@ -113,6 +129,7 @@ public final class GroupPops implements Group.Consumers {
 
   /** Removes a pop; true when the pop was waiting here. */
   boolean unpark(PopCommand pop) {
+    targets.mark(group);
     var partition = pop.request.partition();
     if (partition == null) {
       impatient.remove(pop);

@@ -99,6 +99,10 @@ public final class MessageOffer implements PopClaims.Offer {
       return;
     }
     left = Math.min(claims.wanted(), Math.min(cursor.concurrencyLeft(), cursor.rateLeft()));
+    if (cursor.keepsOrder() && claims.pop.request.terms().isForTarget()) {
+      // The deliverer makes a pop's calls at the same time.
+      left = Math.min(left, 1);
+    }
     if (left == 0
         || loadsRedeliveries()
         || timeouts.redrives(cursor, claims.pop.request.terms().redrive(), left)) {

@@ -179,8 +179,14 @@ public final class ParkedPops {
 
   public void endEmpty(Group group) {
     endEmpty(GroupPops.of(group).waiting());
-    // A discovery pop may wait for a page of this group, which will never come.
-    discovery.mark(group);
+    // A discovery pop may wait for a page of this group, and a target for the group's messages.
+    group.consumers.touch(null);
+  }
+
+  /** Ends the pops of the deliverer, and leaves those of consumers. */
+  public void endOfTarget(Group group) {
+    var waiting = GroupPops.of(group).waiting().stream();
+    endEmpty(waiting.filter(pop -> pop.request.terms().isForTarget()).toList());
   }
 
   /** The discovery pops of all tenants, and the pops that are parked in some groups. */

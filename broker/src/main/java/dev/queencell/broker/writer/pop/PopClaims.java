@@ -16,6 +16,7 @@ import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.ReadBatch;
+import dev.queencell.broker.writer.targets.TargetGroup;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -103,7 +104,10 @@ public final class PopClaims {
     this.nowMicros = commit.nowMicros();
     this.timeline = commit.timeline();
     this.nanoTime = nanoTime;
-    this.wanted = pop.request.batch();
+    this.wanted =
+        pop.request.terms().isForTarget()
+            ? Math.min(pop.request.batch(), TargetGroup.places(pop.group.queue, nowMicros))
+            : pop.request.batch();
     this.patient = pop.reads.mayGoOn();
     this.allowance = Math.min(RESPONSE_BYTES_MAX, allowance);
     this.bytesMax = this.allowance;

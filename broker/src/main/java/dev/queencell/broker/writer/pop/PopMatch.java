@@ -15,6 +15,7 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueCharge;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.targets.TargetGroup;
 import dev.queencell.platform.HttpProblem;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -81,6 +82,10 @@ public final class PopMatch {
     if (pop.isOver()) {
       return;
     }
+    if (request.terms().isForTarget() && !findsTarget(request)) {
+      pop.endEmpty();
+      return;
+    }
     if (request.groupsMax() != PlanHeaders.NO_LIMIT && !findsGroup(request)) {
       pop.reject(GroupCommands.tooManyGroups(request.groupsMax()));
       return;
@@ -108,6 +113,12 @@ public final class PopMatch {
       cursors.seedPinned(group, request);
     }
     parked.park(pop, group);
+  }
+
+  /** Whether the deliverer pops for the target that its queue has now. */
+  private boolean findsTarget(PopRequest request) {
+    var queue = request.queue() == null ? null : directory.find(request.tenant(), request.queue());
+    return TargetGroup.isCurrent(queue, request.terms().targetRevision());
   }
 
   /** A group that still pops completes the messages that its unfinished deletion requeued. */

@@ -88,6 +88,7 @@ public record PopServer(
     cursor.group.behind = lagMicros > BEHIND_MICROS;
     overload.taken(cursor.group, count, claims.isFull(), lagMicros, claims.nanoTime);
     GroupPops.of(cursor.group).polls.served(claims.nanoTime);
+    GroupPops.of(cursor.group).served(claims.pop);
     commit.serves(cursor.group);
     return PopClaims.claimOf(cursor, runs);
   }

@@ -11,6 +11,7 @@ import dev.queencell.broker.writer.inbox.Inbox;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.OpenCommit;
 import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.targets.DueTargets;
 import dev.queencell.broker.writer.tenant.Tenant;
 import dev.queencell.broker.writer.tenant.Tenant.State;
 import dev.queencell.broker.writer.tenant.Tenants;
@@ -97,6 +98,7 @@ public final class Residency {
   private final Function<TenantRows, TenantLoader> newLoader;
   private final TenantUnloader unloader;
   private final BacklogSamples samples;
+  private final DueTargets targets;
   private final Lane sharedLane;
   private final Lane largeLane;
 
@@ -145,7 +147,8 @@ public final class Residency {
       Supplier<BudgetUse> accounting,
       Function<TenantRows, TenantLoader> newLoader,
       TenantUnloader unloader,
-      BacklogSamples samples) {
+      BacklogSamples samples,
+      DueTargets targets) {
     this.clock = clock;
     this.commit = commit;
     this.inbox = inbox;
@@ -154,6 +157,7 @@ public final class Residency {
     this.newLoader = newLoader;
     this.unloader = unloader;
     this.samples = samples;
+    this.targets = targets;
     sharedLane = new Lane(newReader.get());
     largeLane = new Lane(newReader.get());
   }
@@ -170,6 +174,7 @@ public final class Residency {
           boolean isTroubled = lag.troubledGroups() > 0 && now < lag.dormantAtMicros();
           tenants.become(tenant, State.UNLOADED, summary);
           wakeAt(tenant, isTroubled ? 0 : summary.wakeAtMicros());
+          targets.unloaded(tenant, summary.targetDueMicros());
         });
   }
 
@@ -187,6 +192,7 @@ public final class Residency {
     forget(tenant);
     samples.unloading(tenant);
     tenants.become(tenant, summary == null ? State.EMPTY : State.UNLOADED, summary);
+    targets.unloaded(tenant, summary == null ? Long.MAX_VALUE : summary.targetDueMicros());
     if (summary != null) {
       wakeAt(tenant, summary.wakeAtMicros());
     }
@@ -503,6 +509,7 @@ public final class Residency {
       boolean isAsked = wanted.contains(tenant);
       forget(tenant);
       replaceSummary(tenant, unloader.hasQueues(tenant) ? State.LOADED : State.EMPTY, null);
+      targets.loaded(tenant);
       var resident = tenants.use(tenant, now);
       if (resident != null) {
         resident.isUnasked = !isAsked;

@@ -18,6 +18,7 @@ import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TailCache;
+import dev.queencell.broker.writer.targets.DueTargets;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Collection;
 import java.util.Comparator;
@@ -45,6 +46,7 @@ public record TenantUnloader(
     ParkedPops parked,
     RetentionSchedule retention,
     BacklogRanking backlogs,
+    DueTargets targets,
     Predicate<UUID> isWaitedFor) {
 
   /** Whether a read, task or request is under way that will use the tenant's objects again. */
@@ -152,7 +154,8 @@ public record TenantUnloader(
         new TenantSummary.Unfinished(
             views.stream().filter(view -> view.pending() > 0).count(),
             queues.stream().mapToLong(Queue::leases).sum(),
-            views.stream().mapToLong(QueueView::processing).sum()));
+            views.stream().mapToLong(QueueView::processing).sum()),
+        targets.wakeMicros(queues));
   }
 
   private static long bytesOf(List<Queue> queues) {

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.store.QueueOptions;
 import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.store.Target;
 import dev.queencell.broker.writer.tenant.MemoryAccounting;
 import java.util.Map;
 
@@ -35,6 +36,7 @@ public final class QueueCharge {
   /** An attribute or a tag, without its texts. */
   private static final int SQS_PAIR_BYTES = 100;
 
+  private static final int TARGET_BYTES = 512 + 2 * Target.ERROR_CHARS_MAX;
   private static final int SQS_MOVE_BYTES = 250;
 
   private final Queue queue;
@@ -80,7 +82,22 @@ public final class QueueCharge {
       String name, String namespace, String task, QueueOptions options) {
     var sqs = options.sqs();
     long moves = sqs == null ? 0 : (long) sqs.moves().size() * SQS_MOVE_BYTES;
-    return bytesOf(name) + bytesOf(namespace) + bytesOf(task) + ofSqs(sqs) + moves;
+    return bytesOf(name)
+        + bytesOf(namespace)
+        + bytesOf(task)
+        + ofSqs(sqs)
+        + moves
+        + ofTarget(options.target());
+  }
+
+  /** What a target takes, with the longest error that it may get; 0 for null. */
+  private static long ofTarget(Target target) {
+    if (target == null) {
+      return 0;
+    }
+    var settings = target.settings();
+    long names = settings.headerNames().stream().mapToLong(QueueCharge::bytesOf).sum();
+    return TARGET_BYTES + bytesOf(settings.url()) + bytesOf(settings.sealed()) + names;
   }
 
   private static int cursorBytes(QueueOptions options) {

@@ -77,6 +77,7 @@ public class BodiesBench {
         "workers",
         new PopResponse.Chosen(0, 0),
         PayloadCipher.NONE,
-        Timeline.STEADY);
+        Timeline.STEADY,
+        false);
   }
 }

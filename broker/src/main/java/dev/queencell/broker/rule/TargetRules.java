@@ -1,0 +1,236 @@
+package dev.queencell.broker.rule;
+
+import dev.queencell.api.targets.TargetCall;
+import dev.queencell.api.targets.TargetCall.Outcome;
+import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Target;
+import dev.queencell.broker.store.Target.Health;
+import dev.queencell.broker.store.Target.LastError;
+import dev.queencell.broker.store.Target.Outage;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides from the outcomes of its calls how many calls a queue's target gets, and when. Stateless.
+ *
+ * <p>A target that keeps being unreachable is <em>slowed</em>: it gets one call at a time, and
+ * rests after each for a tenth of the outage so far. So an outage uses up few retries, whatever the
+ * backlog. Once it is reachable, each call that ends allows one more, which doubles the concurrency
+ * with each round.
+ *
+ * <p>A refused connection or a 429 is no message's fault, so a few of them slow the target. A
+ * gateway also responds with 502 when one message crashes the handler behind it. Such responses
+ * slow the target only when very many different messages get them in a row, so that poison messages
+ * don't delay the healthy ones.
+ */
+public final class TargetRules {
+  /** The response was 410. */
+  public static final String STOPPED_GONE = "gone";
+
+  public static final String STOPPED_UNREACHABLE = "unreachable";
+
+  private static final int FAILING_FROM_CALLS = 5;
+  private static final int SLOWED_FROM_MESSAGES = 128;
+  private static final int STOPPED_FROM_CALLS = 50;
+  private static final long STOPPED_AFTER_MICROS = TimeUnit.DAYS.toMicros(3);
+
+  private static final long SECOND_MICROS = 1_000_000;
+  private static final long REST_MICROS_MAX = TimeUnit.HOURS.toMicros(1);
+  private static final long BUSY_REST_MICROS = 10 * SECOND_MICROS;
+  private static final int OUTAGE_PER_REST = 10;
+
+  /** The retries of a queue whose tenant has set none. */
+  public static final int RETRY_LIMIT = 12;
+
+  public static final int RETRY_DELAY_MS = 5_000;
+  public static final int RETRY_DELAY_MS_MAX = 3_600_000;
+
+  /** A backoff is longer by up to this part. */
+  private static final double JITTER = 0.2;
+
+  /** What a tenant is told of its target. */
+  public enum State {
+    HEALTHY,
+    FAILING,
+    STOPPED;
+
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private TargetRules() {}
+
+  public static State state(Health health) {
+    if (health.stoppedBecause() != null) {
+      return State.STOPPED;
+    }
+    return isFailing(health.outage()) ? State.FAILING : State.HEALTHY;
+  }
+
+  private static boolean isFailing(Outage outage) {
+    return outage != null && outage.calls() >= FAILING_FROM_CALLS;
+  }
+
+  private static boolean isSlowed(Outage outage) {
+    return outage != null
+        && (outage.refusals() >= FAILING_FROM_CALLS || outage.messages() >= SLOWED_FROM_MESSAGES);
+  }
+
+  /** The health of a target that has not been called since a time. */
+  public static Health fresh(long sinceMicros, LastError lastError) {
+    return new Health(sinceMicros, null, null, 0, 0, lastError);
+  }
+
+  /**
+   * The broker time before which a queue's target gets no call; {@code Long.MAX_VALUE} for ever.
+   */
+  public static long restUntilMicros(QueueOptions options) {
+    var target = options.target();
+    if (target == null || target.health().stoppedBecause() != null) {
+      return Long.MAX_VALUE;
+    }
+    long unshifted = target.health().restUntilMicros();
+    return unshifted == 0 ? 0 : options.shiftedMicros(unshifted);
+  }
+
+  /** How many more calls a target may get, once its rest is over, beside the leased messages. */
+  public static int places(Target target, int leased) {
+    int window = target.health().window();
+    int concurrency = target.settings().concurrency();
+    return Math.max(0, (window == 0 ? concurrency : Math.min(window, concurrency)) - leased);
+  }
+
+  /**
+   * The target after a call.
+   *
+   * @param isFirstAttempt the call was the first delivery of a message
+   * @param error null for none
+   * @param now unshifted, as the target's times are
+   */
+  public static Target after(
+      Target target, TargetCall call, boolean isFirstAttempt, String error, long now) {
+    var before = target.health();
+    var outage = outageAfter(before.outage(), call.outcome(), isFirstAttempt, now);
+    var stopped = stoppedBecause(before, call.outcome(), outage, now);
+    long restMicros = restMicros(call, outage, now);
+    long since = before.sinceMicros();
+    if (before.stoppedBecause() == null
+        && (stopped != null || isFailing(outage) != isFailing(before.outage()))) {
+      since = stopped == null && outage != null ? outage.sinceMicros() : now;
+    }
+    var health =
+        new Health(
+            since,
+            stopped,
+            outage,
+            Math.max(before.restUntilMicros(), restMicros == 0 ? 0 : now + restMicros),
+            window(target, outage),
+            lastError(before.lastError(), call.outcome(), error, now));
+    boolean consented = target.consented() || call.outcome() == Outcome.CONSENTED;
+    return new Target(target.settings(), target.revision(), consented, health);
+  }
+
+  private static Outage outageAfter(
+      Outage before, Outcome outcome, boolean isFirstAttempt, long now) {
+    return switch (outcome) {
+      case COMPLETED, CONSENTED, FAILED -> null;
+      case NONE, TIMEOUT, GONE -> before;
+      case UNSENT, NO_CONSENT, BUSY, UNREADABLE -> longer(before, 1, 0, now);
+      case GATEWAY -> longer(before, 0, isFirstAttempt ? 1 : 0, now);
+    };
+  }
+
+  private static Outage longer(Outage before, int refusals, int messages, long now) {
+    return before == null
+        ? new Outage(now, 1, refusals, messages)
+        : new Outage(
+            before.sinceMicros(),
+            before.calls() + 1,
+            before.refusals() + refusals,
+            before.messages() + messages);
+  }
+
+  private static String stoppedBecause(Health before, Outcome outcome, Outage outage, long now) {
+    if (before.stoppedBecause() != null) {
+      return before.stoppedBecause();
+    }
+    if (outcome == Outcome.GONE) {
+      return STOPPED_GONE;
+    }
+    boolean isHopeless =
+        outage != null
+            && outage.calls() >= STOPPED_FROM_CALLS
+            && now - outage.sinceMicros() >= STOPPED_AFTER_MICROS;
+    return isHopeless ? STOPPED_UNREACHABLE : null;
+  }
+
+  private static long restMicros(TargetCall call, Outage outage, long now) {
+    long micros = 0;
+    if (call.outcome() == Outcome.BUSY) {
+      micros = call.restSeconds() > 0 ? call.restSeconds() * SECOND_MICROS : BUSY_REST_MICROS;
+    }
+    if (isSlowed(outage)) {
+      long part = (now - outage.sinceMicros()) / OUTAGE_PER_REST;
+      micros = Math.max(micros, Math.max(SECOND_MICROS, part));
+    }
+    return Math.min(micros, REST_MICROS_MAX);
+  }
+
+  private static int window(Target target, Outage outage) {
+    int before = target.health().window();
+    if (isSlowed(outage)) {
+      return 1;
+    }
+    if (outage != null || before == 0) {
+      return before;
+    }
+    return before + 1 < target.settings().concurrency() ? before + 1 : 0;
+  }
+
+  /** An error replaces one of its kind only once a second, since each change writes a row. */
+  private static LastError lastError(LastError before, Outcome outcome, String error, long now) {
+    boolean isError =
+        outcome != Outcome.COMPLETED && outcome != Outcome.CONSENTED && outcome != Outcome.NONE;
+    boolean isRepeated =
+        before != null
+            && before.kind().equals(outcome.word())
+            && now - before.atMicros() < SECOND_MICROS;
+    return isError && !isRepeated ? new LastError(now, outcome.word(), storable(error)) : before;
+  }
+
+  /**
+   * The start of a text, without the characters that PostgreSQL's JSON or a terminal can't take.
+   */
+  private static String storable(String text) {
+    var kept = new StringBuilder();
+    (text == null ? "" : text)
+        .codePoints()
+        .limit(Target.ERROR_CHARS_MAX)
+        .map(
+            c -> Character.isISOControl(c) || Character.getType(c) == Character.SURROGATE ? ' ' : c)
+        .forEach(kept::appendCodePoint);
+    return kept.toString();
+  }
+
+  /**
+   * How long a message waits after its n-th call has failed: the queue's backoff, or the usual one
+   * of targets if it has none. Jitter spreads the retries of messages that failed together.
+   *
+   * @param seed determines the jitter
+   */
+  public static long backoffMs(QueueOptions options, int deliveries, long seed) {
+    long ms = options.retryDelayMs(deliveries);
+    if (!hasBackoff(options)) {
+      int doublings = Math.clamp(deliveries - 1, 0, Integer.SIZE);
+      ms = Math.min((long) RETRY_DELAY_MS << doublings, RETRY_DELAY_MS_MAX);
+    }
+    return ms + (long) (ms * JITTER * new SplittableRandom(seed).nextDouble());
+  }
+
+  /** Whether the tenant has chosen a backoff, also one of no length. */
+  public static boolean hasBackoff(QueueOptions options) {
+    return options.retryDelayEnforced() || options.retryDelayMax() > 0;
+  }
+}

@@ -1,0 +1,290 @@
+package dev.queencell.broker.writer.targets;
+
+import dev.queencell.broker.engine.TargetCommands.Due;
+import dev.queencell.broker.writer.state.Alarms;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+import dev.queencell.broker.writer.state.WriterClock;
+import dev.queencell.broker.writer.tenant.Tenants;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.SequencedSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Lists the targets that have a message to get to the proxies' long polls, so that no pop has to
+ * wait on each target and keep its tenant in memory. An idle target has no state here.
+ *
+ * <p>Whatever may make a message ready or free a place marks the target's group, and the marked
+ * targets are reviewed at the end of the writer's pass. A listing is only a hint, and goes to one
+ * poll. It is repeated with backoff until the deliverer pops, so a lost response heals, and a
+ * tenant whose pops are refused can be unloaded.
+ *
+ * <p>An unloaded tenant's summary says when one of its targets is next due. From then on the tenant
+ * is loaded as for a request, but only while a poll waits: a cell without a deliverer loads nobody.
+ */
+public final class DueTargets {
+  private static final int LISTED_MAX = 256;
+
+  private static final long REPEAT_MICROS_MIN = TimeUnit.SECONDS.toMicros(1);
+  private static final long REPEAT_MICROS_MAX = TimeUnit.MINUTES.toMicros(5);
+
+  /** The longest pause after a pop has found nothing, while paged-out partitions may have more. */
+  private static final long SEARCH_MICROS_MAX = TimeUnit.SECONDS.toMicros(10);
+
+  /** The pause between a listing whose pop has found nothing, and that of a new message. */
+  private static final long EMPTY_POP_MICROS = 50_000;
+
+  /** A tenant whose load is refused is asked for again after this time. */
+  private static final long LOAD_AGAIN_MICROS = TimeUnit.SECONDS.toMicros(30);
+
+  private final WriterClock clock;
+  private final Tenants tenants;
+  private final QueueDirectory directory;
+  private final Consumer<UUID> load;
+
+  private final ArrayDeque<CompletableFuture<List<Due>>> polls = new ArrayDeque<>();
+  private final SequencedSet<Queue.Key> marked = new LinkedHashSet<>();
+
+  /** The targets that wait for a poll, longest first. */
+  private final SequencedSet<Queue.Key> due = new LinkedHashSet<>();
+
+  private final Map<Queue.Key, Watch> watches = new HashMap<>();
+
+  /** The alarms of unloaded tenants, and the tenants whose alarms have rung. */
+  private final Map<UUID, Alarms.Alarm<Runnable>> wakes = new HashMap<>();
+
+  private final SequencedSet<UUID> dueTenants = new LinkedHashSet<>();
+
+  /** A target that waits for a time, or for the pop that follows its listing. */
+  private static final class Watch {
+    Alarms.Alarm<Runnable> alarm;
+    long alarmMicros;
+
+    /** The listings that no delivery has followed, and when the last one was. */
+    int listings;
+
+    long listedMicros;
+
+    /** A pop has followed the last listing. */
+    boolean isPopped;
+
+    long repeatMicros(boolean hasReady) {
+      if (listings == 0) {
+        return 0;
+      }
+      if (isPopped && hasReady) {
+        return listedMicros + EMPTY_POP_MICROS;
+      }
+      long backoff = REPEAT_MICROS_MIN << Math.min(listings - 1, Short.SIZE);
+      return listedMicros + Math.min(backoff, isPopped ? SEARCH_MICROS_MAX : REPEAT_MICROS_MAX);
+    }
+  }
+
+  /**
+   * Begins without targets.
+   *
+   * @param load starts the load of a tenant
+   */
+  public DueTargets(
+      WriterClock clock, Tenants tenants, QueueDirectory directory, Consumer<UUID> load) {
+    this.clock = clock;
+    this.tenants = tenants;
+    this.directory = directory;
+    this.load = load;
+  }
+
+  /** Adds a long poll. Its caller withdraws it by completing it. */
+  public void await(CompletableFuture<List<Due>> poll) {
+    polls.removeIf(CompletableFuture::isDone);
+    polls.add(poll);
+  }
+
+  /** Has a group reviewed in this pass, if a target reads as it. */
+  public void mark(Group group) {
+    if (TargetGroup.is(group)) {
+      marked.add(group.queue.key);
+    }
+  }
+
+  /** Notes that a pop of the deliverer has come. */
+  public void popped(Queue queue) {
+    var watch = watches.get(queue.key);
+    if (watch != null) {
+      watch.isPopped = true;
+    }
+  }
+
+  /**
+   * Notes that a target has got a message, has ended a call or has changed, so no backoff holds.
+   */
+  public void advanced(Queue queue) {
+    forget(queue.key);
+    marked.add(queue.key);
+  }
+
+  /** Whether {@link #run} has something to review. */
+  public boolean hasNews() {
+    return !marked.isEmpty();
+  }
+
+  /** Reviews the marked targets, and serves the polls; after the parked pops have been served. */
+  public void run(long nowMicros) {
+    while (!marked.isEmpty()) {
+      review(marked.removeFirst(), nowMicros);
+    }
+    if (due.isEmpty() && dueTenants.isEmpty()) {
+      return;
+    }
+    polls.removeIf(CompletableFuture::isDone);
+    while (!polls.isEmpty() && !dueTenants.isEmpty()) {
+      var tenant = dueTenants.removeFirst();
+      unloaded(tenant, nowMicros + LOAD_AGAIN_MICROS);
+      load.accept(tenant);
+    }
+    while (!polls.isEmpty() && !due.isEmpty()) {
+      list(nowMicros);
+    }
+  }
+
+  private void review(Queue.Key key, long now) {
+    due.remove(key);
+    if (tenants.isUnloaded(key.tenant())) {
+      // The backoff outlasts the unloading, unless the tenant does not return.
+      if (watches.containsKey(key)) {
+        setAlarm(key, now + 2 * REPEAT_MICROS_MAX, () -> forget(key));
+      }
+      return;
+    }
+    var queue = directory.find(key.tenant(), key.name());
+    long at = queue == null ? Long.MAX_VALUE : dueMicros(queue);
+    if (at == Long.MAX_VALUE) {
+      forget(key);
+    } else if (at > now) {
+      setAlarm(key, at, () -> ring(key));
+    } else if (!isAwaited(queue)) {
+      due.add(key);
+    }
+  }
+
+  /** A parked pop will take the messages, and its group is marked when it leaves. */
+  private static boolean isAwaited(Queue queue) {
+    var group = TargetGroup.of(queue);
+    return group != null && group.consumers.awaitsAny();
+  }
+
+  /** Marks a target, and wakes a pop that has waited for the end of its rest. */
+  private void ring(Queue.Key key) {
+    marked.add(key);
+    var queue = directory.find(key.tenant(), key.name());
+    if (queue != null && isAwaited(queue)) {
+      TargetGroup.of(queue).consumers.touch(null);
+    }
+  }
+
+  private long dueMicros(Queue queue) {
+    var watch = watches.get(queue.key);
+    long repeat = watch == null ? 0 : watch.repeatMicros(TargetGroup.hasReady(queue));
+    return Math.max(repeat, TargetGroup.dueMicros(queue));
+  }
+
+  /** Gives the first poll the targets that have waited longest, if they are still due. */
+  private void list(long now) {
+    var listed = new ArrayList<Due>();
+    while (!due.isEmpty() && listed.size() < LISTED_MAX) {
+      var key = due.getFirst();
+      review(key, now);
+      if (due.remove(key)) {
+        var queue = directory.find(key.tenant(), key.name());
+        var watch = watches.computeIfAbsent(key, _ -> new Watch());
+        watch.listings++;
+        watch.listedMicros = now;
+        watch.isPopped = false;
+        setAlarm(key, dueMicros(queue), () -> ring(key));
+        int places = TargetGroup.places(queue, now);
+        listed.add(new Due(key.tenant(), key.name(), queue.options.target(), places));
+      }
+    }
+    // A poll that has just ended loses its listing, as a broken connection does.
+    if (!listed.isEmpty()) {
+      polls.remove().complete(listed);
+    }
+  }
+
+  private void setAlarm(Queue.Key key, long micros, Runnable task) {
+    var watch = watches.computeIfAbsent(key, _ -> new Watch());
+    if (watch.alarm != null && watch.alarmMicros == micros) {
+      return;
+    }
+    if (watch.alarm != null) {
+      watch.alarm.cancel();
+    }
+    watch.alarmMicros = micros;
+    watch.alarm =
+        clock.atMicros(
+            micros,
+            () -> {
+              watch.alarm = null;
+              task.run();
+            });
+  }
+
+  private void forget(Queue.Key key) {
+    var watch = watches.remove(key);
+    if (watch != null && watch.alarm != null) {
+      watch.alarm.cancel();
+    }
+  }
+
+  /**
+   * When the first target of some queues that leave memory is due; {@code Long.MAX_VALUE}: never.
+   */
+  public long wakeMicros(Collection<Queue> leaving) {
+    long micros = Long.MAX_VALUE;
+    for (var queue : leaving) {
+      if (queue.options.target() != null) {
+        long at = dueMicros(queue);
+        // While a listing is unanswered, the messages that fall due meanwhile wait with it.
+        boolean isListed = at != Long.MAX_VALUE && TargetGroup.hasReady(queue);
+        micros = Math.min(micros, isListed ? at : Math.min(at, TargetGroup.nextAlarmMicros(queue)));
+      }
+    }
+    return micros;
+  }
+
+  /** Sets when an unloaded tenant has a due target; {@code Long.MAX_VALUE} for never. */
+  public void unloaded(UUID tenant, long dueMicros) {
+    dueTenants.remove(tenant);
+    var before = wakes.remove(tenant);
+    if (before != null) {
+      before.cancel();
+    }
+    if (dueMicros != Long.MAX_VALUE) {
+      wakes.put(tenant, clock.atMicros(dueMicros, () -> dueTenants.add(tenant)));
+    }
+  }
+
+  /** Takes over the targets of a tenant whose queues have come into memory. */
+  public void loaded(UUID tenant) {
+    unloaded(tenant, Long.MAX_VALUE);
+    for (var queue : directory.queuesOf(tenant)) {
+      if (queue.options.target() != null) {
+        marked.add(queue.key);
+      }
+    }
+  }
+
+  /** Ends the polls without targets, after the writer's thread has ended. */
+  public void close() {
+    polls.forEach(poll -> poll.complete(List.of()));
+  }
+}

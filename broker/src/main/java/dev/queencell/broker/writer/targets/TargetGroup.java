@@ -1,0 +1,85 @@
+package dev.queencell.broker.writer.targets;
+
+import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.rule.TargetRules;
+import dev.queencell.broker.writer.paging.PagedQueue;
+import dev.queencell.broker.writer.state.Group;
+import dev.queencell.broker.writer.state.Queue;
+
+/**
+ * What a queue's target may get, by the state of the consumer group that it reads as. Stateless.
+ */
+public final class TargetGroup {
+  private TargetGroup() {}
+
+  /** Whether a queue exists, and has this revision of a target. */
+  public static boolean isCurrent(Queue queue, long revision) {
+    var target = queue == null ? null : queue.options.target();
+    return target != null && target.revision() == revision;
+  }
+
+  /** Whether a queue's target reads as this group. */
+  public static boolean is(Group group) {
+    return group.queue.options.target() != null && group.isQueueMode();
+  }
+
+  /** How many messages the deliverer may lease now. */
+  public static int places(Queue queue, long nowMicros) {
+    return TargetRules.restUntilMicros(queue.options) > nowMicros ? 0 : placesAfterRest(queue);
+  }
+
+  private static int placesAfterRest(Queue queue) {
+    var group = of(queue);
+    return TargetRules.places(queue.options.target(), group == null ? 0 : group.leasedMessages);
+  }
+
+  /** Null after the group's deletion, until the next pop. */
+  static Group of(Queue queue) {
+    return queue.groups.get(PopRequest.QUEUE_MODE);
+  }
+
+  /**
+   * From when a pop may get a message, unless a request or the alarm of a cursor changes that;
+   * {@code Long.MAX_VALUE} for never. Only a pop can tell for sure, so this errs on the early side.
+   */
+  static long dueMicros(Queue queue) {
+    long restUntil = TargetRules.restUntilMicros(queue.options);
+    if (restUntil == Long.MAX_VALUE
+        || queue.options.paused().pops()
+        || placesAfterRest(queue) == 0) {
+      return Long.MAX_VALUE;
+    }
+    var group = of(queue);
+    if (group == null || !group.subscribes() || hasReady(queue) || group.lap.isOn()) {
+      return restUntil;
+    }
+    var paged = PagedQueue.of(queue);
+    if (paged.hasReadyBacklog(group)) {
+      return restUntil;
+    }
+    return paged.hasDelayedBacklog(group) ? Math.max(restUntil, paged.dueMicros()) : Long.MAX_VALUE;
+  }
+
+  /** Whether a partition in memory waits for a pop. */
+  static boolean hasReady(Queue queue) {
+    var group = of(queue);
+    return group != null && group.readyCount() > 0;
+  }
+
+  /** When the next delay, backoff, lease or rate limit ends; {@code Long.MAX_VALUE} for never. */
+  static long nextAlarmMicros(Queue queue) {
+    var group = of(queue);
+    if (group == null || queue.options.paused().pops()) {
+      return Long.MAX_VALUE;
+    }
+    long micros =
+        queue.pagedOut.hasDeferred(group) ? PagedQueue.of(queue).dueMicros() : Long.MAX_VALUE;
+    for (var cursor : group.cursors()) {
+      micros = Math.min(micros, cursor.wakeMicros());
+      if (cursor.suspension != null) {
+        micros = Math.min(micros, cursor.blockedUntilMicros());
+      }
+    }
+    return Math.max(micros, TargetRules.restUntilMicros(queue.options));
+  }
+}

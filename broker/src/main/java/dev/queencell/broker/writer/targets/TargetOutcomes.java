@@ -1,0 +1,35 @@
+package dev.queencell.broker.writer.targets;
+
+import dev.queencell.api.targets.TargetCall;
+import dev.queencell.broker.rule.OptionsJson;
+import dev.queencell.broker.rule.TargetRules;
+import dev.queencell.broker.writer.state.OpenCommit;
+import dev.queencell.broker.writer.state.Queue;
+import dev.queencell.broker.writer.state.QueueDirectory;
+
+/**
+ * Applies the outcome of a call to the health of a queue's target, in the commit that settles the
+ * call's message. A success of a healthy target writes nothing.
+ */
+public record TargetOutcomes(OpenCommit commit, QueueDirectory directory, DueTargets due) {
+  /**
+   * Records a call, unless the target has changed since.
+   *
+   * @param queue null for one that is gone
+   * @param isFirstAttempt the call was the first delivery of a message
+   */
+  public void called(Queue queue, TargetCall call, boolean isFirstAttempt, String error) {
+    if (!TargetGroup.isCurrent(queue, call.revision())
+        || call.outcome() == TargetCall.Outcome.NONE) {
+      return;
+    }
+    var before = queue.options.target();
+    long now = queue.options.unshiftedMicros(commit.nowMicros());
+    var after = TargetRules.after(before, call, isFirstAttempt, error, now);
+    if (!after.equals(before)) {
+      queue.options = OptionsJson.withTarget(queue.options, after);
+      directory.write(queue);
+    }
+    due.advanced(queue);
+  }
+}
