@@ -173,8 +173,9 @@ tutorial_worker() {
 @test "waiting sends share pushes in order, and a refused one fails alone" { scenario waiting_sends; }
 @test "a worker at the rate limit leaves requests for producers" { scenario spare_requests; }
 @test "a hung job fails at its time limit" { scenario time_limit; }
-@test "a handler that does not return keeps its place and its partition, and fails the health check" { scenario stuck_handlers ordered span; }
-@test "a handler that hangs after it has completed its job keeps its place" { scenario stuck_after_completing ordered span; }
+@test "a worker goes on beside as many overdue handlers as its concurrency, and no more" { scenario overdue_handlers; }
+@test "if none may be overdue, a handler that does not return keeps its place and its partition, and fails the health check" { scenario stuck_handlers ordered span; }
+@test "if none may be overdue, a handler that hangs after it has completed its job keeps its place" { scenario stuck_after_completing ordered span; }
 @test "a worker warns once when a job dies without a backoff" { scenario no_backoff; }
 @test "a hung job is given back at the time limit of a stop" { scenario stop_limit; }
 @test "a job that may have killed two workers runs alone" { scenario suspects shared span; }

@@ -69,6 +69,11 @@ class WorkOptions(TypedDict, total=False):
     """Return when no job is running or due."""
     timeout_seconds: float | None
     """A job that runs longer fails: `job.lease_lost` is set, and an async handler is cancelled."""
+    max_overdue: int
+    """How many handlers may run beyond their time limit before each costs a place; `concurrency` by default.
+
+    With 0, such a handler also holds its `span` or `ordered` partition until it ends.
+    """
     stop_timeout_seconds: float | None
     """So long after a stop, running handlers are signalled in the same way, and their jobs are given back."""
     stop: threading.Event | asyncio.Event
@@ -86,10 +91,11 @@ def checked_work_options(options: WorkOptions) -> WorkOptions:
     check_names(options, WorkOptions)
     checked: dict[str, Any] = dict(options)
     for name, value in checked.items():
-        if name in ("concurrency", "batch", "lease_seconds", "max_jobs"):
+        if name in ("concurrency", "batch", "lease_seconds", "max_jobs", "max_overdue"):
+            least = 0 if name == "max_overdue" else 1
             checked[name] = int(value) if isinstance(value, str) and value.strip().isdecimal() else value
-            if not isinstance(checked[name], int) or checked[name] < 1:
-                raise ValueError(f"{name} must be an integer of at least 1, got {value!r}")
+            if not isinstance(checked[name], int) or checked[name] < least:
+                raise ValueError(f"{name} must be an integer of at least {least}, got {value!r}")
         elif name in ("timeout_seconds", "stop_timeout_seconds") and value is not None:
             checked[name] = float(value)
             if not checked[name] > 0:

@@ -15,7 +15,7 @@ from urllib.parse import quote, urlencode
 
 from ._acks import Ack, Acks, completed, failed, given_back, log_refused
 from ._errors import QueenError, Unauthorized
-from ._handlers import Call, Handlers, Invoke
+from ._handlers import Handlers, Hold, Invoke
 from ._lease import Delivery, Lease
 from ._messages import encode
 from ._options import WorkOptions
@@ -62,7 +62,7 @@ class Worker:
         self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
         self._acks = Acks(transport, queue, self._group, self._lease_seconds)
-        self.handlers = Handlers(queue, invoke, self._concurrency, self._lane_ended.set)
+        self.handlers = Handlers(queue, invoke, options, self._lane_ended.set)
 
     async def stop(self) -> None:
         self._stopped.set()
@@ -102,7 +102,7 @@ class Worker:
 
     @property
     def _idle(self) -> int:
-        return max(0, self._concurrency - len(self._lanes) - self.handlers.overdue_count)
+        return max(0, self._concurrency - len(self._lanes) - self.handlers.lost_places)
 
     def _is_stopping(self) -> bool:
         return self._stopped.is_set() or self._stop_requested.is_set()
@@ -233,7 +233,7 @@ class Worker:
         if is_suspect:
             await self._wait_for_lanes(running, LONG_JOB_LEASES * self._lease_seconds)
 
-    async def _park(self, lane: list[Delivery], straggler: Call) -> None:
+    async def _park(self, lane: list[Delivery], straggler: Hold) -> None:
         self._transport.warn_once(f"a partition of queue {self._queue} waits for a handler that has lost its job")
         await asyncio.wait([straggler, self._polling], timeout=PARK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
         self._settle(lane, [given_back(each) for each in lane])

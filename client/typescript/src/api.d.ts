@@ -58,10 +58,11 @@ export class Queen {
    * throw, which uses up no retry. If it returns, the job is completed provided its lease is still
    * valid.
    *
-   * A handler that outlasts its time limit keeps its place until it ends, and the worker starts no
-   * other job of its `span` or `ordered` partition meanwhile. Another worker can. A stop does not
-   * wait for such a handler, but it can keep the process alive until `process.exit()`. See also
-   * {@link isHealthy}. Without a limit, a job is logged after five lease times.
+   * A handler that outlasts its time limit is overdue. Beyond `maxOverdue` of them, each keeps its
+   * place until it ends; see {@link isHealthy}. For one more time limit, the worker starts no other
+   * job of its `span` or `ordered` partition. Another worker can. A stop does not wait for such a
+   * handler, but it can keep the process alive until `process.exit()`. Without a limit, a job is
+   * logged after five lease times.
    *
    * During an outage, pops are retried indefinitely, and acknowledgements for `leaseSeconds`, even
    * at a stop. Jobs that are on the network when a stop closes the long poll wait for their lease
@@ -179,6 +180,11 @@ export interface WorkOptions {
   untilEmpty?: boolean;
   /** A job that runs longer fails, and its `signal` aborts. */
   timeoutSeconds?: number;
+  /**
+   * How many handlers may run beyond their time limit before each costs a place; `concurrency` by
+   * default. With 0, such a handler also holds its `span` or `ordered` partition until it ends.
+   */
+  maxOverdue?: number;
   /** So long after a stop, the running jobs' signals abort, and the jobs are given back. */
   stopTimeoutSeconds?: number;
   /** Stop when this signal aborts, and leave SIGTERM and SIGINT to the application. */

@@ -1,20 +1,29 @@
 // A worker's running handlers.
 //
 // A handler can't be forced to end. One that outlasts its time limit is overdue: its job has
-// failed, but it keeps its place, because it still holds the application's connections.
+// failed, but it still holds the application's connections. So only `maxOverdue` of them give up
+// their places.
 /** @import { Delivery } from "./lease.js" */
 /** @import { Transport } from "./transport.js" */
+import { startTimer } from "./transport.js";
 
 // An overdue handler gets this long to react to its signal before it counts as hung.
 const HANG_MS = 3000;
 const ALARM_INTERVAL_MS = 60_000;
 
+/** A handler's hold on its partition: `released` resolves when the next job may start. */
+class Hold {
+  /** @type {(value?: unknown) => void} */
+  release = () => {};
+  released = new Promise((resolve) => (this.release = resolve));
+}
+
 class Handlers {
   allHang = false;
   #transport;
   #options;
-  /** @type {Map<Delivery, Promise<unknown>>} */
-  #running = new Map();
+  /** @type {Map<Delivery, Hold>} */
+  #holds = new Map();
   /** @type {Set<Delivery>} */
   #overdue = new Set();
   /** @type {ReturnType<typeof setTimeout> | undefined} It also keeps the process alive. */
@@ -22,15 +31,20 @@ class Handlers {
 
   /**
    * @param {Transport} transport
-   * @param {{ queue: string, concurrency: number, onFreePlace: () => void }} options
+   * @param {object} options
+   * @param {string} options.queue
+   * @param {number} options.concurrency
+   * @param {number} options.maxOverdue
+   * @param {number} [options.timeoutSeconds]
+   * @param {() => void} options.onFreePlace
    */
   constructor(transport, options) {
     this.#transport = transport;
     this.#options = options;
   }
 
-  get overdueCount() {
-    return this.#overdue.size;
+  get lostPlaces() {
+    return Math.max(0, this.#overdue.size - this.#options.maxOverdue);
   }
 
   /**
@@ -39,9 +53,9 @@ class Handlers {
    * @param {Promise<T>} call settles when the handler has ended
    */
   track(delivery, call) {
-    this.#running.set(delivery, call);
+    this.#holds.set(delivery, new Hold());
     return call.finally(() => {
-      this.#running.delete(delivery);
+      this.#releasePartition(delivery);
       if (!this.#overdue.delete(delivery)) return;
       this.clearAlarm();
       this.#options.onFreePlace();
@@ -50,16 +64,20 @@ class Handlers {
 
   /** @param {Delivery} delivery */
   markOverdue(delivery) {
+    const { maxOverdue, timeoutSeconds } = this.#options;
     this.#overdue.add(delivery);
-    if (this.#overdue.size === this.#options.concurrency) this.#raiseAlarmAfter(HANG_MS);
+    if (this.lostPlaces === this.#options.concurrency) this.#raiseAlarmAfter(HANG_MS);
+    if (maxOverdue > 0 && timeoutSeconds) {
+      startTimer(() => this.#releasePartition(delivery), timeoutSeconds * 1000).unref?.();
+    }
   }
 
-  /** By partition id: the handlers that have lost their job of a queue that keeps order, and still run. */
+  /** By partition id: the handlers that have lost their job of a queue that keeps order, and still hold it up. */
   stragglers() {
-    const lost = [...this.#running].filter(
+    const lost = [...this.#holds].filter(
       ([each]) => each.mode !== "shared" && each.job.signal.aborted,
     );
-    return new Map(lost.map(([each, call]) => [each.ids.partitionId, call]));
+    return new Map(lost.map(([each, hold]) => [each.ids.partitionId, hold.released]));
   }
 
   clearAlarm() {
@@ -67,15 +85,20 @@ class Handlers {
     clearTimeout(this.#alarm);
   }
 
+  /** @param {Delivery} delivery */
+  #releasePartition(delivery) {
+    this.#holds.get(delivery)?.release();
+    this.#holds.delete(delivery);
+  }
+
   /** @param {number} ms */
   #raiseAlarmAfter(ms) {
-    const { concurrency, queue } = this.#options;
     clearTimeout(this.#alarm);
     this.#alarm = setTimeout(() => {
       this.allHang = true;
       this.#raiseAlarmAfter(ALARM_INTERVAL_MS);
       this.#transport.warn(
-        `all ${concurrency} handlers of queue ${queue} hang beyond their time limit, ` +
+        `all ${this.#overdue.size} handlers of queue ${this.#options.queue} hang beyond their time limit, ` +
           "so this worker takes no jobs; restart it",
       );
     }, ms);

@@ -31,7 +31,7 @@ const PAUSE_MS_MAX = 4000;
 const LONG_JOB_LEASES = 5;
 // A lane that was given back at once would return with the next pop.
 const PARK_MS = 5000;
-const COUNTS = /** @type {const} */ (["concurrency", "batch", "leaseSeconds", "maxJobs"]);
+const COUNTS = /** @type {const} */ (["concurrency", "batch", "leaseSeconds", "maxJobs", "maxOverdue"]);
 const LIMITS = /** @type {const} */ (["timeoutSeconds", "stopTimeoutSeconds"]);
 
 /**
@@ -42,16 +42,18 @@ function checked(options) {
   checkNames(options, [...COUNTS, ...LIMITS, "group", "untilEmpty", "signal"]);
   const result = { ...options, concurrency: 1, batch: 10, leaseSeconds: 60, maxJobs: Infinity };
   for (const name of COUNTS.filter((each) => options[each] != null)) {
-    result[name] = Number(options[name]);
-    if (!Number.isInteger(result[name]) || result[name] < 1) {
-      throw new RangeError(`${name} must be an integer of at least 1, got ${options[name]}`);
+    const count = Number(options[name]);
+    const least = name === "maxOverdue" ? 0 : 1;
+    if (!Number.isInteger(count) || count < least) {
+      throw new RangeError(`${name} must be an integer of at least ${least}, got ${options[name]}`);
     }
+    result[name] = count;
   }
   for (const name of LIMITS.filter((each) => options[each] != null)) {
     result[name] = Number(options[name]);
     if (!(result[name] > 0)) throw new RangeError(`${name} must be above 0, got ${options[name]}`);
   }
-  return result;
+  return { ...result, maxOverdue: result.maxOverdue ?? result.concurrency };
 }
 
 /**
@@ -104,9 +106,8 @@ class Worker {
     this.#handler = handler;
     this.#acks = new Acks(transport, queue, options.group || undefined, this.#options.leaseSeconds);
     this.#jobsLeft = this.#options.maxJobs;
-    const { concurrency } = this.#options;
     const onFreePlace = () => this.#laneEnded();
-    this.#handlers = new Handlers(transport, { queue, concurrency, onFreePlace });
+    this.#handlers = new Handlers(transport, { ...this.#options, queue, onFreePlace });
   }
 
   get allHandlersHang() {
@@ -156,7 +157,7 @@ class Worker {
   }
 
   get #idle() {
-    return Math.max(0, this.#options.concurrency - this.#lanes.size - this.#handlers.overdueCount);
+    return Math.max(0, this.#options.concurrency - this.#lanes.size - this.#handlers.lostPlaces);
   }
 
   async #poll() {
@@ -300,7 +301,7 @@ class Worker {
       `a partition of queue ${this.#queue} waits for a handler that has lost its job`,
     );
     const wait = new AbortController();
-    void Promise.allSettled([straggler]).then(() => wait.abort());
+    void straggler.then(() => wait.abort());
     const task = sleep(PARK_MS, wait.signal).then(() => {
       this.#parked.delete(task);
       this.#settle(lane, lane.map(givenBack));

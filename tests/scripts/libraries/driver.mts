@@ -55,6 +55,7 @@ try {
       leaseSeconds,
       timeoutSeconds,
       stopTimeoutSeconds,
+      maxOverdue: process.argv[7] ? Number(process.argv[7]) : undefined,
     });
   }
 } catch (error) {

@@ -99,6 +99,8 @@ def call(handler):
         return queen.send_many(Message("jobs", str(number)) for number in range(int(numbers[0])))
     names = ("concurrency", "lease_seconds", "timeout_seconds", "stop_timeout_seconds")
     options = {name: number for name, number in zip(names, numbers, strict=False) if number != "0"}
+    if len(numbers) > len(names):
+        options["max_overdue"] = numbers[-1]
     if "timeout_seconds" in options:
         threading.Thread(target=watch_health, daemon=True).start()
     return queen.work("jobs", handler, group="workers", **options)

@@ -6,6 +6,7 @@ Each library has a tenant of its own, and a driver program with these commands o
     each TIMEOUT NAME…               sends each job by a concurrent call; prints "sent NAME" or "unsent NAME CODE DOUBT"
     work CONCURRENCY LEASE_SECONDS   prints "start NAME" and "end NAME" for each job, and "stopping" after SIGTERM
          [TIMEOUT [STOP_TIMEOUT]]    the time limits in seconds; 0 for none
+         [MAX_OVERDUE]               the library's default if it is omitted
 
 A job is its name. "poison" always fails, "flaky" fails twice, "hold" runs until the file `release` exists, and "chain"
 is completed in a transaction that pushes to `results`. An error that ends a driver is printed as "error CODE".
@@ -323,13 +324,24 @@ def spare_requests(trial):
 
 def time_limit(trial):
     trial.configure(delivery="ordered", retryLimit=0)
-    trial.push("hold", "next")
+    trial.push("hang", "next")
     worker = trial.start("work", 1, 600, 2)
     worker.prints("start next")
     letters = {each["data"]: each["errorMessage"] for each in trial.call("dlq?queue=jobs")["messages"]}
-    assert "time limit" in letters["hold"]
+    assert "time limit" in letters["hang"]
     worker.terminate()
     worker.ends()
+
+
+def overdue_handlers(trial):
+    """On a queue with the default delivery, the first overdue handler costs no place, and the second does."""
+    trial.configure(retryLimit=0)
+    trial.push("stuck1", "stuck2", "next")
+    worker = trial.start("work", 1, 600, 1)
+    worker.prints("unhealthy")
+    equal(worker.jobs("start"), ["stuck1", "stuck2"])
+    worker.release()
+    worker.prints("start next")
 
 
 def stuck_handlers(trial, mode):
@@ -338,7 +350,7 @@ def stuck_handlers(trial, mode):
 
     trial.configure(delivery=mode, retryLimit=0)
     trial.push("stuck1", "next", partition="a")
-    worker = trial.start("work", 2, 600, 2)
+    worker = trial.start("work", 2, 600, 2, 0, 0)
     eventually(lambda: letters() == 1, "the first job has failed")
     trial.push("stuck2", partition="b")
     worker.prints("unhealthy")
@@ -353,7 +365,7 @@ def stuck_handlers(trial, mode):
 def stuck_after_completing(trial, mode):
     trial.configure(delivery=mode)
     trial.push("stuck-complete", "next", partition="a")
-    worker = trial.start("work", 1, 600, 2)
+    worker = trial.start("work", 1, 600, 2, 0, 0)
     worker.prints("unhealthy")
     worker.release()
     worker.prints("start next")
