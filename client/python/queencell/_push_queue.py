@@ -17,7 +17,8 @@ from ._messages import Message, Receipt
 from ._transport import BACKOFF_FIRST_SECONDS, RESPONSE_SECONDS, Backoff, Transport
 
 BATCH_MESSAGES_MAX = 1000
-BATCH_BYTES_MAX = 4 << 20
+# On a slow line, a push and the halves of a refused one must arrive well within a send's time limit.
+BATCH_BYTES_MAX = 512 << 10
 SMALL_BATCH_MESSAGES = 10
 # New sends wait behind a pause, so it is short, unless `Retry-After` asks for more.
 PAUSE_SECONDS_MAX = 1

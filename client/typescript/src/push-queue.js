@@ -13,7 +13,8 @@ import { hedged } from "./hedging.js";
 import { Backoff, RESPONSE_MS, sleep, startTimer } from "./transport.js";
 
 const BATCH_MESSAGES_MAX = 1000;
-const BATCH_CHARS_MAX = 4 << 20;
+// On a slow line, a push and the halves of a refused one must arrive well within a send's time limit.
+const BATCH_CHARS_MAX = 512 << 10;
 const SMALL_BATCH_MESSAGES = 10;
 // New sends wait behind a pause, so it is short, unless `Retry-After` asks for more.
 const PAUSE_MS_MAX = 1000;
