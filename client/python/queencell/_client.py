@@ -118,7 +118,8 @@ class Queen(_Client):
 
         During an outage, pops are retried indefinitely, and acknowledgements for `lease_seconds`, even at a stop. Jobs
         that are on the network when a stop closes the long poll wait for their lease to expire. The application's own
-        signal handler runs when the workers have ended. A second signal more than a second later ends the process.
+        signal handler runs when the workers have ended, so a job that is to end early watches `job.stopping`. A second
+        signal more than a second later ends the process.
 
         Plain handlers run on threads, async ones on the caller's event loop, and renewals on a separate thread. To
         consume several queues, pass several `AsyncQueen.work` calls to `asyncio.gather`.

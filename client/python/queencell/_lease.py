@@ -26,13 +26,15 @@ class Job(Generic[T]):
     """1 at the first delivery."""
     lease_lost: threading.Event = field(default_factory=threading.Event, repr=False)
     """Set when another worker may get this job, as after a time limit. The handler should then raise an exception."""
+    stopping: threading.Event = field(default_factory=threading.Event, repr=False, kw_only=True)
+    """Set when the worker stops, and waits for this job. Returning still completes the job, and raising fails it."""
     _delivery: "Delivery | None" = field(default=None, repr=False)
 
 
 class Delivery:
     """The worker's record of one popped message."""
 
-    def __init__(self, queue: str, message: Mapping[str, Any]) -> None:
+    def __init__(self, queue: str, message: Mapping[str, Any], stopping: threading.Event) -> None:
         self.mode: str = message.get("delivery", "span")
         self.ids = {name: message[name] for name in ("transactionId", "partitionId", "leaseId")}
         if self.mode != "span":
@@ -45,6 +47,7 @@ class Delivery:
             message.get("headers") or {},
             message["transactionId"],
             message["deliveryAttempt"],
+            stopping=stopping,
             _delivery=self,
         )
         self.suspect: bool = message.get("suspect", False)

@@ -15,8 +15,12 @@ from functools import partial
 from types import FrameType
 from typing import Any, TypeGuard
 
+from ._transport import log
+
 # A launcher such as `uv run` forwards a signal that its child has also received.
 COPY_SECONDS = 1
+# An idle worker stops sooner.
+QUIET_WAIT_SECONDS = 3
 
 
 class _Signals:
@@ -65,9 +69,15 @@ class _Signals:
             self._loop.call_soon_threadsafe(self._loop.call_later, COPY_SECONDS, self._stop_listening)
             if _is_of_application(handler := self._previous.get(number)):
                 self._forward = partial(handler, number, frame)
+                self._loop.call_soon_threadsafe(self._loop.call_later, QUIET_WAIT_SECONDS, self._log_wait, number)
         elif time.monotonic() > self._copies_until:  # A handler blocks the event loop.
             self._stop_listening()
             signal.raise_signal(number)
+
+    def _log_wait(self, number: int) -> None:
+        if self._forward:
+            text = "the application's %s handler waits for the running jobs; a job sees the stop in job.stopping"
+            log.warning(text, signal.Signals(number).name)
 
     def _stop_listening(self) -> None:
         """The default action ends even a process that is stuck in native code."""

@@ -9,6 +9,7 @@ has a handler running here: it is parked for a few seconds, and then given back.
 import asyncio
 import math
 import sys
+import threading
 import time
 from contextlib import suppress
 from urllib.parse import quote, urlencode
@@ -58,6 +59,7 @@ class Worker:
         self._fatal: Exception | None = None
         self._lane_ended = asyncio.Event()
         self._stopped = asyncio.Event()
+        self._jobs_should_end = threading.Event()
         self._between_responses = asyncio.Event()
         self._between_responses.set()
         self._tasks = asyncio.TaskGroup()
@@ -65,6 +67,7 @@ class Worker:
         self.handlers = Handlers(queue, invoke, options, self._lane_ended.set)
 
     async def stop(self) -> None:
+        self._jobs_should_end.set()
         self._stopped.set()
         if self._stop_timeout_seconds and self._stop_limit:
             timer = asyncio.get_running_loop().call_later(self._stop_timeout_seconds, self._abandon_jobs)
@@ -122,6 +125,7 @@ class Worker:
                 # A worker that has run outlasts a suspension, or a gateway's 404 during a restart.
                 if isinstance(error, Unauthorized) or not (error.temporary or has_popped):
                     self._fatal = error
+                    self._jobs_should_end.set()
                     break
                 await asyncio.sleep(backoff.delay(error))
         self._stopped.set()
@@ -157,7 +161,8 @@ class Worker:
             self._acks.note_dead_letters(acks, result["acknowledged"]["deadLettered"])
             if not result["acknowledged"].get("repeated"):
                 log_refused(result["acknowledged"]["refused"])
-        deliveries = [Delivery(self._queue, message) for message in (result["messages"] if result else ())]
+        messages = result["messages"] if result else ()
+        deliveries = [Delivery(self._queue, message, self._jobs_should_end) for message in messages]
         # Near the rate limit, a pause leaves requests to producers, and lets jobs gather for a full pop.
         pause = self._transport.shortfall_seconds * (1 if len(deliveries) >= wanted else 2)
         self._pause_seconds = min(pause, PAUSE_SECONDS_MAX)

@@ -161,6 +161,8 @@ export interface Job<T = unknown> {
   readonly attempt: number;
   /** Aborted when another worker may get this job: with a {@link LeaseLostError} or a `TimeoutError`. */
   readonly signal: AbortSignal;
+  /** In a worker: aborted when it stops, and waits for this job. Returning still completes the job. */
+  readonly stopping?: AbortSignal;
 }
 
 export type Handler<T> = (job: Job<T>) => unknown;

@@ -34,8 +34,9 @@ class Delivery {
   /**
    * @param {string} queue
    * @param {PoppedMessage} message
+   * @param {AbortSignal} stopping
    */
-  constructor(queue, message) {
+  constructor(queue, message, stopping) {
     const { data, partition, transactionId, partitionId, leaseId, offset } = message;
     this.mode = message.delivery ?? "span";
     /** The job may have killed its last worker. */
@@ -52,6 +53,8 @@ class Delivery {
       attempt: message.deliveryAttempt,
       signal: this.lost.signal,
     };
+    // Not enumerable, so a program that compares or logs whole jobs does not meet it.
+    Object.defineProperty(this.job, "stopping", { value: stopping });
     Delivery.byJob.set(this.job, this);
   }
 

@@ -83,6 +83,7 @@ class Worker {
   /** @type {(value?: unknown) => void} */
   #laneEnded = () => {};
   #stopped = new AbortController();
+  #jobsShouldEnd = new AbortController();
   #hangUp = new AbortController();
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #grace;
@@ -122,6 +123,9 @@ class Worker {
     else subscribe(this.#stopInTime);
     try {
       await this.#poll();
+    } catch (error) {
+      this.#jobsShouldEnd.abort(error);
+      throw error;
     } finally {
       this.#stop();
       clearTimeout(this.#grace);
@@ -137,6 +141,7 @@ class Worker {
 
   #stopInTime = () => {
     this.#stop();
+    this.#jobsShouldEnd.abort();
     const { stopTimeoutSeconds } = this.#options;
     if (!stopTimeoutSeconds) return;
     this.#stopLimit = startTimer(() => {
@@ -264,7 +269,8 @@ class Worker {
    */
   async #start(messages, poppedAt) {
     const { leaseSeconds } = this.#options;
-    const deliveries = messages.map((message) => new Delivery(this.#queue, message));
+    const stopping = this.#jobsShouldEnd.signal;
+    const deliveries = messages.map((message) => new Delivery(this.#queue, message, stopping));
     const lease = new Lease(this.#transport, deliveries, leaseSeconds, poppedAt);
     const stragglers = this.#handlers.stragglers();
     const lanes = [];
