@@ -1,6 +1,7 @@
 """HTTP requests and their retries. Runs on the I/O loop."""
 
 import asyncio
+import json
 import logging
 import math
 import random
@@ -127,6 +128,7 @@ class Transport:
         body: Any = None,
         seconds: float = RESPONSE_SECONDS,
         on_headers: Callable[[], None] = lambda: None,
+        decode: Callable[[bytes], Any] = json.loads,
     ) -> Any:
         """Sends one request, and returns the JSON of the response, or None if the response has no body."""
         content = body if body is None or isinstance(body, bytes) else encode(body, self.encoder)
@@ -148,7 +150,7 @@ class Transport:
         self.shortfall_seconds = _shortfall_seconds(response.headers)
         if self.shortfall_seconds or (response.status_code == 429 and b"rate_limited" in response.content):
             self.warn_once(RATE_LIMIT_WARNING)
-        result = _read(response)
+        result = _read(response, decode)
         if ignored := response.headers.get("x-queen-ignored"):
             self.warn_once(f"the cell ignores these fields: {ignored}")
         return result
@@ -168,14 +170,14 @@ def _shortfall_seconds(headers: httpx.Headers) -> float:
     return max(0, int(RESERVE_OF_BURST * burst) - left) * refill_seconds / burst + max(0, debt_seconds - 1)
 
 
-def _read(response: httpx.Response) -> Any:
+def _read(response: httpx.Response, decode: Callable[[bytes], Any]) -> Any:
     if response.status_code == 200 and response.headers.get("content-type", "").startswith("text/plain"):
         return response.text
     try:
-        body = response.json() if response.content else None
+        body = decode(response.content) if response.content else None
         if response.is_success:
             return body
-    except ValueError:
+    except (ValueError, RecursionError):
         body = None
     if not isinstance(body, dict):
         body = {"error": f"unexpected response: {response.text[:200]}"}

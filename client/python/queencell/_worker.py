@@ -20,6 +20,7 @@ from ._handlers import Handlers, Hold, Invoke
 from ._lease import Delivery, Lease
 from ._messages import encode
 from ._options import WorkOptions
+from ._payloads import UndecodablePayload, decode_pop
 from ._transport import Backoff, Transport, log
 
 LONG_POLL_MS = 20_000
@@ -150,7 +151,9 @@ class Worker:
         sent_at = time.monotonic()
         try:
             method = "POST" if acks else "GET"
-            result = await self._transport.attempt(method, path, acks, on_headers=self._between_responses.clear)
+            result = await self._transport.attempt(
+                method, path, acks, on_headers=self._between_responses.clear, decode=decode_pop
+            )
         except (QueenError, asyncio.CancelledError):
             if acks:
                 self._acks.send(acks, repeated=True)
@@ -277,6 +280,9 @@ class Worker:
         job = delivery.job
         if self._is_stopping() or job.lease_lost.is_set() or not lease.is_valid():
             return given_back(delivery)
+        if isinstance(job.data, UndecodablePayload):
+            log.warning("job %s of queue %s can't be decoded: %s", job.transaction_id, job.queue, job.data)
+            return failed(delivery, job.data)
         self._jobs_left -= 1
         if self._jobs_left == 0:
             self._stopped.set()
