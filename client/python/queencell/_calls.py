@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from ._acks import completed
-from ._errors import LeaseLost, error_of
+from ._errors import Forbidden, LeaseLost, error_of
 from ._lease import Job
 from ._messages import Message, Receipt, encode, push_item
 from ._options import QueueOptions, ScheduleOptions, camel_case, check_names
@@ -16,6 +16,8 @@ from ._transport import Backoff, Transport
 from ._worker import Worker
 
 KvOperations = Sequence[Mapping[str, Any]]
+# A program that runs without these would break its order or its limits, or store its secrets in the clear.
+ESSENTIAL_OPTIONS = frozenset({"delivery", "partitionConcurrency", "encryptionEnabled"})
 
 
 class Calls:
@@ -40,7 +42,13 @@ class Calls:
         )
 
     async def declare(self, queue: str, options: QueueOptions) -> None:
-        result = await self.transport.request("POST", "configure", {"queue": queue, "options": camel_case(options)})
+        try:
+            result = await self.transport.request("POST", "configure", {"queue": queue, "options": camel_case(options)})
+        except Forbidden as error:
+            if not error.differing_options or ESSENTIAL_OPTIONS.intersection(error.differing_options):
+                raise
+            names, result = ", ".join(error.differing_options), {}
+            self.transport.warn_once(f"queue {queue} keeps its options, because changing {names} needs the scope admin")
         if options.get("delivery"):
             self._producer.mark_checked(queue)
         if ignored := result.get("ignoredOptions"):

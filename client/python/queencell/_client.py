@@ -89,7 +89,11 @@ class Queen(_Client):
         return run_blocking(self._calls.send(prepare(messages, self._encoder), timeout_seconds))
 
     def declare(self, queue: str, **options: Unpack[QueueOptions]) -> None:
-        """Creates a missing queue, and changes only the named options. A change needs the scope `admin`."""
+        """Creates a missing queue, and changes only the named options.
+
+        Changing options that someone has chosen needs the scope `admin`. Without it, the call logs a warning and the
+        queue stays as it is. It raises if `delivery`, `partition_concurrency` or `encryption_enabled` differs.
+        """
         run_blocking(self._calls.declare(queue, options))
 
     def schedule(self, queue: str, key: str, cron: str, data: Any, **options: Unpack[ScheduleOptions]) -> datetime:

@@ -38,6 +38,8 @@ class QueenError(Exception):
     in_doubt: bool = False
     """Whether the cell may have carried out the request."""
     temporary: bool = False
+    differing_options: Sequence[str] = ()
+    """After a refused `declare`: the options, by their names in the HTTP API, that the queue has otherwise."""
     unsent: Sequence[Message] = ()
     """After a send: the unconfirmed messages, with the transaction ids that make it safe to send them again."""
 
@@ -114,5 +116,6 @@ def error_of(status: int, body: Mapping[str, Any]) -> QueenError:
     kind = _BY_CODE.get(code) or _BY_STATUS.get(status) or (Unavailable if status >= 500 else QueenError)
     error = kind(f"{body.get('detail') or body.get('error')} ({code or status})")
     error.code, error.status, error.reason = code, status, body.get("reason") or ""
+    error.differing_options = body.get("differingOptions") or ()
     error.in_doubt = code == "in_doubt"
     return error

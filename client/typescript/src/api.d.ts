@@ -31,7 +31,13 @@ export class Queen {
   /** Sends messages in order, in batches that fit the plan. Not atomic: see {@link QueenError.unsent}. */
   sendMany(messages: Iterable<Message>, options?: CallOptions): Promise<Receipt[]>;
 
-  /** Creates a missing queue, and changes only the named options. A change needs the scope `admin`. */
+  /**
+   * Creates a missing queue, and changes only the named options.
+   *
+   * Changing options that someone has chosen needs the scope `admin`. Without it, the call logs a
+   * warning and the queue stays as it is. It rejects if `delivery`, `partitionConcurrency` or
+   * `encryptionEnabled` differs.
+   */
   declare(queue: string, options?: QueueOptions): Promise<void>;
 
   /** Creates or updates the schedule that queue and key name, and resolves to its next run. */
@@ -260,6 +266,8 @@ export class QueenError extends Error {
   /** Whether the cell may have carried out the request. */
   inDoubt: boolean;
   temporary: boolean;
+  /** After a refused `declare`: the options that the queue has otherwise. */
+  differingOptions: string[];
   /** After a send: the unconfirmed messages, with the ids that make it safe to send them again. */
   unsent: Message[];
 }

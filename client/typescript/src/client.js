@@ -1,12 +1,16 @@
 // The client's calls, which api.d.ts documents.
 /** @import * as api from "./api.js" */
 import { completed } from "./acks.js";
-import { LeaseLostError, errorOf } from "./errors.js";
+import { ForbiddenError, LeaseLostError, errorOf } from "./errors.js";
 import { Delivery } from "./lease.js";
 import { checkNames, encode, pushItem } from "./messages.js";
 import { Producer, uuid7 } from "./producer.js";
 import { Backoff, Transport } from "./transport.js";
 import { Worker } from "./worker.js";
+
+// A program that runs without these would break its order or its limits, or store its secrets in
+// the clear.
+const ESSENTIAL_OPTIONS = ["delivery", "partitionConcurrency", "encryptionEnabled"];
 
 /**
  * A secret file ends in a newline, and Docker keeps the quotes of an environment file.
@@ -53,10 +57,16 @@ class Queen {
 
   /** @type {api.Queen["declare"]} */
   async declare(queue, options = {}) {
-    const { ignoredOptions } = await this.#transport.request("POST", "configure", {
-      queue,
-      options,
-    });
+    const { ignoredOptions } = await this.#transport
+      .request("POST", "configure", { queue, options })
+      .catch((error) => {
+        const names = error instanceof ForbiddenError ? error.differingOptions : [];
+        if (names.length === 0 || names.some((name) => ESSENTIAL_OPTIONS.includes(name))) throw error;
+        this.#transport.warnOnce(
+          `queue ${queue} keeps its options, because changing ${names.join(", ")} needs the scope admin`,
+        );
+        return {};
+      });
     if (options?.delivery) this.#producer.markChecked(queue);
     if (ignoredOptions?.length > 0) {
       this.#transport.warnOnce(

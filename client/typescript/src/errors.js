@@ -26,6 +26,8 @@ class QueenError extends Error {
   retryAfter = 0;
   inDoubt = false;
   temporary = false;
+  /** @type {string[]} */
+  differingOptions = [];
   /** @type {api.Message[]} */
   unsent = [];
 }
@@ -102,7 +104,7 @@ const BY_CODE_OR_STATUS = {
 /**
  * The error for an error response, a failed item of a push, or a transaction that was rolled back.
  * @param {number} status
- * @param {{ error?: string, detail?: string, code?: string, reason?: string }} body
+ * @param {{ error?: string, detail?: string, code?: string, reason?: string, differingOptions?: string[] }} body
  * @returns {QueenError}
  */
 function errorOf(status, body) {
@@ -113,6 +115,7 @@ function errorOf(status, body) {
     BY_CODE_OR_STATUS[status] ??
     (status >= 500 ? UnavailableError : QueenError);
   const error = new Kind(`${body.detail ?? body.error} (${code || status})`);
+  error.differingOptions = body.differingOptions ?? [];
   return Object.assign(error, { code, status, reason, inDoubt: code === "in_doubt" });
 }
 
