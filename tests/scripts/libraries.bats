@@ -153,7 +153,10 @@ tutorial_worker() {
   if node --no-experimental-require-module -e ''; then node --no-experimental-require-module unit-test.cjs; fi
 }
 @test "the TypeScript library loads as plain ES modules" { node --experimental-vm-modules es-modules.mjs; }
-@test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
+@test "the calls of the TypeScript library" {
+  read -r QUEEN_KEY WORKER_KEY < <(python cell.py produce,consume)
+  QUEEN_KEY=$QUEEN_KEY WORKER_KEY=$WORKER_KEY timeout 900 node typescript-calls.mjs
+}
 
 @test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }
 @test "a job that outlasts its lease time runs once" { scenario long_job; }

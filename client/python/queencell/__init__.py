@@ -18,7 +18,8 @@ from ._errors import (
 )
 from ._lease import Job
 from ._messages import Message, Receipt, SendOptions
-from ._options import QueueOptions, ScheduleOptions, WorkOptions
+from ._options import QueueOptions, ScheduleOptions, TimerOptions, WorkOptions
+from ._timers import Timer
 
 __all__ = [
     "AsyncQueen",
@@ -40,6 +41,8 @@ __all__ = [
     "RetryLater",
     "ScheduleOptions",
     "SendOptions",
+    "Timer",
+    "TimerOptions",
     "Unauthorized",
     "Unavailable",
     "WorkOptions",

@@ -1,6 +1,5 @@
 """The calls that `Queen` and `AsyncQueen` share. Runs on the I/O loop."""
 
-from base64 import b64encode
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any
@@ -8,10 +7,11 @@ from typing import Any
 from ._acks import completed
 from ._errors import Forbidden, LeaseLost, error_of
 from ._lease import Job
-from ._messages import Message, Receipt, encode, push_item
-from ._options import QueueOptions, ScheduleOptions, camel_case, check_names
+from ._messages import Message, Receipt, push_item
+from ._options import QueueOptions, ScheduleOptions, TimerOptions, camel_case, check_names
 from ._producer import Producer, uuid7
 from ._push_queue import Entry
+from ._timers import Timer, one_off_fields, timer_of, timer_operation, timer_path
 from ._transport import Backoff, Transport
 from ._worker import Worker
 
@@ -56,12 +56,24 @@ class Calls:
 
     async def schedule(self, queue: str, key: str, cron: str, data: Any, options: ScheduleOptions) -> datetime:
         check_names(options, ScheduleOptions)
-        payload = b64encode(encode(data, self.transport.encoder)).decode()
-        operation = {"op": "schedule", "queue": queue, "timerKey": key, "cron": cron, "payload": payload}
-        result = await self.transport.request("POST", "timers", {"operations": [operation | camel_case(options)]})
+        return await self._put_timer(queue, key, data, {"cron": cron, **camel_case(options)})
+
+    async def set_timer(self, queue: str, key: str, data: Any, options: TimerOptions) -> datetime:
+        return await self._put_timer(queue, key, data, one_off_fields(options))
+
+    async def _put_timer(self, queue: str, key: str, data: Any, fields: dict[str, Any]) -> datetime:
+        operation = timer_operation(queue, key, data, self.transport.encoder) | fields
+        result = await self.transport.request("POST", "timers", {"operations": [operation]})
         if warning := result["results"][0].get("warning"):
             self.transport.warn_once(f"schedule {key} of queue {queue}: {warning}")
         return datetime.fromisoformat(result["results"][0]["deliverAt"])
+
+    async def get_timer(self, queue: str, key: str) -> Timer | None:
+        result = await self.transport.request("GET", timer_path(queue, key))
+        return timer_of(result) if result["found"] else None
+
+    async def cancel_timer(self, queue: str, key: str) -> bool:
+        return bool((await self.transport.request("DELETE", timer_path(queue, key)))["ok"])
 
     async def complete(self, job: Job[Any], results: Sequence[Message], kv: KvOperations) -> None:
         delivery = job._delivery

@@ -12,9 +12,10 @@ from ._greenlets import private_loop
 from ._io_loop import run, run_blocking
 from ._lease import Job
 from ._messages import Encoder, Message, Receipt, SendOptions
-from ._options import QueueOptions, ScheduleOptions, WorkOptions
+from ._options import QueueOptions, ScheduleOptions, TimerOptions, WorkOptions
 from ._producer import prepare
 from ._runner import Handler, work
+from ._timers import Timer
 from ._transport import Transport
 
 
@@ -97,8 +98,29 @@ class Queen(_Client):
         run_blocking(self._calls.declare(queue, options))
 
     def schedule(self, queue: str, key: str, cron: str, data: Any, **options: Unpack[ScheduleOptions]) -> datetime:
-        """Creates or updates the schedule that queue and key name, and returns the time of its next run."""
+        """Creates or updates the schedule that queue and key name, and returns the time of its next run.
+
+        A schedule is a recurring timer, so `get_timer` reads it and `cancel_timer` removes it.
+        """
         return run_blocking(self._calls.schedule(queue, key, cron, data, options))
+
+    def set_timer(self, queue: str, key: str, data: Any, **options: Unpack[TimerOptions]) -> datetime:
+        """Has a message sent after `delay_seconds`, or `at` a time, and returns that time.
+
+        It replaces the pending timer or the schedule of the same queue and key, so setting a timer again moves it.
+        """
+        return run_blocking(self._calls.set_timer(queue, key, data, options))
+
+    def get_timer(self, queue: str, key: str) -> Timer | None:
+        """Returns a pending timer or a schedule; None if it has fired, was cancelled, or never was set."""
+        return run_blocking(self._calls.get_timer(queue, key))
+
+    def cancel_timer(self, queue: str, key: str) -> bool:
+        """Removes a pending timer or a schedule, and returns whether there was one. A sent message stays.
+
+        The result is also false if a response was lost, and the retry found the timer removed.
+        """
+        return run_blocking(self._calls.cancel_timer(queue, key))
 
     def work(self, queue: str, handler: Handler, **options: Unpack[WorkOptions]) -> None:
         """Runs a plain or async handler for each job, until SIGTERM or SIGINT.
@@ -181,6 +203,18 @@ class AsyncQueen(_Client):
     ) -> datetime:
         """See `Queen.schedule`."""
         return await run(self._calls.schedule(queue, key, cron, data, options))
+
+    async def set_timer(self, queue: str, key: str, data: Any, **options: Unpack[TimerOptions]) -> datetime:
+        """See `Queen.set_timer`."""
+        return await run(self._calls.set_timer(queue, key, data, options))
+
+    async def get_timer(self, queue: str, key: str) -> Timer | None:
+        """See `Queen.get_timer`."""
+        return await run(self._calls.get_timer(queue, key))
+
+    async def cancel_timer(self, queue: str, key: str) -> bool:
+        """See `Queen.cancel_timer`."""
+        return await run(self._calls.cancel_timer(queue, key))
 
     async def work(self, queue: str, handler: Handler, **options: Unpack[WorkOptions]) -> None:
         """See `Queen.work`. Cancelling the task also stops the worker, after its running handlers."""

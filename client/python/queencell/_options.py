@@ -1,9 +1,10 @@
-"""The keyword arguments of `declare`, `schedule` and `work`."""
+"""The keyword arguments of the client's calls."""
 
 import asyncio
 import re
 import threading
 from collections.abc import Mapping
+from datetime import datetime, timedelta
 from typing import Any, Literal, TypedDict, cast
 
 
@@ -52,6 +53,16 @@ class ScheduleOptions(TypedDict, total=False):
     jitter_seconds: int
     partition: str
     headers: dict[str, str]
+
+
+class TimerOptions(TypedDict, total=False):
+    delay_seconds: float | timedelta | None
+    """Up to 90 days."""
+    at: datetime | None
+    """In place of `delay_seconds`. It is measured on this machine's clock, and a past time means now."""
+    partition: str | None
+    headers: Mapping[str, str] | None
+    transaction_id: str | None
 
 
 class WorkOptions(TypedDict, total=False):

@@ -108,7 +108,7 @@ class Transport:
             try:
                 if may_wait or not idempotent:
                     return await self.attempt(method, path, body)
-                return await self._hedged(method, path, encode(body, self.encoder), backoff)
+                return await self._hedged(method, path, b"" if body is None else encode(body, self.encoder), backoff)
             except QueenError as error:
                 if error.in_doubt and not idempotent:
                     raise

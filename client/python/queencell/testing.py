@@ -3,16 +3,17 @@
 import json
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from ._calls import Calls, KvOperations
 from ._client import AsyncQueen, Queen, _Client
 from ._lease import Job
-from ._messages import Encoder, Message, Receipt
-from ._options import QueueOptions, ScheduleOptions, check_names
+from ._messages import Encoder, Message, Receipt, encode
+from ._options import QueueOptions, ScheduleOptions, TimerOptions, check_names
 from ._producer import prepare
 from ._push_queue import Entry
+from ._timers import Timer, one_off_fields
 
 __all__ = ["AsyncRecordingQueen", "RecordingQueen"]
 
@@ -44,6 +45,19 @@ class _RecordedCalls(Calls):
         check_names(options, ScheduleOptions)
         return datetime.now(UTC)
 
+    async def set_timer(self, queue: str, key: str, data: Any, options: TimerOptions) -> datetime:
+        fields = one_off_fields(options)
+        at = options.get("at") or datetime.now(UTC) + timedelta(milliseconds=fields["delayMs"])
+        data = json.loads(encode(data, self._client._encoder))
+        self._client._timers[queue, key] = Timer(at, data, fields.get("partition", "Default"), fields.get("headers", {}))
+        return at
+
+    async def get_timer(self, queue: str, key: str) -> Timer | None:
+        return self._client._timers.get((queue, key))
+
+    async def cancel_timer(self, queue: str, key: str) -> bool:
+        return self._client._timers.pop((queue, key), None) is not None
+
     async def close(self) -> None:
         pass
 
@@ -51,6 +65,7 @@ class _RecordedCalls(Calls):
 class _Recording(_Client):
     def __init__(self, *, encoder: Encoder | None = None) -> None:
         self._encoder = encoder
+        self._timers: dict[tuple[str, str], Timer] = {}
         self.sent: list[Message] = []
         """The messages of `send`, `send_many` and `complete`, with their data as a handler would get it."""
         self.completed: list[Job[Any]] = []
@@ -62,7 +77,10 @@ class _Recording(_Client):
 
 
 class RecordingQueen(_Recording, Queen):
-    """A `Queen` that records what is sent. `declare` and `schedule` do nothing; `work` and `request` raise."""
+    """A `Queen` that records what is sent, and keeps timers that never fire.
+
+    `declare` and `schedule` do nothing; `work` and `request` raise.
+    """
 
 
 class AsyncRecordingQueen(_Recording, AsyncQueen):

@@ -40,7 +40,10 @@ export class Queen {
    */
   declare(queue: string, options?: QueueOptions): Promise<void>;
 
-  /** Creates or updates the schedule that queue and key name, and resolves to its next run. */
+  /**
+   * Creates or updates the schedule that queue and key name, and resolves to its next run. A schedule
+   * is a recurring timer, so {@link getTimer} reads it and {@link cancelTimer} removes it.
+   */
   schedule<T>(
     queue: string,
     key: string,
@@ -48,6 +51,21 @@ export class Queen {
     data: T,
     options?: ScheduleOptions,
   ): Promise<Date>;
+
+  /**
+   * Has a message sent after `delaySeconds`, or `at` a time, and resolves to that time. It replaces
+   * the pending timer or the schedule of the same queue and key, so setting a timer again moves it.
+   */
+  setTimer<T>(queue: string, key: string, data: T, options: TimerOptions): Promise<Date>;
+
+  /** Resolves to a pending timer or a schedule; null if it has fired, was cancelled, or never was set. */
+  getTimer<T = any>(queue: string, key: string): Promise<Timer<T> | null>;
+
+  /**
+   * Removes a pending timer or a schedule, and resolves to whether there was one. A sent message
+   * stays. The result is also false if a response was lost, and the retry found the timer removed.
+   */
+  cancelTimer(queue: string, key: string): Promise<boolean>;
 
   /**
    * Runs the handler for each job, until SIGTERM or SIGINT. A handler that returns completes its
@@ -102,7 +120,7 @@ export class Queen {
   ): Promise<T>;
 }
 
-/** For unit tests. `declare` and `schedule` do nothing; `work` and `request` reject. */
+/** For unit tests. Its timers never fire. `declare` and `schedule` do nothing; `work` and `request` reject. */
 export class RecordingQueen extends Queen {
   constructor();
   /** The messages of `send`, `sendMany` and `complete`, with their data as a handler would get it. */
@@ -207,6 +225,28 @@ export interface ScheduleOptions {
   jitterSeconds?: number;
   partition?: string;
   headers?: Record<string, string>;
+}
+
+export interface TimerOptions extends SendOptions {
+  /** Up to 90 days. */
+  delaySeconds?: number;
+  /** In place of `delaySeconds`. It is measured on this machine's clock, and a past time means now. */
+  at?: Date;
+}
+
+/** A pending timer, or a schedule. */
+export interface Timer<T = unknown> {
+  /** When it fires next. */
+  at: Date;
+  /** Null if the payload is encrypted, or is not JSON. */
+  data: T | null;
+  partition: string;
+  /** Empty if the payload is encrypted. */
+  headers: Record<string, string>;
+  /** Null for a timer that fires once. */
+  cron: string | null;
+  /** Why the timer failed to fire, or why a schedule skipped its latest run. */
+  lastError: string | null;
 }
 
 /** The queue options of the HTTP API. `null` resets an option to its default. */

@@ -3,8 +3,9 @@
 import { completed } from "./acks.js";
 import { ForbiddenError, LeaseLostError, errorOf } from "./errors.js";
 import { Delivery } from "./lease.js";
-import { checkNames, encode, pushItem } from "./messages.js";
+import { checkNames, pushItem } from "./messages.js";
 import { Producer, uuid7 } from "./producer.js";
+import { oneOffFields, timerOf, timerOperation, timerPath } from "./timers.js";
 import { Backoff, Transport } from "./transport.js";
 import { Worker } from "./worker.js";
 
@@ -78,12 +79,23 @@ class Queen {
   /** @type {api.Queen["schedule"]} */
   async schedule(queue, key, cron, data, options = {}) {
     checkNames(options, ["timeZone", "missed", "overlap", "jitterSeconds", "partition", "headers"]);
-    const payload = btoa(Array.from(encode(data), (byte) => String.fromCharCode(byte)).join(""));
-    const operations = [{ op: "schedule", queue, timerKey: key, cron, payload, ...options }];
-    const { results } = await this.#transport.request("POST", "timers", { operations });
-    const [{ deliverAt, warning }] = results;
-    if (warning) this.#transport.warnOnce(`schedule ${key} of queue ${queue}: ${warning}`);
-    return new Date(deliverAt);
+    return this.#putTimer({ ...timerOperation(queue, key, data), cron, ...options });
+  }
+
+  /** @type {api.Queen["setTimer"]} */
+  async setTimer(queue, key, data, options) {
+    return this.#putTimer({ ...timerOperation(queue, key, data), ...oneOffFields(options ?? {}) });
+  }
+
+  /** @type {api.Queen["getTimer"]} */
+  async getTimer(queue, key) {
+    const result = await this.#transport.request("GET", timerPath(queue, key));
+    return result.found ? timerOf(result) : null;
+  }
+
+  /** @type {api.Queen["cancelTimer"]} */
+  async cancelTimer(queue, key) {
+    return (await this.#transport.request("DELETE", timerPath(queue, key))).ok;
   }
 
   /** @type {api.Queen["work"]} */
@@ -125,6 +137,15 @@ class Queen {
   async request(method, path, body, options) {
     const idempotent = options?.idempotent || method.toUpperCase() === "GET";
     return this.#transport.request(method, path, body, { idempotent, mayWait: true });
+  }
+
+  /** @param {{ queue: string, timerKey: string, [field: string]: unknown }} operation */
+  async #putTimer(operation) {
+    const { results } = await this.#transport.request("POST", "timers", { operations: [operation] });
+    const [{ deliverAt, warning }] = results;
+    const { queue, timerKey } = operation;
+    if (warning) this.#transport.warnOnce(`schedule ${timerKey} of queue ${queue}: ${warning}`);
+    return new Date(deliverAt);
   }
 
   /**

@@ -2,6 +2,7 @@
 /** @import * as api from "./api.js" */
 import { Queen } from "./client.js";
 import { prepare } from "./producer.js";
+import { oneOffFields, timerOf, timerOperation, timerPath } from "./timers.js";
 
 /** @type {typeof api.makeJob} */
 const makeJob = (data, fields) => ({
@@ -23,6 +24,8 @@ class RecordingQueen extends Queen {
   sent = [];
   /** @type {api.Job[]} */
   completed = [];
+  /** @type {Map<string, api.Timer<any>>} */
+  #timers = new Map();
 
   constructor() {
     super({ url: "http://recording.invalid", key: "none" });
@@ -47,6 +50,25 @@ class RecordingQueen extends Queen {
 
   async schedule() {
     return new Date();
+  }
+
+  /** @type {api.Queen["setTimer"]} */
+  async setTimer(queue, key, data, options) {
+    const { delayMs, partition = "Default", headers } = oneOffFields(options ?? {});
+    const deliverAt = options.at ?? Date.now() + delayMs;
+    const timer = timerOf({ ...timerOperation(queue, key, data), deliverAt, partition, headers });
+    this.#timers.set(timerPath(queue, key), timer);
+    return timer.at;
+  }
+
+  /** @type {api.Queen["getTimer"]} */
+  async getTimer(queue, key) {
+    return this.#timers.get(timerPath(queue, key)) ?? null;
+  }
+
+  /** @type {api.Queen["cancelTimer"]} */
+  async cancelTimer(queue, key) {
+    return this.#timers.delete(timerPath(queue, key));
   }
 
   work() {

@@ -128,7 +128,7 @@ class Transport {
    * One that `mayWait`, as a long poll does, gets the full time for each response, and no hedging.
    * @param {string} method
    * @param {string} path
-   * @param {unknown} body
+   * @param {unknown} [body]
    * @param {{ idempotent?: boolean, backoff?: Backoff, mayWait?: boolean, signal?: AbortSignal }} options
    */
   async request(method, path, body, options = {}) {
@@ -142,7 +142,7 @@ class Transport {
             const timeoutMs = backoff.attemptMs();
             return this.attempt(method, path, body, { timeoutMs, signal: ended });
           },
-          () => backoff.silenceMs(JSON.stringify(body).length),
+          () => backoff.silenceMs(JSON.stringify(body ?? null).length),
           signal,
         );
       } catch (error) {

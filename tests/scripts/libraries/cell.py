@@ -2,6 +2,7 @@
 
 import os
 import signal
+import sys
 import threading
 import time
 import uuid
@@ -39,7 +40,10 @@ class Tenant:
 
     def __init__(self):
         made = control_plane("POST", "bootstrap", {"tenant_slug": f"t{uuid.uuid4().hex[:12]}", "plan": "free"})
-        self.key, self.key_id = made["api_key"], made["key_id"]
+        self.key, self.key_id, self.cluster_id = made["api_key"], made["key_id"], made["cluster_id"]
+
+    def new_key(self, *scopes):
+        return control_plane("POST", "keys", {"cluster_id": self.cluster_id, "name": "app", "scopes": scopes})["api_key"]
 
     def call(self, path, body=None):
         headers = {"Authorization": f"Bearer {self.key}"}
@@ -54,6 +58,10 @@ class Tenant:
 
     def push(self, *names, **fields):
         self.call("push", {"items": [{"queue": "jobs", "payload": name, **fields} for name in names]})
+
+    def push_json(self, *payloads):
+        body = b'{"items":[%b]}' % b",".join(b'{"queue":"jobs","payload":%b}' % each for each in payloads)
+        http.post(f"{URL}/api/v1/push", content=body, headers={"Authorization": f"Bearer {self.key}"}).raise_for_status()
 
     def pop(self, wait_seconds=0):
         wait = f"&wait=true&timeout={wait_seconds * 1000}" if wait_seconds else ""
@@ -116,4 +124,5 @@ class Forwarder(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    print(Tenant().key)
+    tenant = Tenant()
+    print(tenant.key, *(tenant.new_key(*scopes.split(",")) for scopes in sys.argv[1:]))

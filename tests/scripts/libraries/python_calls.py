@@ -231,6 +231,70 @@ class Calls(unittest.TestCase):
         self.assertEqual(received, ["job", 1])
         self.assertTrue(self.tenant.is_drained())
 
+    def test_a_job_sees_the_stop_while_the_applications_signal_handler_waits(self):
+        def handle(job):
+            received.append(job.stopping.is_set())
+            os.kill(os.getpid(), signal.SIGTERM)
+            eventually(lambda: "SIGTERM handler waits" in str(logs.output), "the wait is logged")
+            received.append(job.stopping.is_set())
+
+        received = []
+        self.addCleanup(signal.signal, signal.SIGTERM, signal.signal(signal.SIGTERM, lambda *_: received.append(1)))
+        self.queen.send("jobs", 1)
+        with self.assertLogs("queencell") as logs:
+            self.queen.work("jobs", handle)
+        self.assertEqual(received, [False, True, 1])
+
+    def test_a_payload_that_python_refuses_fails_only_its_job(self):
+        tricky = {"data": ['"data":', {"data": "\\"}], "},": "[ü"}
+        odd = (b"[" * 9000 + b"]" * 9000, b'{"data":%b}' % (b"7" * 5000))
+        self.queen.declare("jobs", delivery="shared", retry_limit=0)
+        self.queen.send("jobs", tricky, headers={"data": "data"})
+        self.tenant.push_json(*odd, b"null")
+        jobs = []
+        with self.assertLogs("queencell") as logs:
+            self.queen.work("jobs", jobs.append, concurrency=4, until_empty=True)
+        self.assertCountEqual([(job.data, job.headers) for job in jobs], [(tricky, {"data": "data"}), (None, {})])
+        self.assertEqual(sum("can't be decoded" in line for line in logs.output), len(odd))
+        self.assertTrue(self.tenant.is_drained())
+
+    def test_a_workers_key_goes_on_beside_other_options_unless_they_are_essential(self):
+        self.tenant.configure(delivery="shared", retryLimit=20)
+        with Queen(key=self.tenant.new_key("produce", "consume")) as queen:
+            with self.assertLogs("queencell") as logs:
+                queen.declare("jobs", delivery="shared", retry_limit=5)
+            self.assertIn("changing retryLimit needs", logs.output[0])
+            self.assertRaises(queencell.Forbidden, queen.declare, "jobs", delivery="ordered", retry_limit=5)
+        with Queen(key=self.tenant.new_key("read")) as queen:
+            self.assertRaises(queencell.Forbidden, queen.declare, "jobs", retry_limit=5)
+
+    def test_a_timer_is_moved_read_and_cancelled_and_fires_once(self):
+        key, jobs = "trial/ü ?#%", []
+        with Queen(key=self.tenant.new_key("produce", "consume", "read")) as real:
+            for queen in (RecordingQueen(), real):
+                first = queen.set_timer("jobs", key, 1, delay_seconds=timedelta(days=1))
+                at = queen.set_timer("jobs", key, ["ü"], at=first + timedelta(days=1), partition="p", headers={"a": "b"})
+                self.assertEqual(round((at - first) / timedelta(days=1)), 1)
+                self.assertEqual(queen.get_timer("jobs", key), queencell.Timer(at, ["ü"], "p", {"a": "b"}))
+                self.assertEqual([queen.cancel_timer("jobs", key) for _ in range(2)], [True, False])
+                self.assertIsNone(queen.get_timer("jobs", key))
+                self.assertRaises(TypeError, queen.set_timer, "jobs", key, 1)
+        self.queen.set_timer("jobs", key, "due", delay_seconds=0)
+        self.queen.work("jobs", jobs.append, max_jobs=1)
+        self.assertEqual((self.tenant.stored("jobs"), self.queen.cancel_timer("jobs", key)), (["due"], False))
+
+    def test_a_schedule_is_read_and_removed_as_a_timer(self):
+        self.queen.declare("jobs", encryption_enabled=True)
+        at = self.queen.schedule("jobs", "k", "0 3 1 1 *", "secret", headers={"a": "b"})
+        self.assertEqual(self.queen.get_timer("jobs", "k"), queencell.Timer(at, None, cron="0 3 1 1 *"))
+        self.assertTrue(self.queen.cancel_timer("jobs", "k"))
+
+    def test_a_large_import_leaves_in_pushes_that_suit_a_slow_line(self):
+        relay = Relay()
+        with Queen(relay.url, self.tenant.key) as queen:
+            queen.send_many([Message("jobs", "x" * 100_000)] * 12)
+        self.assertEqual([len(each.response.json()) for each in relay.requests if each.response.is_success], [6, 6])
+
     def test_a_process_that_a_handler_forks_can_be_terminated(self):
         def handle(_):
             if (child := os.fork()) == 0:

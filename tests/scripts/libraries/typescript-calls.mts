@@ -140,6 +140,60 @@ test("a worker stops at its signal, after a transaction that its handler did not
   assert.deepEqual(await stored("h"), [1]);
 });
 
+test("a job sees that its worker stops", async () => {
+  const stop = new AbortController();
+  const seen: unknown[] = [];
+  await queen.send("g", 2);
+  function handle({ stopping }: queencell.Job) {
+    seen.push(stopping?.aborted);
+    stop.abort();
+    seen.push(stopping?.aborted);
+  }
+  await queen.work("g", handle, { signal: stop.signal });
+  assert.deepEqual(seen, [false, true]);
+});
+
+test("a worker's key goes on beside other options, unless they are essential", async () => {
+  const logger = { warn: (text: string) => warnings.push(text) };
+  const worker = new queencell.Queen({ key: process.env.WORKER_KEY, logger });
+  await worker.declare("f", { delivery: "shared", retryLimit: 5 });
+  assert.match(warnings.at(-1)!, /changing retryLimit needs/);
+  await assert.rejects(worker.declare("f", { delivery: "ordered" }), {
+    differingOptions: ["delivery"],
+  });
+});
+
+test("a timer is moved, read and cancelled, and fires once", async () => {
+  const key = "trial/ü ?#%";
+  const fields = { partition: "p", headers: { a: "b" } };
+  for (const client of [new queencell.RecordingQueen(), queen]) {
+    const first = await client.setTimer("a", key, 1, { delaySeconds: 86_400 });
+    const at = await client.setTimer("a", key, ["ü"], { at: new Date(+first + 86_400_000), ...fields });
+    assert.equal(Math.round((+at - +first) / 86_400_000), 1);
+    const timer = { at, data: ["ü"], ...fields, cron: null, lastError: null };
+    assert.deepEqual(await client.getTimer("a", key), timer);
+    assert.equal(await client.cancelTimer("a", key), true);
+    assert.equal(await client.cancelTimer("a", key), false);
+    assert.equal(await client.getTimer("a", key), null);
+    await assert.rejects(client.setTimer("a", key, 1, {}), TypeError);
+  }
+  await queen.setTimer("a", key, "due", { delaySeconds: 0 });
+  await queen.work("a", () => {}, { maxJobs: 1 });
+  assert.deepEqual(await stored("a"), ["due"]);
+});
+
+test("a schedule is read and removed as a timer", async () => {
+  await queen.schedule("a", "k", "0 3 1 1 *", 1);
+  assert.equal((await queen.getTimer("a", "k"))?.cron, "0 3 1 1 *");
+  assert.equal(await queen.cancelTimer("a", "k"), true);
+});
+
+test("a large import leaves in pushes that suit a slow line", async () => {
+  const before = fetched.length;
+  await queen.sendMany(Array(12).fill({ queue: "b", data: "x".repeat(100_000) }));
+  assert.ok(fetched.length - before >= 2);
+});
+
 test("a full queue holds back no other, and a cancelled send is withdrawn", async () => {
   const cancel = new AbortController();
   await queen.declare("l", { maxSize: 1, backPressure: true });
