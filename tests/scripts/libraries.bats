@@ -7,6 +7,7 @@ load cells
 load quick-java
 load libraries
 load examples
+load receivers
 
 setup_file() {
   need_jars_built
@@ -19,6 +20,7 @@ setup_file() {
   kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1 --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
   install_libraries --cacert "$FOLDER/cert.pem"
   install_examples
+  install_receivers
 
   export SSL_CERT_FILE=$FOLDER/cert.pem CURL_CA_BUNDLE=$FOLDER/cert.pem NODE_EXTRA_CA_CERTS=$FOLDER/cert.pem
   QUEEN_URL=$(setting QUEENCELL_PROXY_URL) STATE_URL=$(setting QUEENCELL_STATE_URL)
@@ -157,6 +159,8 @@ tutorial_worker() {
   read -r QUEEN_KEY WORKER_KEY < <(python cell.py produce,consume)
   QUEEN_KEY=$QUEEN_KEY WORKER_KEY=$WORKER_KEY timeout 900 node typescript-calls.mjs
 }
+
+@test "the receivers answer signed calls in FastAPI, Django and Hono" { call_receivers SignedCalls; }
 
 @test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }
 @test "a job that outlasts its lease time runs once" { scenario long_job; }

@@ -18,7 +18,9 @@ from ._errors import (
 )
 from ._lease import Job
 from ._messages import Message, Receipt, SendOptions
-from ._options import QueueOptions, ScheduleOptions, TimerOptions, WorkOptions
+from ._options import QueueOptions, ScheduleOptions, TargetOptions, TimerOptions, WorkOptions
+from ._receiver import Receiver, Reply
+from ._targets import Target
 from ._timers import Timer
 
 __all__ = [
@@ -38,9 +40,13 @@ __all__ = [
     "QuotaExceeded",
     "RateLimited",
     "Receipt",
+    "Receiver",
+    "Reply",
     "RetryLater",
     "ScheduleOptions",
     "SendOptions",
+    "Target",
+    "TargetOptions",
     "Timer",
     "TimerOptions",
     "Unauthorized",

@@ -35,14 +35,17 @@ def given_back(delivery: Delivery) -> Ack:
 
 def failed(delivery: Delivery, error: BaseException) -> Ack:
     status = "dlq" if isinstance(error, PermanentFailure) else "failed"
-    text = _describe(error).replace("\0", "").encode(errors="replace").decode()
-    ack = {**delivery.ids, "status": status, "error": text, "retriesPerMessage": True}
+    ack = {**delivery.ids, "status": status, "error": describe(error), "retriesPerMessage": True}
     if isinstance(error, RetryLater):
-        ack["retryDelay"] = math.ceil(min(max(0, error.seconds), RETRY_SECONDS_MAX) * 1000)
+        ack["retryDelay"] = math.ceil(retry_seconds(error) * 1000)
     return ack
 
 
-def _describe(error: BaseException) -> str:
+def retry_seconds(error: RetryLater) -> float:
+    return min(max(0, error.seconds), RETRY_SECONDS_MAX)
+
+
+def describe(error: BaseException) -> str:
     """The error, the innermost frames of its traceback, and the frame of the handler."""
     try:
         text = f"{type(error).__name__}: {error}"
@@ -54,7 +57,8 @@ def _describe(error: BaseException) -> str:
         if frame.f_globals.get("__package__") != __package__
     ]
     del frames[1 : 1 - FRAMES_MAX]
-    return text[:ERROR_CHARS_MAX] + "".join(reversed(frames))
+    text = text[:ERROR_CHARS_MAX] + "".join(reversed(frames))
+    return text.replace("\0", "").encode(errors="replace").decode()
 
 
 def log_refused(results: Iterable[Mapping[str, Any]]) -> None:

@@ -5,12 +5,13 @@ from datetime import datetime
 from typing import Any
 
 from ._acks import completed
-from ._errors import Forbidden, LeaseLost, error_of
+from ._errors import Forbidden, LeaseLost, NotFound, error_of
 from ._lease import Job
 from ._messages import Message, Receipt, push_item
-from ._options import QueueOptions, ScheduleOptions, TimerOptions, camel_case, check_names
+from ._options import QueueOptions, ScheduleOptions, TargetOptions, TimerOptions, camel_case, check_names
 from ._producer import Producer, uuid7
 from ._push_queue import Entry
+from ._targets import Target, target_body, target_of, target_path
 from ._timers import Timer, one_off_fields, timer_of, timer_operation, timer_path
 from ._transport import Backoff, Transport
 from ._worker import Worker
@@ -75,10 +76,24 @@ class Calls:
     async def cancel_timer(self, queue: str, key: str) -> bool:
         return bool((await self.transport.request("DELETE", timer_path(queue, key)))["ok"])
 
+    async def set_target(self, queue: str, url: str, options: TargetOptions) -> None:
+        await self.transport.request("PUT", target_path(queue), target_body(url, options))
+
+    async def get_target(self, queue: str) -> Target | None:
+        try:
+            return target_of(await self.transport.request("GET", target_path(queue)))
+        except NotFound as error:
+            if error.code != "target_not_found":
+                raise
+            return None
+
+    async def remove_target(self, queue: str) -> None:
+        await self.transport.request("DELETE", target_path(queue))
+
     async def complete(self, job: Job[Any], results: Sequence[Message], kv: KvOperations) -> None:
         delivery = job._delivery
         if delivery is None or delivery.settling:
-            raise ValueError("a job can be completed once, and only while its handler runs")
+            raise ValueError("a job can be completed once, and only while a worker's handler runs it")
         ack = {"type": "ack", "consumerGroup": delivery.group, **completed(delivery)}
         pushes = [
             {"type": "push", **push_item(each), "transactionId": each.transaction_id or uuid7()} for each in results

@@ -12,9 +12,10 @@ from ._greenlets import private_loop
 from ._io_loop import run, run_blocking
 from ._lease import Job
 from ._messages import Encoder, Message, Receipt, SendOptions
-from ._options import QueueOptions, ScheduleOptions, TimerOptions, WorkOptions
+from ._options import QueueOptions, ScheduleOptions, TargetOptions, TimerOptions, WorkOptions
 from ._producer import prepare
 from ._runner import Handler, work
+from ._targets import Target
 from ._timers import Timer
 from ._transport import Transport
 
@@ -122,6 +123,21 @@ class Queen(_Client):
         """
         return run_blocking(self._calls.cancel_timer(queue, key))
 
+    def set_target(self, queue: str, url: str, **options: Unpack[TargetOptions]) -> None:
+        """Has the cell POST the queue's jobs to a `Receiver` at this URL. Creates a missing queue.
+
+        Needs the scope `admin`. Repeating the call changes nothing, but resumes a stopped target.
+        """
+        run_blocking(self._calls.set_target(queue, url, options))
+
+    def get_target(self, queue: str) -> Target | None:
+        """Returns the queue's target with its state, or None if it has none. Needs the scope `read`."""
+        return run_blocking(self._calls.get_target(queue))
+
+    def remove_target(self, queue: str) -> None:
+        """Removes the queue's target, if it has one. The jobs stay. Needs the scope `admin`."""
+        run_blocking(self._calls.remove_target(queue))
+
     def work(self, queue: str, handler: Handler, **options: Unpack[WorkOptions]) -> None:
         """Runs a plain or async handler for each job, until SIGTERM or SIGINT.
 
@@ -215,6 +231,18 @@ class AsyncQueen(_Client):
     async def cancel_timer(self, queue: str, key: str) -> bool:
         """See `Queen.cancel_timer`."""
         return await run(self._calls.cancel_timer(queue, key))
+
+    async def set_target(self, queue: str, url: str, **options: Unpack[TargetOptions]) -> None:
+        """See `Queen.set_target`."""
+        await run(self._calls.set_target(queue, url, options))
+
+    async def get_target(self, queue: str) -> Target | None:
+        """See `Queen.get_target`."""
+        return await run(self._calls.get_target(queue))
+
+    async def remove_target(self, queue: str) -> None:
+        """See `Queen.remove_target`."""
+        await run(self._calls.remove_target(queue))
 
     async def work(self, queue: str, handler: Handler, **options: Unpack[WorkOptions]) -> None:
         """See `Queen.work`. Cancelling the task also stops the worker, after its running handlers."""

@@ -3,7 +3,7 @@
 import asyncio
 import re
 import threading
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypedDict, cast
 
@@ -53,6 +53,21 @@ class ScheduleOptions(TypedDict, total=False):
     jitter_seconds: int
     partition: str
     headers: dict[str, str]
+
+
+class TargetOptions(TypedDict, total=False):
+    """An omitted option keeps its value, and `None` resets one."""
+
+    secrets: str | Sequence[str] | None
+    """One or two, which sign each call; `QUEEN_TARGET_SECRET` by default, where a comma separates two."""
+    headers: dict[str, str] | None
+    """Up to 8, which are sent with each call."""
+    timeout_seconds: int | None
+    """A call that takes longer fails its job; 120 by default, and at most 900."""
+    concurrency: int | None
+    """How many calls run at once; 10 by default."""
+    from_: Literal["all", "new"]
+    """Where the target starts in a queue that only named groups have read."""
 
 
 class TimerOptions(TypedDict, total=False):

@@ -10,9 +10,10 @@ from ._calls import Calls, KvOperations
 from ._client import AsyncQueen, Queen, _Client
 from ._lease import Job
 from ._messages import Encoder, Message, Receipt, encode
-from ._options import QueueOptions, ScheduleOptions, TimerOptions, check_names
+from ._options import QueueOptions, ScheduleOptions, TargetOptions, TimerOptions, check_names
 from ._producer import prepare
 from ._push_queue import Entry
+from ._targets import Target
 from ._timers import Timer, one_off_fields
 
 __all__ = ["AsyncRecordingQueen", "RecordingQueen"]
@@ -49,7 +50,9 @@ class _RecordedCalls(Calls):
         fields = one_off_fields(options)
         at = options.get("at") or datetime.now(UTC) + timedelta(milliseconds=fields["delayMs"])
         data = json.loads(encode(data, self._client._encoder))
-        self._client._timers[queue, key] = Timer(at, data, fields.get("partition", "Default"), fields.get("headers", {}))
+        self._client._timers[queue, key] = Timer(
+            at, data, fields.get("partition", "Default"), fields.get("headers", {})
+        )
         return at
 
     async def get_timer(self, queue: str, key: str) -> Timer | None:
@@ -57,6 +60,15 @@ class _RecordedCalls(Calls):
 
     async def cancel_timer(self, queue: str, key: str) -> bool:
         return self._client._timers.pop((queue, key), None) is not None
+
+    async def set_target(self, queue: str, url: str, options: TargetOptions) -> None:
+        check_names(options, TargetOptions)
+
+    async def get_target(self, queue: str) -> Target | None:
+        return None
+
+    async def remove_target(self, queue: str) -> None:
+        pass
 
     async def close(self) -> None:
         pass
@@ -79,7 +91,7 @@ class _Recording(_Client):
 class RecordingQueen(_Recording, Queen):
     """A `Queen` that records what is sent, and keeps timers that never fire.
 
-    `declare` and `schedule` do nothing; `work` and `request` raise.
+    `declare`, `schedule` and the calls for targets do nothing; `work` and `request` raise.
     """
 
 

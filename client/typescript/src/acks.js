@@ -30,14 +30,12 @@ const givenBack = ({ ids }) => ({ ...ids, status: "retry", giveBack: true });
  */
 function failed({ ids }, thrown) {
   const status = thrown instanceof PermanentFailure ? "dlq" : "failed";
-  const error = describe(thrown).replaceAll("\0", "").toWellFormed();
-  const ack = { ...ids, status, error, retriesPerMessage: true };
-  if (!(thrown instanceof RetryLater)) return ack;
-  return {
-    ...ack,
-    retryDelay: Math.min(Math.max(0, Math.ceil(thrown.seconds * 1000)), RETRY_MS_MAX),
-  };
+  const ack = { ...ids, status, error: describe(thrown), retriesPerMessage: true };
+  return thrown instanceof RetryLater ? { ...ack, retryDelay: retryMs(thrown) } : ack;
 }
+
+/** @param {RetryLater} retry */
+const retryMs = ({ seconds }) => Math.min(Math.max(0, Math.ceil(seconds * 1000)), RETRY_MS_MAX);
 
 /**
  * The error, and the innermost frames of its stack outside Node and this library.
@@ -51,7 +49,7 @@ function describe(thrown) {
       .slice(0, FRAMES_MAX)
       // The folder of a deployment is left out.
       .map((frame) => `\n  ${frame.trim().replace(/[^ (]*\/(?=[^/]+\/)/, "")}`);
-    return text.slice(0, ERROR_CHARS_MAX) + frames.join("");
+    return (text.slice(0, ERROR_CHARS_MAX) + frames.join("")).replaceAll("\0", "").toWellFormed();
   } catch {
     return "the handler threw a value that has no text";
   }
@@ -176,4 +174,4 @@ class Acks {
   }
 }
 
-export { Acks, completed, failed, givenBack };
+export { Acks, completed, describe, failed, givenBack, retryMs };

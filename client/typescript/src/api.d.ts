@@ -68,6 +68,18 @@ export class Queen {
   cancelTimer(queue: string, key: string): Promise<boolean>;
 
   /**
+   * Has the cell POST the queue's jobs to a {@link receiver} at this URL. Creates a missing queue.
+   * Needs the scope `admin`. Repeating the call changes nothing, but resumes a stopped target.
+   */
+  setTarget(queue: string, url: string, options?: TargetOptions): Promise<void>;
+
+  /** Resolves to the queue's target with its state, or to null if it has none. Needs the scope `read`. */
+  getTarget(queue: string): Promise<Target | null>;
+
+  /** Removes the queue's target, if it has one. The jobs stay. Needs the scope `admin`. */
+  removeTarget(queue: string): Promise<void>;
+
+  /**
    * Runs the handler for each job, until SIGTERM or SIGINT. A handler that returns completes its
    * job, and one that throws fails it. At a stop, running handlers finish and other jobs are given
    * back. Rejects if the API key is revoked, or if the first pop gets a permanent error.
@@ -120,7 +132,25 @@ export class Queen {
   ): Promise<T>;
 }
 
-/** For unit tests. Its timers never fire. `declare` and `schedule` do nothing; `work` and `request` reject. */
+/**
+ * The endpoint of a queue's target, which runs the handler for each call. It needs none of Node's
+ * modules. Pass it a request whose body is unread.
+ *
+ * A handler that returns completes its job, and one that throws fails it, as in {@link Queen.work}.
+ * The job has no lease: its `signal` is that of the request, and {@link Queen.complete} refuses it.
+ *
+ * A call gets 401 unless it is signed with one of the secrets, at most five minutes from this
+ * machine's time.
+ */
+export function receiver<T = any>(
+  handler: Handler<T>,
+  options?: ReceiverOptions,
+): (request: Request) => Promise<Response>;
+
+/**
+ * For unit tests. Its timers never fire. `declare`, `schedule` and the calls for targets do nothing;
+ * `work` and `request` reject.
+ */
 export class RecordingQueen extends Queen {
   constructor();
   /** The messages of `send`, `sendMany` and `complete`, with their data as a handler would get it. */
@@ -247,6 +277,41 @@ export interface Timer<T = unknown> {
   cron: string | null;
   /** Why the timer failed to fire, or why a schedule skipped its latest run. */
   lastError: string | null;
+}
+
+/** One or two secrets of a target; `QUEEN_TARGET_SECRET` by default. In a text, a comma separates two. */
+export type Secrets = string | readonly string[];
+
+/** An omitted option keeps its value, and `null` resets one. */
+export interface TargetOptions {
+  secrets?: Secrets;
+  /** Up to 8, which are sent with each call. */
+  headers?: Record<string, string> | null;
+  /** A call that takes longer fails its job; 120 by default, and at most 900. */
+  timeoutSeconds?: number | null;
+  /** How many calls run at once; 10 by default. */
+  concurrency?: number | null;
+  /** Where the target starts in a queue that only named groups have read. */
+  from?: "all" | "new";
+}
+
+/** The endpoint to which the cell POSTs a queue's messages. */
+export interface Target {
+  /** Without its query. */
+  url: string;
+  state: "healthy" | "failing" | "stopped";
+  since: Date;
+  /** Of the latest call that did not succeed. It stays after a recovery. */
+  lastError: string | null;
+  lastErrorAt: Date | null;
+  /** While a failing target rests. */
+  nextAttemptAt: Date | null;
+}
+
+export interface ReceiverOptions {
+  secrets?: Secrets;
+  /** Gets failed jobs; `console` by default. */
+  logger?: Logger;
 }
 
 /** The queue options of the HTTP API. `null` resets an option to its default. */

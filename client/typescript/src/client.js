@@ -5,6 +5,7 @@ import { ForbiddenError, LeaseLostError, errorOf } from "./errors.js";
 import { Delivery } from "./lease.js";
 import { checkNames, pushItem } from "./messages.js";
 import { Producer, uuid7 } from "./producer.js";
+import { targetBody, targetOf, targetPath } from "./targets.js";
 import { oneOffFields, timerOf, timerOperation, timerPath } from "./timers.js";
 import { Backoff, Transport } from "./transport.js";
 import { Worker } from "./worker.js";
@@ -62,7 +63,8 @@ class Queen {
       .request("POST", "configure", { queue, options })
       .catch((error) => {
         const names = error instanceof ForbiddenError ? error.differingOptions : [];
-        if (names.length === 0 || names.some((name) => ESSENTIAL_OPTIONS.includes(name))) throw error;
+        if (names.length === 0 || names.some((name) => ESSENTIAL_OPTIONS.includes(name)))
+          throw error;
         this.#transport.warnOnce(
           `queue ${queue} keeps its options, because changing ${names.join(", ")} needs the scope admin`,
         );
@@ -98,6 +100,24 @@ class Queen {
     return (await this.#transport.request("DELETE", timerPath(queue, key))).ok;
   }
 
+  /** @type {api.Queen["setTarget"]} */
+  async setTarget(queue, url, options = {}) {
+    await this.#transport.request("PUT", targetPath(queue), targetBody(url, options));
+  }
+
+  /** @type {api.Queen["getTarget"]} */
+  async getTarget(queue) {
+    return this.#transport.request("GET", targetPath(queue)).then(targetOf, (error) => {
+      if (error.code !== "target_not_found") throw error;
+      return null;
+    });
+  }
+
+  /** @type {api.Queen["removeTarget"]} */
+  async removeTarget(queue) {
+    await this.#transport.request("DELETE", targetPath(queue));
+  }
+
   /** @type {api.Queen["work"]} */
   async work(queue, handler, options = {}) {
     const worker = new Worker(this.#transport, queue, handler, options);
@@ -114,7 +134,7 @@ class Queen {
     checkNames(options, ["kv"]);
     const delivery = Delivery.byJob.get(job);
     if (!delivery || delivery.settling) {
-      throw new TypeError("a job can be completed once, and only while its handler runs");
+      throw new TypeError("a job can be completed once, and only while a worker's handler runs it");
     }
     const ack = { type: "ack", consumerGroup: delivery.group, ...completed(delivery) };
     const items = [...results].map(pushItem);
@@ -141,7 +161,9 @@ class Queen {
 
   /** @param {{ queue: string, timerKey: string, [field: string]: unknown }} operation */
   async #putTimer(operation) {
-    const { results } = await this.#transport.request("POST", "timers", { operations: [operation] });
+    const { results } = await this.#transport.request("POST", "timers", {
+      operations: [operation],
+    });
     const [{ deliverAt, warning }] = results;
     const { queue, timerKey } = operation;
     if (warning) this.#transport.warnOnce(`schedule ${timerKey} of queue ${queue}: ${warning}`);

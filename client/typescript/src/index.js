@@ -14,4 +14,5 @@ export {
   UnauthorizedError,
   UnavailableError,
 } from "./errors.js";
+export { receiver } from "./receiver.js";
 export { RecordingQueen, makeJob } from "./testing.js";

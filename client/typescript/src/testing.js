@@ -71,6 +71,14 @@ class RecordingQueen extends Queen {
     return this.#timers.delete(timerPath(queue, key));
   }
 
+  async setTarget() {}
+
+  async getTarget() {
+    return null;
+  }
+
+  async removeTarget() {}
+
   work() {
     return needsCell();
   }

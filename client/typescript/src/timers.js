@@ -29,7 +29,11 @@ function oneOffFields(options) {
     throw new TypeError("pass either delaySeconds, a finite number, or at, a valid Date");
   }
   // If the timer fires between two attempts to set it, the queue drops the second message by `txn`.
-  return { ...fields, delayMs: Math.max(0, Math.ceil(ms)), txn: transactionId || crypto.randomUUID() };
+  return {
+    ...fields,
+    delayMs: Math.max(0, Math.ceil(ms)),
+    txn: transactionId || crypto.randomUUID(),
+  };
 }
 
 /**

@@ -31,7 +31,13 @@ const PAUSE_MS_MAX = 4000;
 const LONG_JOB_LEASES = 5;
 // A lane that was given back at once would return with the next pop.
 const PARK_MS = 5000;
-const COUNTS = /** @type {const} */ (["concurrency", "batch", "leaseSeconds", "maxJobs", "maxOverdue"]);
+const COUNTS = /** @type {const} */ ([
+  "concurrency",
+  "batch",
+  "leaseSeconds",
+  "maxJobs",
+  "maxOverdue",
+]);
 const LIMITS = /** @type {const} */ (["timeoutSeconds", "stopTimeoutSeconds"]);
 
 /**

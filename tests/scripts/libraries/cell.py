@@ -43,7 +43,9 @@ class Tenant:
         self.key, self.key_id, self.cluster_id = made["api_key"], made["key_id"], made["cluster_id"]
 
     def new_key(self, *scopes):
-        return control_plane("POST", "keys", {"cluster_id": self.cluster_id, "name": "app", "scopes": scopes})["api_key"]
+        return control_plane("POST", "keys", {"cluster_id": self.cluster_id, "name": "app", "scopes": scopes})[
+            "api_key"
+        ]
 
     def call(self, path, body=None):
         headers = {"Authorization": f"Bearer {self.key}"}
@@ -61,7 +63,9 @@ class Tenant:
 
     def push_json(self, *payloads):
         body = b'{"items":[%b]}' % b",".join(b'{"queue":"jobs","payload":%b}' % each for each in payloads)
-        http.post(f"{URL}/api/v1/push", content=body, headers={"Authorization": f"Bearer {self.key}"}).raise_for_status()
+        http.post(
+            f"{URL}/api/v1/push", content=body, headers={"Authorization": f"Bearer {self.key}"}
+        ).raise_for_status()
 
     def pop(self, wait_seconds=0):
         wait = f"&wait=true&timeout={wait_seconds * 1000}" if wait_seconds else ""

@@ -273,7 +273,9 @@ class Calls(unittest.TestCase):
         with Queen(key=self.tenant.new_key("produce", "consume", "read")) as real:
             for queen in (RecordingQueen(), real):
                 first = queen.set_timer("jobs", key, 1, delay_seconds=timedelta(days=1))
-                at = queen.set_timer("jobs", key, ["ü"], at=first + timedelta(days=1), partition="p", headers={"a": "b"})
+                at = queen.set_timer(
+                    "jobs", key, ["ü"], at=first + timedelta(days=1), partition="p", headers={"a": "b"}
+                )
                 self.assertEqual(round((at - first) / timedelta(days=1)), 1)
                 self.assertEqual(queen.get_timer("jobs", key), queencell.Timer(at, ["ü"], "p", {"a": "b"}))
                 self.assertEqual([queen.cancel_timer("jobs", key) for _ in range(2)], [True, False])

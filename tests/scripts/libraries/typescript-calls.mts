@@ -168,7 +168,10 @@ test("a timer is moved, read and cancelled, and fires once", async () => {
   const fields = { partition: "p", headers: { a: "b" } };
   for (const client of [new queencell.RecordingQueen(), queen]) {
     const first = await client.setTimer("a", key, 1, { delaySeconds: 86_400 });
-    const at = await client.setTimer("a", key, ["ü"], { at: new Date(+first + 86_400_000), ...fields });
+    const at = await client.setTimer("a", key, ["ü"], {
+      at: new Date(+first + 86_400_000),
+      ...fields,
+    });
     assert.equal(Math.round((+at - +first) / 86_400_000), 1);
     const timer = { at, data: ["ü"], ...fields, cron: null, lastError: null };
     assert.deepEqual(await client.getTimer("a", key), timer);

@@ -1,0 +1,125 @@
+// The endpoint of a target: verifies the cell's calls, and turns a handler's outcome into the
+// response. It uses only the web platform's APIs, so it also runs where Node's are missing.
+/** @import * as api from "./api.js" */
+import { describe, retryMs } from "./acks.js";
+import { PermanentFailure, RetryLater } from "./errors.js";
+import { checkNames, fromBase64, toBase64 } from "./messages.js";
+import { secretsOf } from "./targets.js";
+
+const CLOCK_TOLERANCE_SECONDS = 300;
+const HEADER_PREFIX = "queen-header-";
+const HMAC = { name: "HMAC", hash: "SHA-256" };
+
+/** @type {typeof api.receiver} */
+function receiver(handler, options = {}) {
+  checkNames(options, ["secrets", "logger"]);
+  if (typeof handler !== "function") throw new TypeError("the handler must be a function");
+  const { logger = console } = options;
+  return async (request) => {
+    // A framework's build loads the route without its secrets, so they are read at each call.
+    const secrets = secretsOf(options.secrets);
+    if (secrets.length === 0) return refuse("the receiver has no secret; set QUEEN_TARGET_SECRET");
+    const body = await request.arrayBuffer();
+    const refusal = await refusalOf(request.headers, body, secrets);
+    if (refusal) return refuse(refusal);
+    const challenge = request.headers.get("queen-challenge");
+    if (challenge)
+      return new Response(null, { status: 204, headers: { "queen-challenge": challenge } });
+    const fields = jobFields(request.headers);
+    try {
+      const data = JSON.parse(new TextDecoder().decode(body));
+      await handler({ data, ...fields, signal: request.signal });
+      return new Response(null, { status: 204 });
+    } catch (error) {
+      logger.warn(`queencell: job ${fields.transactionId} of queue ${fields.queue} failed`, error);
+      return failure(error);
+    }
+  };
+}
+
+/** @param {string} reason */
+const refuse = (reason) => new Response(reason, { status: 401 });
+
+/**
+ * Verifies a call as https://www.standardwebhooks.com specifies.
+ * @param {Headers} headers
+ * @param {ArrayBuffer} body
+ * @param {string[]} secrets
+ */
+async function refusalOf(headers, body, secrets) {
+  const timestamp = headers.get("webhook-timestamp") ?? "";
+  if (!/^[0-9]{1,15}$/.test(timestamp)) return "the request is not signed";
+  const start = new TextEncoder().encode(`${headers.get("webhook-id") ?? ""}.${timestamp}.`);
+  const signed = new Uint8Array(start.length + body.byteLength);
+  signed.set(start);
+  signed.set(new Uint8Array(body), start.length);
+  const expected = await Promise.all(secrets.map((secret) => signature(secret, signed)));
+  const given = headers.get("webhook-signature")?.split(" ") ?? [];
+  if (!expected.some((one) => given.some((other) => isEqual(one, other)))) {
+    return "the signature does not match: the receiver has another secret, or the body was changed";
+  }
+  if (Math.abs(Date.now() / 1000 - Number(timestamp)) > CLOCK_TOLERANCE_SECONDS) {
+    return `the timestamp is more than ${CLOCK_TOLERANCE_SECONDS} s from the receiver's clock`;
+  }
+  return null;
+}
+
+/**
+ * @param {string} secret
+ * @param {Uint8Array<ArrayBuffer>} signed
+ */
+async function signature(secret, signed) {
+  const bytes = fromBase64(secret.slice("whsec_".length));
+  const key = await crypto.subtle.importKey("raw", bytes, HMAC, false, ["sign"]);
+  return `v1,${toBase64(new Uint8Array(await crypto.subtle.sign(HMAC, key, signed)))}`;
+}
+
+/**
+ * Takes the same time wherever the texts differ.
+ * @param {string} expected
+ * @param {string} given
+ */
+function isEqual(expected, given) {
+  let difference = expected.length ^ given.length;
+  for (let at = 0; at < expected.length; at++) {
+    difference |= expected.charCodeAt(at) ^ given.charCodeAt(at);
+  }
+  return difference === 0;
+}
+
+/**
+ * The cell percent-encodes values, and writes `--` for `%` in the names of a message's own headers.
+ * @param {Headers} headers
+ */
+function jobFields(headers) {
+  /** @type {[string, string][]} */
+  const own = [];
+  headers.forEach((value, name) => {
+    if (!name.startsWith(HEADER_PREFIX)) return;
+    const encodedName = name.slice(HEADER_PREFIX.length).replaceAll("--", "%");
+    own.push([decodeURIComponent(encodedName), decodeURIComponent(value)]);
+  });
+  return {
+    queue: decodeURIComponent(headers.get("queen-queue") ?? ""),
+    partition: decodeURIComponent(headers.get("queen-partition") ?? "Default"),
+    headers: Object.fromEntries(own),
+    transactionId: decodeURIComponent(headers.get("queen-transaction-id") ?? ""),
+    attempt: Number(headers.get("queen-attempt") ?? 1),
+  };
+}
+
+/**
+ * 429 and 503 would rest the whole target, so a job that asks for a later retry gets 500.
+ * @param {unknown} thrown
+ */
+function failure(thrown) {
+  const isPermanent = thrown instanceof PermanentFailure;
+  const response = new Response(describe(thrown), { status: isPermanent ? 422 : 500 });
+  if (isPermanent) response.headers.set("webhook-delivery", "abort-message");
+  if (thrown instanceof RetryLater) {
+    response.headers.set("queen-retry-after", String(Math.ceil(retryMs(thrown) / 1000)));
+  }
+  return response;
+}
+
+export { receiver };

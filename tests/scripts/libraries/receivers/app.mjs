@@ -1,0 +1,24 @@
+// Serves the TypeScript receiver for calls.py in Hono, with the handler that app.py describes.
+import { serve } from "@hono/node-server";
+import { Hono } from "hono";
+import { PermanentFailure, RetryLater, receiver } from "queencell";
+import { Webhook } from "standardwebhooks";
+
+const receive = receiver(({ data, queue, partition, headers, transactionId, attempt }) => {
+  console.log(JSON.stringify([data, queue, partition, headers, transactionId, attempt]));
+  if (data === "poison") throw new Error("card declined");
+  if (data === "later" && attempt === 1) throw new RetryLater(0.5);
+  if (data === "invalid") throw new PermanentFailure("no such user");
+});
+
+const app = new Hono();
+app.post("/plain", (c) => receive(c.req.raw));
+// The reference library verifies the call with each of the secrets.
+app.post("/judged", async (c) => {
+  const body = await c.req.raw.clone().text();
+  for (const secret of process.env.QUEEN_TARGET_SECRET.split(",")) {
+    new Webhook(secret).verify(body, c.req.header());
+  }
+  return receive(c.req.raw);
+});
+serve({ fetch: app.fetch, hostname: "127.0.0.1", port: Number(process.argv[2]) });

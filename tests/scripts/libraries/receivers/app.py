@@ -1,0 +1,63 @@
+"""Serves the Python receivers for calls.py: FastAPI on the first port, and Django through WSGI on the second.
+
+A handler prints its job as JSON. "poison" always fails, "later" asks once for a retry, and "invalid" fails for good.
+"""
+
+import json
+import os
+import sys
+import threading
+from wsgiref.simple_server import make_server
+
+import uvicorn
+from django.conf import settings
+from django.core.wsgi import get_wsgi_application
+from django.db import transaction
+from django.urls import path
+from fastapi import FastAPI
+from queencell import PermanentFailure, Receiver, RetryLater
+
+
+def say(value):
+    os.write(1, f"{json.dumps(value)}\n".encode())
+
+
+def handle(job):
+    say([job.data, job.queue, job.partition, job.headers, job.transaction_id, job.attempt])
+    if job.data == "poison":
+        raise RuntimeError("card declined")
+    if job.data == "later" and job.attempt == 1:
+        raise RetryLater(0.5)
+    if job.data == "invalid":
+        raise PermanentFailure("no such user")
+
+
+async def handle_async(job):
+    handle(job)
+
+
+def handle_in_transaction(job):
+    transaction.on_commit(lambda: say(["committed", job.data]))
+    if job.data == "poison":
+        raise RuntimeError("card declined")
+
+
+settings.configure(
+    ROOT_URLCONF=__name__,
+    SECRET_KEY=os.urandom(16).hex(),
+    ALLOWED_HOSTS=["127.0.0.1"],
+    MIDDLEWARE=["django.middleware.csrf.CsrfViewMiddleware"],
+    DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:", "ATOMIC_REQUESTS": True}},
+)
+urlpatterns = [
+    path("plain", Receiver(handle).django),
+    path("async", Receiver(handle_async).django),
+    path("atomic", Receiver(handle_in_transaction).django),
+]
+django_server = make_server("127.0.0.1", int(sys.argv[2]), get_wsgi_application())
+threading.Thread(target=django_server.serve_forever, daemon=True).start()
+
+app = FastAPI()
+app.add_route("/plain", Receiver(handle).fastapi, methods=["POST"])
+app.add_route("/async", Receiver(handle_async).fastapi, methods=["POST"])
+uvicorn.run(app, port=int(sys.argv[1]), access_log=False)

@@ -1,0 +1,25 @@
+# shellcheck shell=bash disable=SC2154
+# Runs the receivers of the Python and TypeScript libraries in their frameworks. Loaded after examples.bash.
+
+# install_receivers: Hono and the Standard Webhooks libraries. Call it before the cell's certificate replaces the trusted ones.
+install_receivers() {
+  JUDGE_PYTHON=$(installed with_pip httpx==0.28.1 standardwebhooks==1.4.2)/bin/python
+  HONO_MODULES=$(installed with_npm hono@4.13.28 @hono/node-server@1.19.20 standardwebhooks@1.4.2)/node_modules
+  export JUDGE_PYTHON HONO_MODULES
+}
+
+new_secret() { printf 'whsec_%s' "$(openssl rand -base64 32)"; }
+
+# call_receivers [TEST…]: starts the applications of libraries/receivers, and runs its tests.
+call_receivers() {
+  local port
+  cp -R -- "$ROOT/tests/scripts/libraries/receivers" "$APP/"
+  cd "$APP/receivers" || return
+  ln -s -- "$HONO_MODULES" node_modules
+  PORT=$(free_port_base) QUEEN_TARGET_SECRET=$(new_secret),$(new_secret)
+  export PORT QUEEN_TARGET_SECRET PYTHONPATH=$APP
+  in_background "$EXAMPLE_PYTHON" app.py "$PORT" $((PORT + 1)) >>printed
+  in_background node app.mjs $((PORT + 2)) >>printed
+  for port in "$PORT" $((PORT + 2)); do eventually 60 curl -s -o /dev/null "http://127.0.0.1:$port/"; done
+  timeout 900 "$JUDGE_PYTHON" calls.py "$@" 3>&-
+}
