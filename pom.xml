@@ -685,11 +685,6 @@
             </java>
           </configuration>
         </plugin>
-        <plugin>
-          <groupId>io.github.git-commit-id</groupId>
-          <artifactId>git-commit-id-maven-plugin</artifactId>
-          <version>9.2.0</version>
-        </plugin>
       </plugins>
     </pluginManagement>
 

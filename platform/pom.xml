@@ -39,28 +39,48 @@
         <filtering>true</filtering>
       </resource>
     </resources>
-    <plugins>
-      <plugin>
-        <groupId>io.github.git-commit-id</groupId>
-        <artifactId>git-commit-id-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>revision</goal>
-            </goals>
-            <phase>initialize</phase>
-          </execution>
-        </executions>
-        <configuration>
-          <!-- A source archive without git history still builds; its commit reads "unknown". -->
-          <failOnNoGitDirectory>false</failOnNoGitDirectory>
-          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
-          <commitIdGenerationMode>flat</commitIdGenerationMode>
-          <includeOnlyProperties>
-            <property>^git\.(commit\.id|dirty)$</property>
-          </includeOnlyProperties>
-        </configuration>
-      </plugin>
-    </plugins>
   </build>
+
+  <profiles>
+    <!-- Asks git for the values of build.properties. Without git, its history or a shell, the commit reads "unknown". -->
+    <profile>
+      <id>commit</id>
+      <activation>
+        <os>
+          <family>unix</family>
+        </os>
+      </activation>
+      <build>
+        <filters>
+          <filter>${project.build.directory}/git.properties</filter>
+        </filters>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <phase>initialize</phase>
+                <configuration>
+                  <executable>sh</executable>
+                  <arguments>
+                    <argument>-c</argument>
+                    <argument>
+                      exec 2>/dev/null
+                      echo "git.commit.id=$(git rev-parse --verify HEAD || echo unknown)"
+                      if [ -n "$(git --no-optional-locks status --porcelain)" ]; then echo git.dirty=true; else echo git.dirty=false; fi
+                    </argument>
+                  </arguments>
+                  <outputFile>${project.build.directory}/git.properties</outputFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

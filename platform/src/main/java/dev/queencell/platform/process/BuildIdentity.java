@@ -28,9 +28,10 @@ public record BuildIdentity(
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    var commit = properties.getProperty("commit", "");
     return new BuildIdentity(
         properties.getProperty("version", "unknown"),
-        properties.getProperty("commit", "unknown")
+        (commit.matches("\\p{XDigit}+") ? commit : "unknown")
             + ("true".equals(properties.getProperty("dirty")) ? "-dirty" : ""),
         OwnJar.open(),
         Runtime.version().toString(),
