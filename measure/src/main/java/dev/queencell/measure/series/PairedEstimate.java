@@ -3,11 +3,11 @@ package dev.queencell.measure.series;
 import dev.queencell.measure.file.Numbers;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.Locale;
 import java.util.stream.IntStream;
-import org.apache.commons.math3.distribution.TDistribution;
-import org.apache.commons.math3.stat.StatUtils;
+import org.apache.commons.statistics.distribution.TDistribution;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -55,9 +55,10 @@ public record PairedEstimate(double a, double b, double margin, int rounds) {
     if (kept < 2) {
       return Double.NaN;
     }
-    double squares = StatUtils.variance(winsorized) * (winsorized.length - 1);
+    double mean = Arrays.stream(winsorized).average().orElseThrow();
+    double squares = Arrays.stream(winsorized).map(one -> (one - mean) * (one - mean)).sum();
     double standardError = Math.sqrt(squares / kept / (kept - 1));
-    return new TDistribution(kept - 1).inverseCumulativeProbability(UPPER_QUANTILE) * standardError;
+    return TDistribution.of(kept - 1).inverseCumulativeProbability(UPPER_QUANTILE) * standardError;
   }
 
   public double difference() {
