@@ -39,8 +39,9 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   block | unblock CLUSTER           block or unblock the pushes of one cluster
          [--reason TEXT]            with grace, suspend and block: the reason shown to the tenant,
                                     up to 200 characters; without it, the previous reason is cleared
-  key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read]
-                                    create an API key, with its SQS credentials
+  key CLUSTER [--name TEXT] [--scopes produce,consume,admin,read | --grants JSON]
+                                    create an API key, with its SQS credentials; grants limit it to
+                                    named queues: '[{"queue":"orders.*","ops":["produce"]}]'
   keys CLUSTER                      list a cluster's API keys
   rotate KEY-ID [--overlap SECONDS] replace an API key; the old one works during the overlap (default: a day)
   revoke KEY-ID                     revoke an API key immediately
@@ -108,7 +109,7 @@ while (($# > 0)); do
   esac
   shift
 done
-take_help 'name= cluster= plan= cell= email= password-file= scopes= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= scratch= as= cell-cpus= cell-mem= without-key keep-passwords new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
+take_help 'name= cluster= plan= cell= email= password-file= scopes= grants= overlap= month= rows= capacity= class= secret-file= max-seconds= search= after= sort= offset= like= invite= copy reason= idle-days= per-day= contact= service-name= mail= terms-file= tenant= scratch= as= cell-cpus= cell-mem= without-key keep-passwords new-code troubled drop-ephemeral clear yes force json' "${words[@]}"
 if ((${#words[@]} == 0)); then
   usage >&2
   exit 2

@@ -1,5 +1,6 @@
 package dev.queencell.broker;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Declared;
@@ -179,7 +180,7 @@ public final class FixtureEngine implements Engine {
 
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
-      UUID tenant, String group, List<AckItem> items) {
+      UUID tenant, Grants grants, String group, List<AckItem> items) {
     ask(tenant, "ack " + group, items);
     return CompletableFuture.completedFuture(
         items.stream()

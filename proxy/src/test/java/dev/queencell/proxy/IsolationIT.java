@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.broker.store.TenantTable;
 import dev.queencell.platform.Json;
 import dev.queencell.proxy.IsolationCases.Things;
 import dev.queencell.testsupport.Await;
@@ -25,7 +24,6 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -55,8 +53,7 @@ class IsolationIT {
   private static EdgeClient client;
   private static int port;
 
-  /** The query for all rows of a tenant, but for those that time alone changes. */
-  private static String allRows;
+  private static TenantRows rows;
 
   private TenantState.Tenant victim;
   private TenantState.Tenant attacker;
@@ -67,13 +64,7 @@ class IsolationIT {
     bench.state.useBroker(BROKER.get().awaitReady().getPort());
     port = bench.proxy(Map.of()).port();
     client = new EdgeClient(port);
-    try (var session = BROKER.database().connect()) {
-      allRows =
-          TenantTable.all(session).stream()
-              .filter(table -> !table.isHistory() && !table.isDerived())
-              .map(IsolationIT::selectRows)
-              .collect(Collectors.joining(" UNION ALL ", "", " ORDER BY 1, 2"));
-    }
+    rows = new TenantRows(BROKER.database());
   }
 
   @AfterAll
@@ -264,26 +255,6 @@ class IsolationIT {
         UUID.randomUUID().toString());
   }
 
-  private static List<String> rowsOf(TenantState.Tenant tenant) {
-    // The conditions of the tables read these settings.
-    BROKER
-        .database()
-        .rows(
-            """
-            SELECT set_config('queen.tenant', '%1$s', false), set_config('queen.partitions', ARRAY(
-              SELECT p.id FROM queen.partitions p JOIN queen.queues q ON q.id = p.queue_id WHERE tenant = '%1$s')::text, false)\
-            """
-                .formatted(tenant.brokerTenantUuid()));
-    return BROKER.database().rows(allRows);
-  }
-
-  /** A checkpoint changes the other columns of a partition by itself. */
-  private static String selectRows(TenantTable table) {
-    var row = table.is("partitions") ? "(id, queue_id, name, first_offset)" : "t";
-    return "SELECT '%1$s', %2$s::text FROM queen.%1$s t WHERE %3$s"
-        .formatted(table.name(), row, table.condition());
-  }
-
   @Test
   void everyRouteThatTheBrokerDocumentsIsTried() throws IOException {
     assertEquals(
@@ -297,7 +268,7 @@ class IsolationIT {
     var shared = furnish(victim, "same", SECRET);
     var own = furnish(victim, "victims", SECRET);
     furnish(attacker, "same", "own");
-    var before = rowsOf(victim);
+    var before = rows.of(victim);
     for (var kind : List.of("queue", "segment", "cursor", "dead_letters", "trace_names")) {
       assertTrue(before.stream().anyMatch(row -> row.startsWith(kind)), kind + " is there");
     }
@@ -326,7 +297,7 @@ class IsolationIT {
           assertFalse(response.text().contains(SECRET), line::toString);
         }
       }
-      assertEquals(before, rowsOf(victim), () -> line + " changed the victim's rows");
+      assertEquals(before, rows.of(victim), () -> line + " changed the victim's rows");
     }
     assertItWorksOn(shared);
     assertItWorksOn(own);
@@ -431,7 +402,7 @@ class IsolationIT {
   void noOddHeadMakesOneTenantsConnectionAnothers(String odd) throws IOException {
     var things = furnish(victim, "same", SECRET);
     furnish(attacker, "same", "own");
-    var before = rowsOf(victim);
+    var before = rows.of(victim);
     var header = odd.replace("VICTIM", victim.host()).replace("UUID", victim.brokerTenantUuid());
     var targets =
         List.of(
@@ -448,7 +419,7 @@ class IsolationIT {
       var responses = raw(head + "0\r\n\r\n" + smuggled);
       assertFalse(responses.contains(SECRET), responses);
     }
-    assertEquals(before, rowsOf(victim));
+    assertEquals(before, rows.of(victim));
     assertItWorksOn(things);
   }
 

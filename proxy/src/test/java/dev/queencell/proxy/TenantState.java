@@ -7,6 +7,7 @@ import dev.queencell.platform.Settings;
 import dev.queencell.state.StateMain;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiRequest;
+import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.TestDatabase;
 import java.net.URI;
@@ -113,7 +114,11 @@ final class TenantState implements AutoCloseable {
         call(
             "POST",
             "/api/cp/bootstrap",
-            "{\"tenant_slug\": \"%s\", \"plan\": \"%s\"}".formatted(slug, plan));
+            Json.object()
+                .put("tenant_slug", slug)
+                .put("plan", plan)
+                .put("cell", "test")
+                .toString());
     return new Tenant(
         slug,
         made.get("cluster_id").stringValue(),
@@ -152,6 +157,22 @@ final class TenantState implements AutoCloseable {
       list.add(scope);
     }
     return call("POST", "/api/cp/keys", body.toString()).get("api_key").stringValue();
+  }
+
+  /** One more key of a tenant, with a list of grants in JSON. */
+  String keyWithGrants(Tenant tenant, String grants) {
+    var body = Json.object().put("cluster_id", tenant.clusterId()).put("name", "k");
+    body.set("grants", Json.mapper().readTree(grants));
+    return call("POST", "/api/cp/keys", body.toString()).get("api_key").stringValue();
+  }
+
+  /** Registers another cell, and moves a tenant there. Further tenants still go to the first. */
+  void move(Tenant tenant, String cell, int port) {
+    var body = Json.object().put("slug", cell).put("base_url", "http://127.0.0.1:" + port);
+    call("POST", "/api/cp/cells", body.put("cell_secret", CELL_SECRET).toString());
+    var path = "/api/cp/clusters/" + tenant.clusterId() + "/move";
+    call("POST", path, Json.object().put("cell", cell).toString());
+    Await.value("the move", () -> call("GET", path, null).get("state").asString(), "done"::equals);
   }
 
   void revoke(Tenant tenant) {

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
+import dev.queencell.platform.Json;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,6 +46,49 @@ class ControlPlaneIT extends ControlPlaneFixture {
         "key_unknown", client.delete("/api/cp/keys/00000000-0000-0000-0000-000000000009").code());
   }
 
+  @Test
+  void aKeyWithGrantsHasNoScopesAndItsRotationKeepsThem() throws Exception {
+    var cluster = bootstrap("acme").text("cluster_id");
+    var grants = Json.mapper().readTree("[{\"queue\":\"q*\",\"ops\":[\"produce\"]}]");
+    var hash = sha256("qk_live_mine");
+    var body =
+        Json.object().put("cluster_id", cluster).put("name", "partner").put("key_hash", hash);
+    var issued = client.post("/api/cp/keys", body.set("grants", grants).toString());
+    assertEquals(200, client.post("/api/cp/keys", body.toString()).status());
+    var narrower = body.toString().replace("q*", "q");
+    assertEquals(409, client.post("/api/cp/keys", narrower).status(), "the key allows more");
+    assertEquals(400, client.post("/api/cp/keys", body.toString().replace("q*", "*q")).status());
+    body.putArray("scopes").add("read");
+    assertEquals(400, client.post("/api/cp/keys", body.toString()).status());
+    var rotation = "/api/cp/keys/" + issued.text("id") + "/rotate";
+    assertEquals(400, client.post(rotation, "{\"grants\":" + grants + "}").status());
+
+    var next = sha256(client.post(rotation, "{}").text("api_key"));
+
+    var listed = client.get("/api/cp/clusters/acme/keys").body().get("keys");
+    assertTrue(listed.get(0).get("grants").isNull());
+    assertEquals(
+        List.of(grants, grants), List.of(listed.get(1).get("grants"), listed.get(2).get("grants")));
+    var view = client.edge("/api/edge/keys/" + next);
+    assertEquals(grants, Grants.decode(view.text("grants")).json());
+    assertTrue(view.body().get("scopes").isEmpty());
+    execute("UPDATE queen_proxy.api_keys SET grants = '[1]' WHERE key_hash = '" + next + "'");
+    assertFalse(client.edge("/api/edge/keys/" + next).body().has("grants"));
+  }
+
+  @Test
+  void aProvisionedKeyMayHaveGrants() throws Exception {
+    var hash = sha256("qk_live_mine");
+    var body = Json.object().put("tenant_slug", "acme").put("key_hash", hash);
+    body.putArray("grants").addObject().put("kv", "n").putArray("ops").add("read");
+
+    client.post("/api/cp/provision", body.toString());
+
+    assertEquals(
+        body.get("grants"),
+        Grants.decode(client.edge("/api/edge/keys/" + hash).text("grants")).json());
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -54,9 +100,8 @@ class ControlPlaneIT extends ControlPlaneFixture {
         "POST | /api/cp/bootstrap | {\"tenant_slug\": \"a\", \"cell\": \"moon\"} | no cell 'moon'",
         "POST | /api/cp/bootstrap | {\"tenant_slug\": \"a\", \"password\": \"longenough\"} |"
             + " admin_email",
-        "POST | /api/cp/keys | {\"grants\": [{\"queue\": \"q\"}]} | grants of Queen MQ 2.x",
-        "POST | /api/cp/provision | {\"grants\": {\"q\": 1}} | grants of Queen MQ 2.x",
-        "POST | /api/cp/bootstrap | {\"grants\": \"q\"} | grants of Queen MQ 2.x",
+        "POST | /api/cp/provision | {\"tenant_slug\": \"t\", \"grants\": [1]} | grants is accepted only",
+        "POST | /api/cp/bootstrap | {\"grants\": \"q\"} | grants is accepted only",
         "POST | /api/cp/bootstrap | {\"grants\": []} | tenant_slug is missing",
         "POST | /api/cp/bootstrap | {\"grants\": false} | tenant_slug is missing",
         "POST | /api/cp/bootstrap | [] | expected a JSON object",

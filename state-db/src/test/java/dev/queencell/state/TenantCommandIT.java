@@ -126,6 +126,11 @@ class TenantCommandIT {
     var keys = run("keys", "acme");
     assertEquals(4, keys.out().lines().count(), keys.out());
     assertFalse(keys.out().contains(key));
+    var grant = "[{\"queue\":\"orders.*\",\"ops\":[\"produce\"]}]";
+    assertEquals(0, run("key", "acme", "--grants", grant).code());
+    assertTrue(run("keys", "acme").out().contains("\"queue\":\"orders.*\""));
+    assertEquals(1, run("key", "acme", "--grants", grant, "--scopes", "read").code());
+    assertTrue(run("key", "acme", "--grants", "orders").err().contains("--grants takes JSON"));
     var demoted = run("member", "acme", "ann@acme.test", "viewer");
     assertEquals(1, demoted.code());
     assertTrue(demoted.err().contains("last admin"), demoted.err());

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * ways.
  */
 public enum InternalHeader {
+  /** The tenant's id and, after a semicolon, the encoded grants of an API key that has some. */
   TENANT("x-queen-tenant", Use.REQUEST),
   /** The client's address and, after a blank, the name of its API key. */
   CALLER("x-queen-caller", Use.REQUEST),

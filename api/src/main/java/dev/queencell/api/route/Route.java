@@ -8,6 +8,7 @@ package dev.queencell.api.route;
  *     path
  * @param level what a token must allow at the broker
  * @param routeClass which API keys and user sessions the proxy admits
+ * @param isOpenToGrants whether it also admits API keys that have grants in place of scopes
  * @param feature what the tenant's plan must include; null for nothing
  * @param bodyBytesMax a larger body is refused before it is parsed; settings may lower the bound
  * @param responseBytesMax a response of stored items ends after the item that reaches this size; 0
@@ -20,6 +21,7 @@ public record Route(
     String path,
     AccessLevel level,
     RouteClass routeClass,
+    boolean isOpenToGrants,
     Feature feature,
     Billing billing,
     Repeat repeat,

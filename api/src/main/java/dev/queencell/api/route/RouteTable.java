@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 public final class RouteTable {
   private static final Pattern BLANKS = Pattern.compile(" +");
   private static final String NONE = "-";
+  private static final String OPEN_TO_GRANTS = "*";
 
   /** Rows are looked up by the segment behind {@code /api/v1}, which is never a name. */
   private static final int KEY_AT = 2;
@@ -92,11 +93,16 @@ public final class RouteTable {
 
   private static Route read(String line) {
     var cells = List.of(BLANKS.split(line, -1)).iterator();
+    var method = cells.next();
+    var path = cells.next();
+    var level = AccessLevel.valueOf(constant(cells.next()));
+    var scope = cells.next();
     return new Route(
-        cells.next(),
-        cells.next(),
-        AccessLevel.valueOf(constant(cells.next())),
-        RouteClass.valueOf(constant(cells.next())),
+        method,
+        path,
+        level,
+        RouteClass.valueOf(constant(scope.replace(OPEN_TO_GRANTS, ""))),
+        scope.endsWith(OPEN_TO_GRANTS),
         feature(cells.next()),
         Route.Billing.valueOf(constant(cells.next())),
         Repeat.valueOf(constant(cells.next())),

@@ -97,6 +97,23 @@ public enum SqsAction {
     return repeat;
   }
 
+  /** True for the actions that an API key with grants may call, on a queue that it was granted. */
+  public boolean isOpenToGrants() {
+    return switch (this) {
+      case GET_QUEUE_URL,
+          GET_QUEUE_ATTRIBUTES,
+          SEND_MESSAGE,
+          SEND_MESSAGE_BATCH,
+          RECEIVE_MESSAGE,
+          DELETE_MESSAGE,
+          DELETE_MESSAGE_BATCH,
+          CHANGE_MESSAGE_VISIBILITY,
+          CHANGE_MESSAGE_VISIBILITY_BATCH ->
+          true;
+      default -> false;
+    };
+  }
+
   /** True for the actions that store messages. */
   public boolean sends() {
     return access == Access.PRODUCE;

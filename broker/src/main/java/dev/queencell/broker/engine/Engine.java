@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.share.Shares;
 import dev.queencell.broker.store.Disk;
 import dev.queencell.broker.store.Timeline;
@@ -104,9 +105,16 @@ public interface Engine extends AutoCloseable {
 
   /**
    * Starts to acknowledge messages, with one outcome per item, in order; for the future see {@link
-   * #startPush}.
+   * #startPush}. A partition outside the grants counts as missing.
    */
-  CompletableFuture<List<AckOutcome>> startAck(UUID tenant, String group, List<AckItem> items);
+  CompletableFuture<List<AckOutcome>> startAck(
+      UUID tenant, Grants grants, String group, List<AckItem> items);
+
+  /** The same for a caller that may use every queue. */
+  default CompletableFuture<List<AckOutcome>> startAck(
+      UUID tenant, String group, List<AckItem> items) {
+    return startAck(tenant, Grants.ALL, group, items);
+  }
 
   /**
    * Starts to extend every live lease that {@code leaseId} holds for this tenant; for the future

@@ -1,5 +1,6 @@
 package dev.queencell.broker.engine;
 
+import dev.queencell.api.grant.Grants;
 import java.util.List;
 import java.util.UUID;
 
@@ -36,9 +37,20 @@ public interface Transactions {
    * @param operations at most {@link Limits#TRANSACTION_OPERATIONS_MAX}
    * @param requiredLeases lease ids as the client sent them: acknowledgements without an id of
    *     their own need one of these; empty for any
+   * @param grants limit the partitions that acknowledgements find
    */
   record Request(
-      UUID tenant, List<Operation> operations, List<String> requiredLeases, QueueCaps caps) {
+      UUID tenant,
+      List<Operation> operations,
+      List<String> requiredLeases,
+      QueueCaps caps,
+      Grants grants) {
+    /** A transaction that may use every queue. */
+    public Request(
+        UUID tenant, List<Operation> operations, List<String> requiredLeases, QueueCaps caps) {
+      this(tenant, operations, requiredLeases, caps, Grants.ALL);
+    }
+
     /** A transaction without caps. */
     public Request(UUID tenant, List<Operation> operations, List<String> requiredLeases) {
       this(tenant, operations, requiredLeases, QueueCaps.NONE);

@@ -62,6 +62,11 @@ public final class ApiRequest {
     return tenant;
   }
 
+  /** In place of {@link #tenant}, for a handler that checks all its names against the grants. */
+  public Tenancy.Access access() {
+    return api.tenancy().access(ctx);
+  }
+
   /**
    * The tenant whose totals the request may see. Null, meaning all tenants, for the operator, whose
    * requests carry no tenant.

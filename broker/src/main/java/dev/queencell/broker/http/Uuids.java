@@ -4,7 +4,7 @@ import java.util.UUID;
 
 /** Strict parser for UUIDs from clients: only the canonical 36 characters, in either case. */
 public final class Uuids {
-  private static final int CHARS = 36;
+  static final int CHARS = 36;
 
   private Uuids() {}
 

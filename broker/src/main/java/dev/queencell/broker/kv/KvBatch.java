@@ -1,5 +1,6 @@
 package dev.queencell.broker.kv;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.entries.EntryPage;
 import dev.queencell.broker.entries.EntryStore;
@@ -49,6 +50,7 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
   private final boolean inTransaction;
 
   private final UUID tenant;
+  private final Grants grants;
   private final boolean readsPages;
   private TenantShares.Share share;
   private long pageBytesMax;
@@ -57,9 +59,16 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
   private int failedIndex;
 
   /** Parses and validates all operations, and holds heap for their results until it is closed. */
-  public KvBatch(EntryStore store, UUID tenant, List<Fields> operations, boolean inTransaction) {
+  public KvBatch(
+      EntryStore store,
+      UUID tenant,
+      Grants grants,
+      List<Fields> operations,
+      boolean inTransaction) {
     this.store = store;
     this.operations = operations.stream().map(new KvReader(tenant, inTransaction)::read).toList();
+    this.operations.forEach(operation -> operation.requireGrant(grants));
+    this.grants = grants;
     this.verdicts = new KvRules.Verdict[operations.size()];
     this.entries = new Entry[operations.size()];
     this.pages = new EntryPage[operations.size()];
@@ -230,8 +239,12 @@ public final class KvBatch implements TransactionParticipant, AutoCloseable {
     return results;
   }
 
+  /** Adds a key's value and version. A grant to write alone does not show the value. */
   private ObjectNode current(int index, ObjectNode into) {
     var entry = entries[index];
+    if (entry != null && !grants.mayReadPair(entry.key().space(), entry.key().key())) {
+      return into.putNull("value").put("version", entry.version());
+    }
     if (entry != null) {
       return into.putRawValue("value", store.value(entry)).put("version", entry.version());
     }

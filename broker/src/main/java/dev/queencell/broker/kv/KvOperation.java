@@ -1,9 +1,11 @@
 package dev.queencell.broker.kv;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.entries.Range;
 import dev.queencell.broker.store.EntryKey;
 import dev.queencell.broker.store.Slice;
 import java.math.BigDecimal;
+import java.util.List;
 
 /** One parsed operation of a request to the key-value API. */
 sealed interface KvOperation {
@@ -17,6 +19,26 @@ sealed interface KvOperation {
       case Incr _ -> "incr";
       case Scan scan -> scan.range().keys() == null ? "getPrefix" : "getMany";
     };
+  }
+
+  /** Refuses an operation outside the grants. No grant allows a read by prefix, or opens locks. */
+  default void requireGrant(Grants grants) {
+    if (!grants.isLimited()) {
+      return;
+    }
+    var keys =
+        switch (this) {
+          case OnKey one -> List.of(one.key());
+          case Scan scan when scan.range().keys() != null -> scan.range().named();
+          case Scan _ -> throw Grants.closed();
+        };
+    boolean reads = this instanceof Get || this instanceof Check || this instanceof Scan;
+    for (var key : keys) {
+      if (key.space().equals(LockOperation.NAMESPACE)) {
+        throw Grants.closed();
+      }
+      grants.requirePair(key.space(), key.key(), !reads);
+    }
   }
 
   /** A key-value operation on a single key, which the writer thread evaluates. */

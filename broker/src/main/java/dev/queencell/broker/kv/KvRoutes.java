@@ -219,8 +219,9 @@ public final class KvRoutes {
     }
 
     void run(List<Fields> requested, Function<List<ObjectNode>, ObjectNode> documentOf) {
-      var tenant = tenancy.of(exchange);
-      var batch = new KvBatch(store, tenant, requested, false);
+      var access = tenancy.access(exchange);
+      var tenant = access.tenant();
+      var batch = new KvBatch(store, tenant, access.grants(), requested, false);
       Function<Boolean, Written> write =
           applied -> {
             var document =

@@ -1,5 +1,6 @@
 package dev.queencell.broker.message;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.route.Route;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
@@ -63,13 +64,13 @@ final class AckAndPop {
    *
    * @throws HttpProblem 400 when the body or the query is invalid; then nothing is started
    */
-  void start(Engine engine, byte[] body) {
+  void start(Engine engine, Grants grants, byte[] body) {
     var acks = AckBody.parseBatch(body, exchange.ignored).sentIn(exchange);
     check(acks.items());
     var endBurst = engine.burst();
     CompletableFuture<List<AckOutcome>> outcomes;
     try {
-      outcomes = engine.startAck(query.request().tenant(), acks.group(), acks.items());
+      outcomes = engine.startAck(query.request().tenant(), grants, acks.group(), acks.items());
       if (refusedByProxy == null && !pops.arePaused()) {
         pop = pops.start(exchange, query);
       }

@@ -85,11 +85,13 @@ public record MessageRoutes(
 
   private void pushOnThread(Context ctx, BrokerExchange exchange) {
     var unread = engine.shares().pushHolds.unread;
-    push(exchange, unread.enter(tenancy.of(exchange), ctx.req().getContentLengthLong()));
+    push(
+        exchange,
+        unread.enter(tenancy.access(exchange).tenant(), ctx.req().getContentLengthLong()));
   }
 
   private String queue(Context ctx) {
-    return QueueInPath.toUse(ctx, engine, tenancy.of(ctx));
+    return QueueInPath.toUse(ctx, engine, tenancy.access(ctx));
   }
 
   private static String partition(Context ctx) {
@@ -209,7 +211,7 @@ public record MessageRoutes(
    * @param ticket null for a push that need not wait
    */
   private void push(BrokerExchange exchange, Ticket ticket) {
-    Consumer<byte[]> store = body -> pushes.serve(exchange, tenancy.of(exchange), body);
+    Consumer<byte[]> store = body -> pushes.serve(exchange, tenancy.access(exchange), body);
     if (ticket == null) {
       exchange.readBody(store);
     } else {
@@ -221,17 +223,19 @@ public record MessageRoutes(
   private void pop(BrokerExchange exchange, String queue, String partition) {
     // A pop's response must not be served again from an HTTP cache.
     exchange.responseHeader("Cache-Control", "no-store");
-    pops.serve(exchange, tenancy.of(exchange), queue, partition);
+    pops.serve(exchange, tenancy.access(exchange), queue, partition);
   }
 
   private void ackAndPop(BrokerExchange exchange, String queue, String partition) {
     var query = Query.parse(exchange.query());
-    var pop = PopQuery.of(exchange, tenancy.of(exchange), queue, partition, query, pops.config());
-    exchange.readBody(body -> new AckAndPop(exchange, pops, pop, query).start(engine, body));
+    var access = tenancy.access(exchange);
+    var pop = PopQuery.of(exchange, access, queue, partition, query, pops.config());
+    exchange.readBody(
+        body -> new AckAndPop(exchange, pops, pop, query).start(engine, access.grants(), body));
   }
 
   private void ack(BrokerExchange exchange, boolean batch) {
-    var tenant = tenancy.of(exchange);
+    var access = tenancy.access(exchange);
     exchange.readBody(
         body -> {
           exchange.ignored.addQuery(exchange.query());
@@ -240,7 +244,8 @@ public record MessageRoutes(
                   ? AckBody.parseBatch(body, exchange.ignored)
                   : AckBody.parseSingle(body, exchange.ignored);
           exchange.then(
-              engine.startAck(tenant, ack.group(), ack.sentIn(exchange).items()),
+              engine.startAck(
+                  access.tenant(), access.grants(), ack.group(), ack.sentIn(exchange).items()),
               outcomes -> exchange.send(200, AckResponse.write(ack.items(), outcomes)));
         });
   }
@@ -248,7 +253,9 @@ public record MessageRoutes(
   private void renew(BrokerExchange exchange, String leaseId) {
     MissingFeatures.refuse(RENEWAL, exchange.query());
     exchange.ignored.addQuery(exchange.query());
-    var tenant = tenancy.of(exchange);
+    var access = tenancy.access(exchange);
+    access.grants().requireConsumer();
+    var tenant = access.tenant();
     exchange.readBody(
         body ->
             exchange.then(

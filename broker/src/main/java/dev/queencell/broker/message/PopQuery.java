@@ -13,10 +13,10 @@ import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.http.Times;
 import dev.queencell.platform.HttpProblem;
 import java.util.Locale;
-import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
@@ -44,11 +44,12 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
    *
    * @param queue null for a discovery pop
    * @param partition null for any
-   * @throws HttpProblem 400 when a value is invalid, or values contradict each other
+   * @throws HttpProblem 400 when a value is invalid, or values contradict each other; 403 when the
+   *     grants do not allow the pop
    */
   static PopQuery of(
       BrokerExchange exchange,
-      UUID tenant,
+      Access access,
       String queue,
       String partition,
       Query query,
@@ -70,6 +71,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
             (long) query.integer("timeout", config.popDefaultTimeoutMs()), 0, Limits.WAIT_MS_MAX);
     int leaseSeconds = Math.min(query.integer("leaseSeconds", 0), Limits.LEASE_SECONDS_MAX);
     var groupName = queueMode ? PopRequest.QUEUE_MODE : Names.checked(group, "consumerGroup");
+    access.grants().requireConsume(queue, partition, groupName);
     boolean fromNew =
         fromNew(query.text("subscriptionMode"), from, config.subscribeFromNew()) && !queueMode;
     var fromInstant = queueMode || from == null ? null : Times.parse(from);
@@ -86,7 +88,7 @@ record PopQuery(PopRequest request, boolean longPoll, long timeoutMs, PopRespons
     UnaryOperator<String> header = exchange::header;
     var request =
         new PopRequest(
-            tenant,
+            access.tenant(),
             queue,
             partition,
             queue == null ? namespace : null,

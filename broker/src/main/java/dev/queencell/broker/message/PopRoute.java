@@ -8,10 +8,10 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.HttpCounters;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.message.Pops.Pop;
 import dev.queencell.platform.Json;
-import java.util.UUID;
 
 /**
  * Handles a pop request of the native (non-SQS) API: parses the query, starts the pop, and sends
@@ -25,9 +25,9 @@ public record PopRoute(Pops pops, PayloadCipher cipher, ApiConfig config, HttpCo
    * @param queue null for a discovery pop
    * @param partition null for any
    */
-  void serve(BrokerExchange exchange, UUID tenant, String queue, String partition) {
+  void serve(BrokerExchange exchange, Access access, String queue, String partition) {
     var parameters = Query.parse(exchange.query());
-    var query = PopQuery.of(exchange, tenant, queue, partition, parameters, config);
+    var query = PopQuery.of(exchange, access, queue, partition, parameters, config);
     parameters.reportUnread(exchange.ignored);
     var request = query.request();
     if (queue == null && request.namespace() == null && request.task() == null) {

@@ -12,6 +12,7 @@ import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.http.BrokerExchange;
 import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Query;
+import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.spool.Pushes;
 import dev.queencell.http.TraceContext;
 import dev.queencell.http.selector.MessageCount;
@@ -34,7 +35,8 @@ public record PushRoute(Engine engine, Pushes pushes) {
   private static final int AGAIN_WINDOW_SECONDS_MIN = 60;
 
   /** Stores a push. Blocks only for one that may have been stored before ({@code again=true}). */
-  void serve(BrokerExchange exchange, UUID tenant, byte[] body) {
+  void serve(BrokerExchange exchange, Access access, byte[] body) {
+    var tenant = access.tenant();
     boolean again = exchange.query() != null && Query.parse(exchange.query()).flag("again");
     exchange.ignored.addQuery(exchange.query());
     var items =
@@ -45,6 +47,7 @@ public record PushRoute(Engine engine, Pushes pushes) {
                 TraceContext.ofRequest(exchange::headerValues),
                 exchange.ignored),
             OwnerForward.tagOf(exchange.header(OwnerForward.LEASE_HEADER), again));
+    access.grants().requireProduce(items, PushItem::queue, PushItem::partition);
     var uncovered = again ? notDeduplicated(tenant, items) : List.<PushItem>of();
     if (uncovered.isEmpty()) {
       exchange.then(

@@ -2,6 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.api.json.JsonScan.Kind;
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions.Operation;
 import dev.queencell.broker.engine.Transactions.Push;
@@ -35,6 +36,17 @@ record TransactionBody(
   static TransactionBody parse(
       byte[] body, Slice producer, TraceContext trace, IgnoredFields ignored) {
     return new Parser(new ItemReader(body, "operations", producer, ignored).tracedBy(trace)).read();
+  }
+
+  /** The messages that the operations push. */
+  List<PushItem> pushes() {
+    var items = new ArrayList<PushItem>();
+    for (var operation : operations) {
+      if (operation instanceof Push push) {
+        items.add(push.item());
+      }
+    }
+    return items;
   }
 
   /** The operations, with their messages tagged from {@code first} on; untagged if it is null. */

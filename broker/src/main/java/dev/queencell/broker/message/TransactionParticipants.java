@@ -2,6 +2,7 @@ package dev.queencell.broker.message;
 
 import dev.queencell.broker.entries.EntryStore;
 import dev.queencell.broker.entries.Refusal;
+import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.kv.KvBatch;
 import dev.queencell.broker.maintenance.Maintenance;
 import dev.queencell.broker.maintenance.Switches;
@@ -10,7 +11,6 @@ import dev.queencell.broker.timers.TimerBatch;
 import dev.queencell.broker.writer.TransactionParticipant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -28,12 +28,13 @@ final class TransactionParticipants implements AutoCloseable {
   TransactionParticipants(
       EntryStore store,
       Maintenance maintenance,
-      UUID tenant,
+      Access access,
       Slice producer,
       int schedulesMax,
       TransactionBody body) {
 
-    timers = new TimerBatch(tenant, producer, schedulesMax, body.timers());
+    timers =
+        new TimerBatch(access.tenant(), access.grants(), producer, schedulesMax, body.timers());
     firstIndex = body.operations().size();
     if (!body.kv().isEmpty() && maintenance.paused(Switches.Kind.KV)) {
       throw paused("kv");
@@ -41,7 +42,7 @@ final class TransactionParticipants implements AutoCloseable {
     if (timers.schedules() && maintenance.paused(Switches.Kind.TIMERS_SCHEDULE)) {
       throw paused("timers");
     }
-    kv = new KvBatch(store, tenant, body.kv(), true);
+    kv = new KvBatch(store, access.tenant(), access.grants(), body.kv(), true);
     if (!body.kv().isEmpty()) {
       all.add(kv);
     }

@@ -4,6 +4,7 @@ import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.route.Repeat;
 import dev.queencell.api.route.Route;
 import dev.queencell.api.route.RouteTable;
+import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushTag;
 import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.engine.Transactions.Ack;
@@ -20,6 +21,7 @@ import dev.queencell.broker.http.OwnerForward;
 import dev.queencell.broker.http.Refusals;
 import dev.queencell.broker.http.SelectorExchange;
 import dev.queencell.broker.http.Tenancy;
+import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.http.ThreadExchange;
 import dev.queencell.broker.json.JsonOut;
 import dev.queencell.broker.maintenance.Maintenance;
@@ -72,7 +74,7 @@ public record TransactionRoutes(
   }
 
   private void serve(BrokerExchange exchange) {
-    var call = new Call(exchange, tenancy.of(exchange));
+    var call = new Call(exchange, tenancy.access(exchange));
     exchange.readBody(call::read, call::refuse);
   }
 
@@ -81,25 +83,30 @@ public record TransactionRoutes(
    */
   private final class Call {
     private final BrokerExchange exchange;
-    private final UUID tenant;
+    private final Access access;
     private TransactionBody parsed;
     private Transactions.Request request;
     private TransactionParticipants participants;
 
-    Call(BrokerExchange exchange, UUID tenant) {
+    Call(BrokerExchange exchange, Access access) {
       this.exchange = exchange;
-      this.tenant = tenant;
+      this.access = access;
     }
 
     void read(byte[] body) {
       var producer = exchange.producer();
       var trace = TraceContext.ofRequest(exchange::headerValues);
       parsed = TransactionBody.parse(body, producer, trace, exchange.ignored);
+      access.grants().requireProduce(parsed.pushes(), PushItem::queue, PushItem::partition);
       exchange.ignored.addQuery(exchange.query());
       var tag = OwnerForward.tagOf(exchange.header(OwnerForward.LEASE_HEADER), false);
       request =
           new Transactions.Request(
-              tenant, parsed.tagged(tag), parsed.requiredLeases(), exchange.caps());
+              access.tenant(),
+              parsed.tagged(tag),
+              parsed.requiredLeases(),
+              exchange.caps(),
+              access.grants());
       var earlier = PushTag.isRepeat(tag) ? transactions.earlierOutcome(request) : null;
       if (earlier != null) {
         // The results of key-value and timer operations are not stored.
@@ -114,7 +121,7 @@ public record TransactionRoutes(
           hasTimers(),
           () ->
               new TransactionParticipants(
-                  store, maintenance, tenant, producer, schedulesMax, parsed),
+                  store, maintenance, access, producer, schedulesMax, parsed),
           this::start,
           this::refuse);
     }

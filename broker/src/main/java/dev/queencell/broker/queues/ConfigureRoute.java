@@ -11,6 +11,7 @@ import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.IgnoredFields;
 import dev.queencell.broker.http.MissingFeatures;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.http.Times;
 import dev.queencell.broker.json.BodyScan;
 import dev.queencell.broker.store.OptionTable;
@@ -18,7 +19,6 @@ import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.time.Instant;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -35,11 +35,13 @@ public record ConfigureRoute(Engine engine) {
 
   public void register(ApiRoutes routes) {
     routes.post(
-        "/api/v1/configure", request -> configure(request, request.tenant(), request.utf8Json()));
+        "/api/v1/configure", request -> configure(request, request.access(), request.utf8Json()));
   }
 
-  private Document configure(ApiRequest request, UUID tenant, ObjectNode body) {
+  private Document configure(ApiRequest request, Access access, ObjectNode body) {
+    var tenant = access.tenant();
     var queue = queueName(body);
+    access.grants().requireQueue(queue);
     boolean replace = replaces(body.get("mode"));
     var options = options(body);
     MissingFeatures.refuse(body);
@@ -57,7 +59,8 @@ public record ConfigureRoute(Engine engine) {
     }
     var settings = new QueueSettings(queue, namespace, task, options, replace);
     try {
-      if (request.ctx.header(InternalHeader.DECLARE_ONLY.field) != null) {
+      if (access.grants().isLimited()
+          || request.ctx.header(InternalHeader.DECLARE_ONLY.field) != null) {
         return switch (engine.declare(tenant, settings, request.exchange.caps())) {
           case Declared.Accepted(var view) ->
               IgnoredFields.addOptions(new QueueDocuments(view).configured(), ignored.stream());

@@ -2,6 +2,7 @@ package dev.queencell.broker.sqs;
 
 import static dev.queencell.api.sqs.SqsError.QUEUE_DOES_NOT_EXIST;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsError;
 import dev.queencell.api.sqs.SqsException;
@@ -10,6 +11,7 @@ import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.http.BrokerExchange;
+import dev.queencell.broker.http.Tenancy.Access;
 import dev.queencell.broker.share.TenantShares.Share;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.platform.HttpProblem;
@@ -43,6 +45,8 @@ final class ActionCall {
   /** Known once the request has been admitted. */
   UUID tenant;
 
+  private Grants grants;
+
   /** Known once the request has been admitted. */
   SqsAction action;
 
@@ -55,6 +59,16 @@ final class ActionCall {
     this.protocol = SqsProtocol.of(exchange::header);
     this.path = path;
     this.engine = engine;
+  }
+
+  void admit(Access access) {
+    tenant = access.tenant();
+    grants = access.grants();
+  }
+
+  /** What the request's API key may use; known once the request has been admitted. */
+  Grants grants() {
+    return grants;
   }
 
   /** Whether the request's path names a queue. */

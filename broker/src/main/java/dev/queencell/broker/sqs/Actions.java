@@ -3,6 +3,7 @@ package dev.queencell.broker.sqs;
 import static dev.queencell.api.sqs.SqsError.INVALID_ACTION;
 import static dev.queencell.api.sqs.SqsError.UNSUPPORTED_OPERATION;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.sqs.SqsAction;
 import dev.queencell.api.sqs.SqsProtocol;
 import dev.queencell.broker.crypto.PayloadCipher;
@@ -46,6 +47,9 @@ public final class Actions implements AutoCloseable {
 
   /** Starts a call. Throws if it is refused at once; otherwise the handler sends the response. */
   void start(ActionCall call, Parameters parameters) {
+    if (call.grants().isLimited()) {
+      requireGrant(call, parameters);
+    }
     boolean namesNoQueue =
         call.action == SqsAction.CREATE_QUEUE || call.action == SqsAction.LIST_QUEUES;
     if (namesNoQueue && call.isAtQueue() && call.protocol == SqsProtocol.QUERY) {
@@ -78,6 +82,21 @@ public final class Actions implements AutoCloseable {
           throw UNSUPPORTED_OPERATION.because(
               call.action.wireName() + " is not supported: the scopes of an API key grant access.");
     }
+  }
+
+  /** SQS has neither partitions nor groups, so its actions need a grant for the whole queue. */
+  private static void requireGrant(ActionCall call, Parameters parameters) {
+    if (!call.action.isOpenToGrants()) {
+      throw Grants.closed();
+    }
+    var queue =
+        call.action == SqsAction.GET_QUEUE_URL
+            ? parameters.required("QueueName")
+            : call.queueName(parameters);
+    var access = call.action.access();
+    call.grants()
+        .requireWholeQueue(
+            queue, access != SqsAction.Access.CONSUME, access != SqsAction.Access.PRODUCE);
   }
 
   private void onQueue(ActionCall call, Parameters parameters, Consumer<SqsQueue> action) {

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -321,6 +322,11 @@ record QueueAttributes(SqsCalls calls, PayloadCipher cipher) {
     }
     if (!names.contains(ALL)) {
       all.keySet().retainAll(names);
+    }
+    if (call.grants().isLimited()) {
+      // The policies name other queues.
+      Stream.of(Attribute.REDRIVE_POLICY, Attribute.REDRIVE_ALLOW_POLICY, Attribute.POLICY)
+          .forEach(policy -> all.remove(policy.wireName));
     }
     all.values().removeIf(Objects::isNull);
     return all;

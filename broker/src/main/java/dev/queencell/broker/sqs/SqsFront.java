@@ -98,7 +98,7 @@ public record SqsFront(
     call.action = action.get();
     exchange.readBody(
         body -> {
-          call.tenant = tenancy.of(exchange);
+          call.admit(tenancy.access(exchange));
           actions.start(call, parameters(call, body));
         },
         call::refuse);
@@ -151,7 +151,7 @@ public record SqsFront(
       Routing.assign(ctx, route(ctx, call.action));
     }
     admit(ctx, bearer, call.action);
-    call.tenant = tenancy.of(call.exchange);
+    call.admit(tenancy.access(call.exchange));
     OwnerForward.alsoSend(ctx, () -> forwardedHeaders(call));
     if (engine.role() == Engine.Role.STANDBY) {
       throw new EngineUnavailableException("this broker is a standby", engine.ownerUrl());
@@ -264,6 +264,7 @@ public record SqsFront(
         "/",
         action == null ? AccessLevel.ADMIN : level(action),
         RouteClass.BLOCKED,
+        false,
         null,
         action == null ? Route.Billing.READ : action.billing(),
         action == null ? Repeat.NEVER : action.repeat(),

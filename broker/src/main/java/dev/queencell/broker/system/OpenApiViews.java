@@ -22,6 +22,8 @@ final class OpenApiViews {
       "/paths/~1api~1v1~1configure/post/requestBody/content/application~1json/schema/properties";
   private static final String TENANT_HEADER = "#/components/parameters/tenant";
 
+  private static final String OPEN_TO_GRANTS = "Open to an API key with grants.";
+
   /** A proxy responds to these paths itself, for its load balancer. */
   private static final List<String> PROBES = List.of("/live", "/ready");
 
@@ -45,9 +47,14 @@ final class OpenApiViews {
     var document = ofBroker();
     var paths = document.withObject("/paths");
     for (var route : RouteTable.all()) {
+      var path = route.path().replace('<', '{').replace('>', '}');
+      var method = route.method().toLowerCase(Locale.ROOT);
       if (route.routeClass() == RouteClass.BLOCKED || route.routeClass() == RouteClass.OPERATOR) {
-        var path = route.path().replace('<', '{').replace('>', '}');
-        paths.withObjectProperty(path).remove(route.method().toLowerCase(Locale.ROOT));
+        paths.withObjectProperty(path).remove(method);
+      } else if (route.isOpenToGrants()) {
+        var operation = paths.withObjectProperty(path).withObjectProperty(method);
+        var text = operation.path("description").asString("");
+        operation.put("description", (text + "\n\n" + OPEN_TO_GRANTS).strip());
       }
     }
     paths.remove(PROBES).removeIf(JsonNode::isEmpty);

@@ -9,7 +9,7 @@ import dev.queencell.broker.http.ApiConfig;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Query;
 import dev.queencell.broker.http.Responses;
-import dev.queencell.broker.http.Uuids;
+import dev.queencell.broker.http.Tenancy;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.process.BuildIdentity;
 import io.javalin.config.RoutesConfig;
@@ -37,7 +37,7 @@ public record StatusRoutes(
   /** A broker is healthy as the owner or as a standby, but not while it loads. */
   private void health(Context ctx) throws IOException {
     var tenant = ctx.header(InternalHeader.TENANT.field);
-    boolean connected = databaseResponds(tenant == null ? null : Uuids.parse(tenant));
+    boolean connected = databaseResponds(tenant == null ? null : Tenancy.tenantIn(tenant));
     var role = engine.role();
     boolean ready = connected && role != Engine.Role.LOADING;
     var response =

@@ -1,5 +1,6 @@
 package dev.queencell.broker.timers;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.entries.Refusal;
 import dev.queencell.broker.http.Fields;
@@ -59,7 +60,8 @@ public final class TimerBatch implements TransactionParticipant {
    * @param producer the authenticated producer; null for none
    * @param schedulesMax how many schedules the tenant may have
    */
-  public TimerBatch(UUID tenant, Slice producer, int schedulesMax, List<Fields> requested) {
+  public TimerBatch(
+      UUID tenant, Grants grants, Slice producer, int schedulesMax, List<Fields> requested) {
     this.tenant = tenant;
     this.schedulesMax = schedulesMax;
     this.producer = producer == null ? null : producer.text();
@@ -67,7 +69,9 @@ public final class TimerBatch implements TransactionParticipant {
     for (var fields : requested) {
       operations.add(TimerOperation.read(tenant, fields));
       ignored.add(IgnoredFields.shown(fields.unread()));
-      if (!named.add(operations.getLast().key())) {
+      var key = operations.getLast().key();
+      grants.requireTimer(key.space(), key.key(), true);
+      if (!named.add(key)) {
         throw fields.wrong("timerKey", "appears twice; a request may use each timer only once");
       }
     }

@@ -56,10 +56,12 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   }
 
   private List<ObjectNode> run(ApiRequest request, List<Fields> operations) {
-    var tenant = request.tenant();
+    var access = request.access();
+    var tenant = access.tenant();
     var batch =
         new TimerBatch(
             tenant,
+            access.grants(),
             request.exchange.producer(),
             PlanHeaders.limit(request.ctx::header, PlanHeaders.SCHEDULES_MAX),
             operations);
@@ -73,7 +75,9 @@ public record TimerRoutes(EntryStore store, Maintenance maintenance) {
   }
 
   private ObjectNode peek(ApiRequest request) {
-    var key = TimerOperation.keyOf(request.tenant(), inPath(request));
+    var access = request.access();
+    var key = TimerOperation.keyOf(access.tenant(), inPath(request));
+    access.grants().requireTimer(key.space(), key.key(), false);
     var found =
         store
             .page(Range.of(key, "").only(List.of(key.key())), 1, true, EntryPage.BYTES_MAX)

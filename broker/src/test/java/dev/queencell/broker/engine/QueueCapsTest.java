@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.http.Fields;
@@ -61,7 +62,7 @@ class QueueCapsTest {
 
   private void timer(String queue, String key, ObjectNode operation) {
     var fields = Fields.of(Json.bytes(operation.put("queue", queue).put("timerKey", key)));
-    var batch = new TimerBatch(TENANT, null, 0, List.of(fields));
+    var batch = new TimerBatch(TENANT, Grants.ALL, null, 0, List.of(fields));
     assertTrue(new TransactionCalls(cell.engine.calls()).transact(TENANT, batch, caps));
   }
 

@@ -4,6 +4,7 @@ import static dev.queencell.broker.engine.EngineFixture.TENANT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.GatesFixture;
 import dev.queencell.broker.crypto.PayloadCipher;
@@ -73,7 +74,11 @@ final class StateModel {
     boolean cancels = random.nextBoolean();
     var kv =
         new KvBatch(
-            new EntryStore(engine.calls(), PayloadCipher.NONE), TENANT, fields(change), true);
+            new EntryStore(engine.calls(), PayloadCipher.NONE),
+            TENANT,
+            Grants.ALL,
+            fields(change),
+            true);
     var timer = timer(cancels ? "cancel" : "schedule", key, 3_600_000, cancels ? null : "p");
     var outcome =
         new TransactionCalls(engine.calls())
@@ -130,6 +135,7 @@ final class StateModel {
   private TimerBatch timer(String op, String key, int delayMs, String partition) {
     return new TimerBatch(
         TENANT,
+        Grants.ALL,
         null,
         PlanHeaders.NO_LIMIT,
         fields(

@@ -1,5 +1,6 @@
 package dev.queencell.broker.timers;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
@@ -74,7 +75,7 @@ record SimulatedSchedules(Simulation simulation, UUID tenant) {
   /** The results of some operations; throws their refusal. */
   List<ObjectNode> call(String... operations) {
     var fields = Stream.of(operations).map(text -> Fields.of(Json.bytes(json(text)))).toList();
-    var batch = new TimerBatch(tenant, null, SCHEDULES_MAX, fields);
+    var batch = new TimerBatch(tenant, Grants.ALL, null, SCHEDULES_MAX, fields);
     if (!store().transact(tenant, batch)) {
       throw batch.refusal();
     }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
@@ -125,6 +126,7 @@ class OpenMessagesCallsTest extends SharedQueueCase {
       commands.add(
           new AckCommand(
               queue.tenant(),
+              Grants.ALL,
               PopRequest.QUEUE_MODE,
               PartitionId.of(id),
               items.toList(),

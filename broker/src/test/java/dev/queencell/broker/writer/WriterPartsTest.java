@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.engine.IdMint;
@@ -288,7 +289,7 @@ class WriterPartsTest {
       pushes.add(new PushCommand(tenant, List.of(item), QueueCaps.NONE, new RepeatedPushes()));
       inbox.put(pushes.getLast());
     }
-    var ack = new AckCommand(tenant, "g", null, List.of(), FailedBatches.NONE);
+    var ack = new AckCommand(tenant, Grants.ALL, "g", null, List.of(), FailedBatches.NONE);
     inbox.put(ack);
 
     var taken = new ArrayList<Command>();

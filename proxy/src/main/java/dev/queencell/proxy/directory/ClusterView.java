@@ -1,5 +1,6 @@
 package dev.queencell.proxy.directory;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.plan.PlanLimit;
@@ -94,9 +95,15 @@ public record ClusterView(
         terms);
   }
 
-  /** Writes the headers that identify the tenant and authenticate the proxy at a broker. */
-  public void identify(boolean tenantHeader, BiConsumer<String, String> header) {
-    if (tenantHeader) {
+  /**
+   * Writes the headers that identify the tenant and authenticate the proxy at a broker.
+   *
+   * @param grants those of the request's API key, encoded; null for none
+   */
+  public void identify(boolean tenantHeader, String grants, BiConsumer<String, String> header) {
+    if (grants != null) {
+      header.accept(InternalHeader.TENANT.field, brokerTenantUuid + Grants.SEPARATOR + grants);
+    } else if (tenantHeader) {
       header.accept(InternalHeader.TENANT.field, brokerTenantUuid);
     }
     if (cellAuthorization != null) {

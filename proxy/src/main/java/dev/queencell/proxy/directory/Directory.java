@@ -15,6 +15,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -96,12 +97,14 @@ public final class Directory {
     keys =
         replica(
             KEYS_MAX,
+            KeyView::weight,
             Names::keyHashes,
             (found, hash) -> Optional.ofNullable(found.keys().get(hash)),
             before -> listener.changed("key", before.clusterId()));
     keyHashes =
         new Replica<>(
             KEYS_MAX,
+            _ -> 1,
             freshness,
             outage,
             id ->
@@ -301,6 +304,7 @@ public final class Directory {
       Function<Names, Set<String>> kind, Function<Listing, Map<String, ClusterView>> index) {
     return replica(
         CLUSTERS_MAX,
+        _ -> 1,
         kind,
         (found, name) -> Optional.ofNullable(index.apply(found).get(name)).map(this::shared),
         before -> listener.changed("cluster", before.id()));
@@ -308,11 +312,13 @@ public final class Directory {
 
   private <V> Replica<V> replica(
       long entriesMax,
+      ToIntFunction<V> weight,
       Function<Names, Set<String>> kind,
       BiFunction<Listing, String, Optional<V>> pick,
       Consumer<V> replaced) {
     return new Replica<>(
         entriesMax,
+        weight,
         freshness,
         outage,
         name -> lookups.ask(new Lookup(kind, name)).thenApply(found -> pick.apply(found, name)),

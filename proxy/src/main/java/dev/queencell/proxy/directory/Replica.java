@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /**
@@ -45,6 +46,7 @@ final class Replica<V> {
   private final Map<String, CompletableFuture<Optional<V>>> running = new HashMap<>();
 
   /**
+   * @param weight for how many entries a value counts
    * @param source looks a name up at the tenant state, without blocking
    * @param listener receives the name and the former value of each change, under the replica's
    *     lock, and must not wait; the value is null when the name was not cached, or is only evicted
@@ -52,6 +54,7 @@ final class Replica<V> {
    */
   Replica(
       long entriesMax,
+      ToIntFunction<V> weight,
       Freshness freshness,
       StateOutage outage,
       Function<String, CompletableFuture<Optional<V>>> source,
@@ -66,7 +69,8 @@ final class Replica<V> {
         };
     this.entries =
         Caffeine.newBuilder()
-            .maximumSize(entriesMax)
+            .maximumWeight(entriesMax)
+            .<String, Entry<V>>weigher((_, entry) -> weight.applyAsInt(entry.value()))
             .executor(Runnable::run)
             .<String, Entry<V>>evictionListener((name, _, _) -> this.listener.accept(name, null))
             .build();

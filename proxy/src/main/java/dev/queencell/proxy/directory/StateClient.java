@@ -88,7 +88,9 @@ public final class StateClient {
   private static final List<Header> JSON =
       List.of(new BasicHeader("Content-Type", ContentType.APPLICATION_JSON));
   private static final long TIMEOUT_MS = 2_000;
-  private static final int RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
+
+  /** Holds a page of a thousand API keys with the largest grants. */
+  private static final int RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 
   final String base;
   private final String token;

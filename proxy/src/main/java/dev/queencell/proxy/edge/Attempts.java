@@ -183,7 +183,11 @@ final class Attempts {
     head.begin(method, exchange.http.path(), nextQuery(), owner.host(), owner.port());
     exchange.wire.toBroker(exchange, head);
     var tenant = edge.headersOf(cluster, exchange.limits.use());
-    head.lines(tenant.ofAll());
+    if (exchange.key == null || exchange.key.grants() == null) {
+      head.lines(tenant.ofAll());
+    } else {
+      edge.writeTenant(cluster, exchange.key.grants(), head);
+    }
     if (leaseId != null) {
       head.lines(tenant.ofPlan());
       head.header(InternalHeader.LEASE.field, leaseId);

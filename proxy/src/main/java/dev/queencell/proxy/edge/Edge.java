@@ -122,7 +122,7 @@ public final class Edge implements ChangeFollower.Listener {
     var known = use.headers;
     boolean isEnforced = enforcement.isOn();
     if (known == null || known.isEnforced() != isEnforced || !known.cluster().equals(cluster)) {
-      var ofAll = RequestBytes.encode(head -> writeTenant(cluster, head));
+      var ofAll = RequestBytes.encode(head -> writeTenant(cluster, null, head));
       var ofPlan = RequestBytes.encode(head -> writePlan(cluster, head));
       known = new TenantHeaders(cluster, isEnforced, ofAll, ofPlan);
       use.headers = known;
@@ -130,9 +130,9 @@ public final class Edge implements ChangeFollower.Listener {
     return known;
   }
 
-  private void writeTenant(ClusterView cluster, RequestBytes head) {
-    cluster.identify(policy.tenantHeader(), head::header);
-
+  /** Writes the headers for every call, with the encoded grants of an API key or null. */
+  void writeTenant(ClusterView cluster, String grants, RequestBytes head) {
+    cluster.identify(policy.tenantHeader(), grants, head::header);
     writeLimits(cluster, Use.LIMIT, head);
   }
 

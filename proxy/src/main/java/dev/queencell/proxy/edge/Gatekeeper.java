@@ -1,5 +1,6 @@
 package dev.queencell.proxy.edge;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.route.Feature;
 import dev.queencell.api.route.Operation;
 import dev.queencell.api.route.Route;
@@ -23,9 +24,9 @@ import java.util.Optional;
 /**
  * Authenticates and authorises requests. It finds the tenant's cluster (its set of queues) for a
  * request, and then checks, in this order: the cluster's status, the route, the API key or session,
- * and its scopes. A failed check refuses the request before a later check can reveal anything. If
- * any host name is shared by clusters, authentication precedes the status check, so only
- * authenticated clients can see a status.
+ * and its scopes or grants. A failed check refuses the request before a later check can reveal
+ * anything. If any host name is shared by clusters, authentication precedes the status check, so
+ * only authenticated clients can see a status.
  *
  * <p>Thread-safe.
  */
@@ -191,7 +192,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
       refuseByStatus(cluster, exchange.route);
     }
     if (!onlyDeclares(principal.key(), exchange.route)) {
-      authorize(principal, neededClass(exchange.route));
+      authorize(principal, exchange.route, neededClass(exchange.route));
     }
     if (principal.key() != null) {
       noteKey(exchange, principal.key());
@@ -226,7 +227,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
   public void checkKey(KeyView key, ClusterView cluster, Route route, RouteClass needed) {
     refuseByStatus(cluster, route);
     refuseByRoute(cluster, route);
-    authorize(new Principal(key, null), needed);
+    authorize(new Principal(key, null), route, needed);
   }
 
   /**
@@ -337,11 +338,18 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
     }
   }
 
-  private static void authorize(Principal principal, RouteClass routeClass) {
+  private void authorize(Principal principal, Route route, RouteClass routeClass) {
     var session = principal.session();
     if (routeClass == RouteClass.OPERATOR) {
       if (session == null || !session.operator()) {
         throw Refusals.routeBlocked();
+      }
+      return;
+    }
+    if (session == null && principal.key().grants() != null) {
+      // The broker checks the names, by the grants in the tenant header.
+      if (!route.isOpenToGrants() || !policy.tenantHeader()) {
+        throw Grants.closed();
       }
       return;
     }

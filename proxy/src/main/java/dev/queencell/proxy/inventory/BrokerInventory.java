@@ -194,7 +194,7 @@ public final class BrokerInventory implements Inventory {
   private Optional<JsonNode> get(ClusterView cluster, String pathAndQuery) {
     var broker = owners.of(cluster.brokers());
     var request = new HttpGet(broker.url(pathAndQuery));
-    cluster.identify(tenantHeader, request::addHeader);
+    cluster.identify(tenantHeader, null, request::addHeader);
     try {
       var response = calls.send(request, TIMEOUT_MS, RESPONSE_BYTES_MAX);
       return switch (response.status()) {

@@ -106,6 +106,7 @@ public final class RouteClassifier {
         "*",
         AccessLevel.READ_WRITE,
         routeClass,
+        false,
         null,
         Route.Billing.READ,
         repeat,

@@ -39,6 +39,7 @@ final class SqsRoutes {
         action.wireName(),
         AccessLevel.READ_WRITE,
         routeClass(action),
+        action.isOpenToGrants(),
         Feature.SQS,
         action.billing(),
         action.repeat(),

@@ -23,7 +23,12 @@ class ReplicaTest {
   private final List<CompletableFuture<Optional<String>>> questions = new ArrayList<>();
   private final Replica<String> replica =
       new Replica<>(
-          100, freshness, new StateOutage(nowNs::get, 2_000), _ -> question(), (_, _) -> {});
+          100,
+          _ -> 1,
+          freshness,
+          new StateOutage(nowNs::get, 2_000),
+          _ -> question(),
+          (_, _) -> {});
 
   @BeforeEach
   void follow() {

@@ -2,6 +2,7 @@ package dev.queencell.state.cli;
 
 import static dev.queencell.state.cli.ControlPlane.part;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.platform.Json;
 import java.io.PrintStream;
 import java.util.List;
@@ -15,6 +16,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
+import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -232,18 +234,31 @@ final class Commands {
   void key(
       @Parameters(paramLabel = "CLUSTER") String cluster,
       @Option(names = "--name", defaultValue = "default") String name,
-      @Option(names = "--scopes", split = ",", defaultValue = "produce,consume,admin,read")
-          List<String> scopes) {
+      @Option(names = "--scopes", split = ",") List<String> scopes,
+      @Option(names = "--grants") String grants) {
+    var usual = grants == null ? List.of("produce", "consume", "admin", "read") : null;
     var body =
         Json.object()
             .put("cluster_id", text(cluster(cluster), "id"))
             .put("name", name)
-            .putPOJO("scopes", scopes);
+            .putPOJO("scopes", scopes == null ? usual : scopes)
+            .set("grants", grants == null ? null : grantList(grants));
     var response = plane.post("/keys", body);
     print(
         response,
         "key id  %s\nkey     %s".formatted(text(response, "id"), keyText(response))
             + sqs.text(plane, response));
+  }
+
+  private static JsonNode grantList(String json) {
+    try {
+      return Grants.read(Json.mapper().readTree(json)).json();
+    } catch (JacksonException e) {
+      throw new CommandException(
+          "--grants takes JSON, such as [{\"queue\":\"orders\",\"ops\":[\"produce\"]}]");
+    } catch (IllegalArgumentException e) {
+      throw new CommandException(e.getMessage());
+    }
   }
 
   @Command
@@ -258,7 +273,8 @@ final class Commands {
         "created_at",
         "last_used_at",
         "expires_at",
-        "revoked_at");
+        "revoked_at",
+        "grants");
   }
 
   @Command

@@ -6,8 +6,8 @@ import java.sql.SQLException;
 import java.util.UUID;
 
 /**
- * Rotates an API key: issues a new key with the same name and scopes. The old key stays valid for
- * an overlap period in which its users switch, and is then revoked automatically.
+ * Rotates an API key: issues a new key with the same name, scopes and grants. The old key stays
+ * valid for an overlap period in which its users switch, and is then revoked automatically.
  */
 public final class KeyRotation {
   /**
@@ -37,7 +37,7 @@ public final class KeyRotation {
     if (old.revoked()) {
       throw Refusal.conflict("key " + old.id() + " is revoked; issue a new one");
     }
-    var wanted = new Keys.Issue(old.name(), keyHash, old.scopes());
+    var wanted = new Keys.Issue(old.name(), keyHash, old.scopes(), old.grants());
     var issued = Keys.insert(tx, Clusters.lock(tx, old.clusterId()), wanted);
     if (issued.id().equals(old.id())) {
       throw Refusal.conflict("key_hash: the new API key must differ from the one being rotated");

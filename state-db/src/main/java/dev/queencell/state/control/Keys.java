@@ -13,8 +13,10 @@ public final class Keys {
    * A request for an API key.
    *
    * @param keyHash the hash of a key that the caller generated; null generates one here
+   * @param scopes empty for a key with grants
+   * @param grants their JSON; null for a key with scopes
    */
-  public record Issue(String name, String keyHash, List<String> scopes) {}
+  public record Issue(String name, String keyHash, List<String> scopes, String grants) {}
 
   /**
    * An API key that was issued or already existed.
@@ -28,7 +30,7 @@ public final class Keys {
     }
   }
 
-  private record Known(UUID id, UUID clusterId, boolean revoked) {}
+  private record Known(UUID id, UUID clusterId, String grants, boolean revoked) {}
 
   /** An API key with the cluster that owns it, read under a row lock. */
   public record Key(
@@ -36,6 +38,7 @@ public final class Keys {
       String name,
       String keyHash,
       List<String> scopes,
+      String grants,
       boolean revoked,
       UUID replacedBy,
       String expiresAt,
@@ -89,6 +92,7 @@ public final class Keys {
             wanted.name(),
             hash,
             wanted.scopes(),
+            wanted.grants(),
             minted == null);
     if (id.isPresent()) {
       tx.keyCreated(cluster.id(), hash);
@@ -105,6 +109,15 @@ public final class Keys {
       throw Refusal.conflict(
           "key_hash: that API key was revoked and can't be reused; generate a new one");
     }
+    if (wanted.grants() != null && !hasGrants(known, wanted.grants())) {
+      throw Refusal.conflict(
+          "key_hash: that API key exists without these grants; generate a new one");
+    }
     return new Issued(known.id(), true, null);
+  }
+
+  private static boolean hasGrants(Known key, String grants) {
+    return key.grants() != null
+        && Json.mapper().readTree(key.grants()).equals(Json.mapper().readTree(grants));
   }
 }

@@ -74,7 +74,7 @@ public final class Provisioning {
   private static Keys.Issued firstKey(Mutation tx, Clusters.Cluster cluster, String name)
       throws SQLException {
     if (!tx.holds("keys/any_of_cluster", cluster.id())) {
-      return Keys.insert(tx, cluster, new Keys.Issue(name, null, Keys.SCOPES));
+      return Keys.insert(tx, cluster, new Keys.Issue(name, null, Keys.SCOPES, null));
     }
     var known = tx.one("keys/live_by_name", UUID.class, cluster.id(), name).orElse(null);
     return new Keys.Issued(known, true, null);

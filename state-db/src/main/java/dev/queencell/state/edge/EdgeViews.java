@@ -1,5 +1,6 @@
 package dev.queencell.state.edge;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -45,7 +46,25 @@ public final class EdgeViews {
             .orElseThrow(() -> Refusal.keyUnknown("of that hash"));
     var clusterId = UUID.fromString(key.get("cluster_id").stringValue());
     key.set("cluster", clusterById(tx, clusterId));
-    return key.retain("id", "cluster_id", "name", "scopes", "cluster").put("hash", hash);
+    var grants = key.get("grants").stringValue(null);
+    key.retain("id", "cluster_id", "name", "scopes", "cluster").put("hash", hash);
+    return withGrants(key, grants);
+  }
+
+  /**
+   * Adds a key's grants, encoded for the broker. Invalid ones, from an edit of the table, are left
+   * out: that key then allows nothing, and the other keys of a listing still arrive.
+   *
+   * @param grants their JSON; null for a key with scopes
+   */
+  static ObjectNode withGrants(ObjectNode key, String grants) {
+    try {
+      return grants == null
+          ? key
+          : key.put("grants", Grants.read(Json.mapper().readTree(grants)).encode());
+    } catch (IllegalArgumentException e) {
+      return key;
+    }
   }
 
   /** The same by the key's id. */

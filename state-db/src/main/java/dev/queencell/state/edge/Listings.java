@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -77,7 +78,9 @@ public final class Listings {
     key.put("id", row.getString(2))
         .put("cluster_id", row.getString(3))
         .put("name", row.getString(5));
-    List.of(row.getString(4).split(",", -1)).forEach(key.putArray("scopes")::add);
-    return key;
+    Stream.of(row.getString(4).split(",", -1))
+        .filter(scope -> !scope.isEmpty())
+        .forEach(key.putArray("scopes")::add);
+    return EdgeViews.withGrants(key, row.getString(6));
   }
 }

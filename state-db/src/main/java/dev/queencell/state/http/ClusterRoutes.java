@@ -27,6 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.util.RawValue;
 
 /**
  * The routes under {@code /api/cp} for clusters (tenants' sets of queues), with their keys,
@@ -197,8 +198,14 @@ record ClusterRoutes(
 
   /** The keys that a cluster has or had, oldest first, without their hashes. */
   static Object keys(TransactionRunner transactions, UUID clusterId) {
-    return JsonResponses.of(
-        "keys", transactions.rows("keys/of_cluster", clusterId, TransactionRunner.ROWS_MAX));
+    var keys = transactions.rows("keys/of_cluster", clusterId, TransactionRunner.ROWS_MAX);
+    for (var key : keys) {
+      // Parsed, the grants of a thousand keys could take tens of megabytes.
+      key.get("grants")
+          .stringValueOpt()
+          .ifPresent(json -> key.putRawValue("grants", new RawValue(json)));
+    }
+    return JsonResponses.of("keys", keys);
   }
 
   private Object checkKeys(Context ctx) {
@@ -210,13 +217,9 @@ record ClusterRoutes(
   }
 
   private Object issueKey(Context ctx) {
-    var body = Field.body(ctx);
+    var body = Field.bodyWithGrants(ctx);
     var clusterId = body.required("cluster_id").uuid();
-    var wanted =
-        new Keys.Issue(
-            body.required("name").label(),
-            body.optional("key_hash").keyHash(),
-            body.required("scopes").choices(Keys.SCOPES));
+    var wanted = body.key(body.required("name").label(), body.optional("key_hash").keyHash());
     return issued(ctx, transactions.write(tx -> Keys.issue(tx, clusterId, wanted)));
   }
 

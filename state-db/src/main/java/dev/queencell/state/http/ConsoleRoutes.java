@@ -172,10 +172,8 @@ record ConsoleRoutes(
   }
 
   private Object issueKey(Context ctx, Visit visit) {
-    var body = Field.body(ctx);
-    var name = body.required("name").label();
-    var scopes = body.required("scopes").require("some of " + Keys.SCOPES).choices(Keys.SCOPES);
-    var wanted = new Keys.Issue(name, null, scopes);
+    var body = Field.bodyWithGrants(ctx);
+    var wanted = body.key(body.required("name").label(), null);
     return shown(
         ctx, visit.transactions().write(tx -> issueIfCapacity(tx, visit.clusterId(), wanted)));
   }

@@ -1,10 +1,12 @@
 package dev.queencell.state.http;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.Numbers;
 import dev.queencell.state.control.Ids;
+import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Refusal;
 import io.javalin.http.Context;
 import java.net.URI;
@@ -60,13 +62,39 @@ record Field(String name, JsonNode value, boolean isRequired, Consumer<String> o
    * key that is issued without its grants would allow more than its owner intended.
    */
   static Field body(Context ctx) {
-    var body = UnreadInputs.of(ctx).track(object(bytes(ctx)));
-    var grants = body.optional("grants");
+    var body = bodyWithGrants(ctx);
+    body.refuseGrants();
+    return body;
+  }
+
+  /** Reads the body of a call that takes a {@link #key}, or else calls {@link #refuseGrants}. */
+  static Field bodyWithGrants(Context ctx) {
+    return UnreadInputs.of(ctx).track(object(bytes(ctx)));
+  }
+
+  void refuseGrants() {
+    var grants = optional("grants");
     if (grants.isNonEmpty()) {
       throw grants.refusal(
-          "of Queen MQ 2.x are not supported: an API key has access to every queue of its cluster. Restrict the API key by scopes, or give the queues a cluster of their own");
+          "is accepted only in place of scopes, by a call that creates an API key");
     }
-    return body;
+  }
+
+  /** The request for an API key with this body's {@code scopes} or {@code grants}. */
+  Keys.Issue key(String keyName, String keyHash) {
+    var grants = optional("grants");
+    if (!grants.isNonEmpty()) {
+      return new Keys.Issue(keyName, keyHash, required("scopes").choices(Keys.SCOPES), null);
+    }
+    if (optional("scopes").isNonEmpty()) {
+      throw grants.refusal("takes the place of scopes; send only one of them");
+    }
+    try {
+      return new Keys.Issue(
+          keyName, keyHash, List.of(), Grants.read(grants.value).json().toString());
+    } catch (IllegalArgumentException e) {
+      throw Refusal.invalid(e.getMessage());
+    }
   }
 
   /** False for a missing, null, false or empty value. */

@@ -9,7 +9,6 @@ import dev.queencell.state.control.BootstrapBatch;
 import dev.queencell.state.control.Closings;
 import dev.queencell.state.control.Clusters;
 import dev.queencell.state.control.FirstOperator;
-import dev.queencell.state.control.Keys;
 import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Passwords;
 import dev.queencell.state.control.Provisioning;
@@ -101,13 +100,13 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
   }
 
   private Object provision(Context ctx) {
-    var body = Field.body(ctx);
+    var body = Field.bodyWithGrants(ctx);
     var tenantSlug = body.required("tenant_slug").slug();
     var keyHash = body.optional("key_hash").keyHash();
-    var key =
-        keyHash == null
-            ? null
-            : new Keys.Issue(keyName(body), keyHash, body.required("scopes").choices(Keys.SCOPES));
+    if (keyHash == null) {
+      body.refuseGrants();
+    }
+    var key = keyHash == null ? null : body.key(keyName(body), keyHash);
     var role = body.optional("role").or("admin").choice(Members.ROLES);
     var user =
         new Users.Wanted(body.optional("user_id").uuid(), body.optional("email").email(), role);

@@ -2,6 +2,7 @@ package dev.queencell.state.http;
 
 import static dev.queencell.state.http.JsonResponses.json;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import dev.queencell.platform.sql.Tx;
@@ -92,7 +93,11 @@ record UseRoutes(TransactionRunner transactions, int warnPercent) {
 
   private JsonNode clusterOf(String key) {
     try {
-      return transactions.read(tx -> EdgeViews.key(tx, Sha256.hex(key))).get("cluster");
+      var view = transactions.read(tx -> EdgeViews.key(tx, Sha256.hex(key)));
+      if (view.get("scopes").isEmpty()) {
+        throw Grants.closed();
+      }
+      return view.get("cluster");
     } catch (HttpProblem e) {
       throw e.status() == 404 ? unauthorized() : e;
     }

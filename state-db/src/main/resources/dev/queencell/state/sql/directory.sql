@@ -27,7 +27,7 @@ ORDER BY c.slug;
 
 -- name: key_page
 -- Walks api_keys_key_hash_key upwards from a hash.
-SELECT key_hash, id, cluster_id, array_to_string(scopes, ',') AS scopes, name
+SELECT key_hash, id, cluster_id, array_to_string(scopes, ',') AS scopes, name, grants
 FROM queen_proxy.api_keys
 WHERE key_hash > ? AND revoked_at IS NULL AND (expires_at IS NULL OR expires_at > now())
 ORDER BY key_hash
@@ -35,6 +35,6 @@ LIMIT ?;
 
 -- name: keys
 -- api_keys_key_hash_key
-SELECT key_hash, id, cluster_id, array_to_string(scopes, ',') AS scopes, name
+SELECT key_hash, id, cluster_id, array_to_string(scopes, ',') AS scopes, name, grants
 FROM queen_proxy.api_keys
 WHERE key_hash = ANY (?::text[]) AND revoked_at IS NULL AND (expires_at IS NULL OR expires_at > now());

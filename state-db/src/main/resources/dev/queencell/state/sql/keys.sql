@@ -1,7 +1,7 @@
 -- name: insert
 -- api_keys_key_hash_key decides which of two concurrent inserts wins.
-INSERT INTO queen_proxy.api_keys (cluster_id, name, key_hash, scopes, hash_brought)
-VALUES (?, ?, ?, ?, ?)
+INSERT INTO queen_proxy.api_keys (cluster_id, name, key_hash, scopes, grants, hash_brought)
+VALUES (?, ?, ?, ?, ?::jsonb, ?)
 ON CONFLICT (key_hash) DO NOTHING
 RETURNING id;
 
@@ -11,7 +11,7 @@ SELECT id, cluster_id, key_hash, ?, ?
 FROM unnest(?::uuid[], ?::uuid[], ?::text[]) AS given (id, cluster_id, key_hash);
 
 -- name: by_hash
-SELECT id, cluster_id, name, scopes,
+SELECT id, cluster_id, name, scopes, grants::text,
        revoked_at IS NOT NULL OR coalesce(expires_at <= now(), false) AS revoked
 FROM queen_proxy.api_keys
 WHERE key_hash = ?;
@@ -21,7 +21,7 @@ WHERE key_hash = ?;
 SELECT key_hash FROM queen_proxy.api_keys WHERE id = ?;
 
 -- name: lock_by_id
-SELECT k.id, k.name, k.key_hash, k.scopes, k.revoked_at IS NOT NULL AS revoked,
+SELECT k.id, k.name, k.key_hash, k.scopes, k.grants::text, k.revoked_at IS NOT NULL AS revoked,
        k.replaced_by, c.id AS cluster_id, c.tenant_id,
        to_char(k.expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS expires_at
 FROM queen_proxy.api_keys k
@@ -90,7 +90,7 @@ SELECT id, name,
        to_char(last_used_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS last_used_at,
        to_char(expires_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS expires_at,
        to_char(revoked_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') AS revoked_at,
-       replaced_by, scopes, created_by
+       replaced_by, scopes, grants::text, created_by
 FROM queen_proxy.api_keys
 WHERE cluster_id = ?
 ORDER BY api_keys.created_at, id

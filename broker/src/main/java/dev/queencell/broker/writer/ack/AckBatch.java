@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.ack;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.PartitionId;
@@ -77,6 +78,7 @@ public final class AckBatch {
   public PartitionId partitionId;
 
   final String groupName;
+  final Grants grants;
   public GroupCursor cursor;
 
   /** What a search in the segments has found; null before. */
@@ -85,12 +87,14 @@ public final class AckBatch {
   public AckBatch(
       PartitionId partitionId,
       String groupName,
+      Grants grants,
       LeaseRule unnamed,
       List<AckItem> items,
       FailedBatches failedBatches) {
     this.failedBatches = failedBatches;
     this.partitionId = partitionId;
     this.groupName = groupName;
+    this.grants = grants;
     this.unnamed = unnamed;
     this.items = items;
     this.keys = new TransactionKey[items.size()];

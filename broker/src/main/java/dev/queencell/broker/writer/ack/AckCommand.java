@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.ack;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.CommandKind;
@@ -22,6 +23,7 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
 
   public AckCommand(
       UUID tenant,
+      Grants grants,
       String groupName,
       PartitionId partitionId,
       List<AckItem> items,
@@ -29,7 +31,7 @@ public final class AckCommand extends WriterCommand<AckOutcome[]> {
     super(tenant, CommandKind.ACK);
     messages = items.size();
 
-    batch = new AckBatch(partitionId, groupName, LeaseRule.NONE, items, failed);
+    batch = new AckBatch(partitionId, groupName, grants, LeaseRule.NONE, items, failed);
   }
 
   @Override

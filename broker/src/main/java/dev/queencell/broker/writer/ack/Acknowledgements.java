@@ -39,7 +39,8 @@ public record Acknowledgements(
   /** Decides, and changes nothing that a client could see. */
   public Step prepare(AckBatch batch, WriterCommand<?> waiter) {
     var partition = directory.find(waiter.tenant, batch.partitionId);
-    if (partition == null) {
+    if (partition == null
+        || !batch.grants.mayConsume(partition.queue.key.name(), partition.name, batch.groupName)) {
       return batch.refused(AckOutcome.NOT_OWNED);
     }
     var cursor = cursors.need(partition, batch.groupName);
@@ -101,10 +102,10 @@ public record Acknowledgements(
     return batch.acks.apply();
   }
 
-  /** Counts a batch's outcomes in the history of its queue, if that is the tenant's. */
+  /** Counts a batch's outcomes in the history of its queue, if the caller may use that. */
   public void count(UUID tenant, AckBatch batch, AckOutcome[] outcomes) {
     var queue = directory.find(tenant, batch.partitionId.queue());
-    if (queue != null) {
+    if (queue != null && batch.grants.hasQueue(queue.key.name())) {
       int succeeded = 0;
       for (var outcome : outcomes) {
         succeeded += outcome.success() ? 1 : 0;

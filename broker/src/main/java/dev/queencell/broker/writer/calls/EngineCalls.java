@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.calls;
 
+import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.Declared;
@@ -213,7 +214,7 @@ public abstract class EngineCalls implements Engine {
   /** Starts acknowledgements. Those of one partition and lease form one command. */
   @Override
   public CompletableFuture<List<AckOutcome>> startAck(
-      UUID tenant, String group, List<AckItem> items) {
+      UUID tenant, Grants grants, String group, List<AckItem> items) {
     terms.counters.ackRequests.increment();
     terms.counters.ackMessages.add(items.size());
     var outcomes = new AckOutcome[items.size()];
@@ -229,7 +230,8 @@ public abstract class EngineCalls implements Engine {
       if (id == null) {
         places.forEach(i -> outcomes[i] = AckOutcome.refused(AckOutcome.noUuid(text)));
       } else {
-        var decided = calls.submit(tenant, () -> new AckCommand(tenant, group, id, own, failed));
+        var decided =
+            calls.submit(tenant, () -> new AckCommand(tenant, grants, group, id, own, failed));
         parts.add(decided.handle((known, failure) -> place(places, known, failure, outcomes)));
       }
     }

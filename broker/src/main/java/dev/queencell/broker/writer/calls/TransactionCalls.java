@@ -186,7 +186,8 @@ public record TransactionCalls(WriterCalls calls) {
       if (id == null) {
         return TransactionCommand.rejected(indices.getFirst(), AckOutcome.noUuid(text), null);
       }
-      var batch = new AckBatch(id, entry.getKey().group(), unnamed, items, failed);
+      var batch =
+          new AckBatch(id, entry.getKey().group(), request.grants(), unnamed, items, failed);
       batch.inTransaction = true;
       command.batches.put(batch, indices);
     }
