@@ -116,6 +116,24 @@ class ConsoleAccountIT extends ConsoleFixture {
   }
 
   @Test
+  void anAdminMakesAKeyForNamedQueues() {
+    open(ADMIN, "keys");
+    press("New API key");
+    field("Name").fill("partner");
+    field("Access").selectOption("Named queues");
+    field("Send to these queues").fill("orders.*\n<i>both</i>");
+    field("Receive from these queues").fill("<i>both</i>\n");
+    look("key-for-queues");
+    confirm("Create API key");
+    sees("\"queue\":\"orders.hello\"");
+    assertTrue(isLive(takeKey()));
+
+    assertThat(row("partner")).containsText("orders.*: produce");
+    assertThat(row("partner")).containsText("<i>both</i>: produce, consume");
+    look("keys-with-grants");
+  }
+
+  @Test
   void anAdminMakesRotatesAndRevokesAKey() {
     open(ADMIN, "keys");
     press("New API key");
@@ -270,7 +288,7 @@ class ConsoleAccountIT extends ConsoleFixture {
         .containsText(
             Pattern.compile(
                 "AWS_ACCESS_KEY_ID=QK[0-9A-F]{32}\\s+export"
-                    + " AWS_SECRET_ACCESS_KEY=[0-9a-f]{64}\\s+aws sqs .* 'http://"));
+                    + " AWS_SECRET_ACCESS_KEY=[0-9a-f]{64}\\s+aws s[qt]s .* 'http://"));
     press("Close");
     return key;
   }

@@ -6,7 +6,7 @@ import { Dialog, Strip, Table, html, openDialog } from "../kit.js";
 /** @type {{ title: string, cell: (row: Key) => unknown }[]} */
 const COLUMNS = [
   { title: "Name", cell: ({ name }) => html`<b>${name}</b>` },
-  { title: "Scopes", cell: ({ scopes }) => scopes.join(", ") },
+  { title: "Scopes", cell: ({ scopes }) => scopes.join(", ") || "limited by grants" },
   { title: "Created by", cell: ({ created_by }) => created_by },
 ];
 

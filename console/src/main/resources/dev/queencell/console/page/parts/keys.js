@@ -18,7 +18,9 @@ import {
   html,
   openDialog,
   useLoad,
+  useState,
 } from "../kit.js";
+import { GrantsField, QueueFields, accessOf, grantsOf } from "./grants.js";
 
 const SCOPES = {
   produce: "Push messages and run transactions.",
@@ -26,6 +28,11 @@ const SCOPES = {
   read: "List queues, browse messages and read statistics.",
   admin: "Change and delete queues, groups and dead letters.",
 };
+const ACCESS = [
+  ["scopes", "All queues"],
+  ["queues", "Named queues"],
+  ["grants", "Grants in JSON"],
+];
 const OVERLAPS = [
   ["0", "Now"],
   ["3600", "In an hour"],
@@ -33,7 +40,31 @@ const OVERLAPS = [
   ["604800", "In a week"],
 ];
 
-function firstCall(cluster, scopes) {
+/** A name that fits a grant's pattern. */
+const fitting = (pattern) => pattern?.replace(/\*$/, "hello");
+
+function firstGrantedCall(cluster, grants) {
+  const [sends, receives] = ["produce", "consume"].map((op) =>
+    grants.find((grant) => grant.ops.includes(op)),
+  );
+  const grant = sends ?? receives;
+  if (!grant) return curl("/health", null, cluster);
+  const [queue, partition, group] = [grant.queue, grant.partition, grant.group].map(fitting);
+  if (sends) {
+    const body = JSON.stringify({ items: [{ queue, partition, payload: { n: 1 } }] });
+    return curl("/api/v1/push", body, cluster);
+  }
+  const ofPartition = partition ? `/partition/${encodeURIComponent(partition)}` : "";
+  const ofGroup = group ? `?consumerGroup=${encodeURIComponent(group)}` : "";
+  return curl(
+    `/api/v1/pop/queue/${encodeURIComponent(queue)}${ofPartition}${ofGroup}`,
+    null,
+    cluster,
+  );
+}
+
+function firstCall(cluster, { scopes, grants }) {
+  if (grants) return firstGrantedCall(cluster, grants);
   if (scopes.includes("produce")) {
     return curl("/api/v1/push", '{"items":[{"queue":"hello","payload":{"n":1}}]}', cluster);
   }
@@ -41,43 +72,49 @@ function firstCall(cluster, scopes) {
   return curl(`/api/v1/${path}`, null, cluster);
 }
 
-/** A call of the AWS CLI that works as printed, with any scope. */
-const firstSqsCall = (pair) => `export AWS_ACCESS_KEY_ID=${pair.access_key_id}
+/** A call of the AWS CLI that works as printed, with any scope or grant. */
+const firstSqsCall = (pair, { grants }) => `export AWS_ACCESS_KEY_ID=${pair.access_key_id}
 export AWS_SECRET_ACCESS_KEY=${pair.secret_access_key}
-aws sqs list-queues --region us-east-1 --endpoint-url '${location.origin}'`;
+aws ${grants ? "sts get-caller-identity" : "sqs list-queues"} --region us-east-1 --endpoint-url '${location.origin}'`;
 
 const keyOf = (answer) => answer.key ?? answer.api_key;
 
-/** `more` stands below the key. */
-export const showKey = (answer, cluster, scopes = Object.keys(SCOPES), more = null) =>
+/** `access` has the key's `scopes` or `grants`. `more` stands below the key. */
+export const showKey = (answer, cluster, access = { scopes: Object.keys(SCOPES) }, more = null) =>
   openDialog(html`
     <${Dialog} title="New API key for ${clusterName(cluster)}">
       <${Strip} tone="warn" title="Copy the API key now">It is shown only once. The server stores only its hash.<//>
       <${Code} text=${keyOf(answer)} />
       ${more}
       <p>An example request, with the API key in <code>KEY</code>:</p>
-      <${Code} text=${firstCall(cluster, scopes)} />
+      <${Code} text=${firstCall(cluster, access)} />
       ${
         answer.sqs &&
         html`
           <p>The same API key as credentials for Amazon SQS clients:</p>
-          <${Code} text=${firstSqsCall(answer.sqs)} />`
+          <${Code} text=${firstSqsCall(answer.sqs, access)} />`
       }
     <//>`);
 
+const ScopeFields = () =>
+  Object.entries(SCOPES).map(
+    ([scope, hint]) => html`
+    <${Field} type="checkbox" label=${scope} name=${scope} hint=${hint} value=${scope !== "admin"} />`,
+  );
+
 export function MakeKey({ calls }) {
-  async function make({ name, ...ticked }) {
-    const scopes = Object.keys(ticked);
-    if (scopes.length === 0) throw new Error("Select at least one scope.");
-    showKey(await calls.make({ name, scopes }), calls.cluster, scopes);
+  const [kind, setKind] = useState("scopes");
+  async function make({ name, ...values }) {
+    const access =
+      kind === "scopes" ? { scopes: Object.keys(values) } : { grants: grantsOf(values) };
+    if (access.scopes?.length === 0) throw new Error("Select at least one scope.");
+    showKey(await calls.make({ name, ...access }), calls.cluster, access);
   }
   return html`
     <${Dialog} title="New API key" action="Create API key" onSubmit=${make}>
       <${Field} label="Name" name="name" required maxlength="200" hint="For example, the application that will use it." />
-      ${Object.entries(SCOPES).map(
-        ([scope, hint]) => html`
-        <${Field} type="checkbox" label=${scope} name=${scope} hint=${hint} value=${scope !== "admin"} />`,
-      )}
+      <${Field} label="Access" options=${ACCESS} value=${kind} onChange=${(event) => setKind(event.target.value)} />
+      <${{ scopes: ScopeFields, queues: QueueFields, grants: GrantsField }[kind]} />
     <//>`;
 }
 
@@ -86,11 +123,11 @@ function Rotate({ calls, row }) {
     const answer = await calls.rotate(row.id, { overlap_seconds: Number(overlap) });
     if (!keyOf(answer))
       return "This API key was already rotated. To get a new one, rotate its replacement.";
-    showKey(answer, calls.cluster, row.scopes);
+    showKey(answer, calls.cluster, row);
   }
   return html`
     <${Dialog} title="Rotate ${row.name}" action="Rotate API key" onSubmit=${rotate}>
-      <p>The new API key gets the same name and scopes. Both work until the old one expires.</p>
+      <p>The new API key gets the same name and access. Both work until the old one expires.</p>
       <${Field} label="The old API key expires" name="overlap" options=${OVERLAPS} value="86400" />
     <//>`;
 }
@@ -120,7 +157,7 @@ export function KeyList({ calls }) {
       by: (row) => row.name,
       cell: (row) => html`<b title=${row.id}>${row.name}</b>`,
     },
-    { title: "Scopes", by: (row) => row.scopes.join(), cell: (row) => row.scopes.join(", ") },
+    { title: "Access", by: (row) => row.scopes.join(), cell: accessOf },
     {
       title: "Created",
       by: (row) => row.created_at,
