@@ -32,7 +32,7 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
   override CLUSTER LIMIT=VALUE …    VALUE is a number, 'unlimited', or 'plan' for the plan's value;
                                     --clear drops all overrides first
   override CLUSTER FEATURE=on|off|plan …
-                                    enable or disable kv, timers, ephemeral, streams, traces, sqs
+                                    enable or disable kv, timers, ephemeral, streams, traces, sqs, targets
   grace | suspend | resume SLUG     set a tenant's status: grace refuses pushes, suspend refuses all
                                     requests, resume allows all requests
   reopen SLUG                       reopen a tenant within seven days after it was closed

@@ -54,7 +54,7 @@ class EdgeViewIT extends ControlPlaneFixture {
         .forEach(limit -> assertTrue(limit.getValue().isNull(), limit.getKey()));
     assertEquals(PlanLimit.columns(), List.copyOf(seen.get("limits").propertyNames()));
     assertEquals(
-        "ephemeral kv sqs streams timers traces",
+        "ephemeral kv sqs streams targets timers traces",
         seen.get("features").propertyNames().stream().sorted().collect(Collectors.joining(" ")));
   }
 

@@ -32,6 +32,7 @@ public enum PlanLimit {
   MAX_MESSAGE_GROUPS(Type.CAP, "groups", 0),
   MAX_OPEN_MESSAGES(Type.CAP, "messages", 0),
   MAX_SCHEDULES(Type.CAP, "schedules", 0),
+  MAX_TARGET_CALLS(Type.CAP, "calls", 0),
   DEFAULT_RETENTION_SECONDS(Type.DEFAULT, "seconds", 1),
   MAX_IDLE_DAYS(Type.AGE, "days", 1),
   MAX_DORMANT_DAYS(Type.AGE, "days", 7);

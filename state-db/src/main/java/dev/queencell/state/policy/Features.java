@@ -11,7 +11,7 @@ import tools.jackson.databind.node.ObjectNode;
  */
 public final class Features {
   public static final List<String> NAMES =
-      List.of("streams", "traces", "kv", "timers", "ephemeral", "sqs");
+      List.of("streams", "traces", "kv", "timers", "ephemeral", "sqs", "targets");
 
   private Features() {}
 
