@@ -1,5 +1,6 @@
 package dev.queencell.api.targets;
 
+import dev.queencell.platform.HttpProblem;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -27,6 +28,18 @@ public final class TargetHeaders {
           "user-agent");
 
   private TargetHeaders() {}
+
+  /**
+   * Guards an internal port.
+   *
+   * @param attempt a request's header {@link #ATTEMPT}; null for none
+   * @throws HttpProblem 403 for the call of a target
+   */
+  public static void refuseCall(String attempt) {
+    if (attempt != null) {
+      throw new HttpProblem(403, "a service of the cell can't be a target", "forbidden");
+    }
+  }
 
   /**
    * Whether a header describes the message, the body or the connection, so no tenant may set it.

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.metrics;
 
+import dev.queencell.api.targets.TargetHeaders;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.tls.Tls;
@@ -33,6 +34,7 @@ public record AdminApi(
   }
 
   private void register(RoutesConfig routes) {
+    routes.before(ctx -> TargetHeaders.refuseCall(ctx.header(TargetHeaders.ATTEMPT)));
     routes.get("/metrics/prometheus", this::scrape);
     routes.get("/healthz", this::health);
   }

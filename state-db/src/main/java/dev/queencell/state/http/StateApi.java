@@ -1,5 +1,6 @@
 package dev.queencell.state.http;
 
+import dev.queencell.api.targets.TargetHeaders;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
@@ -71,6 +72,7 @@ public final class StateApi {
         access.port(),
         STOP_TIMEOUT_MS,
         routes -> {
+          routes.before(ctx -> TargetHeaders.refuseCall(ctx.header(TargetHeaders.ATTEMPT)));
           routes.get("/healthz", ctx -> health(ctx, database, identity));
           routes.get("/live", JsonResponses.json(ctx -> Json.object().put("status", "live")));
           routes.get("/ready", JsonResponses.json(ctx -> ready(database)));
