@@ -6,7 +6,7 @@ import dev.queencell.platform.share.Throttle;
  * Limits the CPU time spent on TLS handshakes. They may take half of the CPUs for about ten
  * seconds, which lets all clients reconnect after a restart, and a fifth from then on.
  */
-final class HandshakeShare {
+public final class HandshakeShare {
   private static final double PEAK_SHARE = 0.5;
   private static final long PEAK_CREDIT_NANOS = 200_000_000;
   private static final double LASTING_SHARE = 0.2;
@@ -18,7 +18,7 @@ final class HandshakeShare {
   private final Throttle peak;
   private final Throttle lasting;
 
-  HandshakeShare(int cpus, long nanoTime) {
+  public HandshakeShare(int cpus, long nanoTime) {
     peak = Throttle.ofCpus(PEAK_SHARE * cpus, PEAK_CREDIT_NANOS, nanoTime);
     lasting = Throttle.ofCpus(LASTING_SHARE * cpus, LASTING_CREDIT_NANOS, nanoTime);
   }
@@ -26,7 +26,7 @@ final class HandshakeShare {
   /**
    * Charges a step of a handshake that has just ended, and returns the wait before the next step.
    */
-  long charge(long cpuNanos, long nanoTime) {
+  public long charge(long cpuNanos, long nanoTime) {
     peak.take(cpuNanos + OVERHEAD_NANOS, nanoTime);
     lasting.take(cpuNanos + OVERHEAD_NANOS, nanoTime);
     return Math.max(peak.waitNanos(nanoTime), lasting.waitNanos(nanoTime));

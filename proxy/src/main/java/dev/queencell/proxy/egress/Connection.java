@@ -1,0 +1,163 @@
+package dev.queencell.proxy.egress;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpStatus;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.DefaultConnectionReuseStrategy;
+import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+import org.apache.hc.core5.http.message.MessageSupport;
+import org.apache.hc.core5.http.protocol.HttpCoreContext;
+
+/**
+ * One blocking HTTP/1.1 connection to an endpoint. It has no timeouts; a {@link CallDeadline}
+ * closes it. For one thread at a time, except for {@link #close}.
+ */
+final class Connection implements AutoCloseable {
+  /** No more of a response's body is read. */
+  private static final int BODY_BYTES_MAX = 4 * 1024;
+
+  /** A head, the start of the body, and the rest of the TLS record that holds it. */
+  private static final int RESPONSE_BYTES_MAX = 40 * 1024;
+
+  private static final int HANDSHAKE_BYTES_MAX = 64 * 1024;
+
+  /** Small buffers, since hundreds of calls may hang. A small request is one write. */
+  private static final Http1Config HTTP =
+      Http1Config.custom()
+          .setBufferSize(4 * 1024)
+          .setChunkSizeHint(4 * 1024)
+          .setMaxLineLength(16 * 1024)
+          .setMaxHeaderCount(128)
+          .build();
+
+  private final SocketChannel channel;
+  private final MeteredSocket plain;
+  private DefaultBHttpClientConnection http;
+  private boolean isReusable;
+
+  Connection() throws IOException {
+    channel = SocketChannel.open();
+    plain = new MeteredSocket(channel);
+  }
+
+  void connect(InetSocketAddress address, int timeoutMs) throws IOException {
+    channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+    channel.socket().connect(address, timeoutMs);
+    speakOver(plain);
+  }
+
+  /** Has the egress proxy at the other end connect to an origin. */
+  void tunnel(Origin origin) throws IOException, HttpException {
+    var request = new BasicClassicHttpRequest("CONNECT", (String) null);
+    request.setPath(origin.authority());
+    request.addHeader("host", origin.authority());
+    http.sendRequestHeader(request);
+    http.flush();
+    int status = receiveHead().getCode();
+    if (status >= HttpStatus.SC_REDIRECTION) {
+      throw new IOException("the cell's egress proxy has refused it with status " + status);
+    }
+  }
+
+  /** Begins TLS, and verifies that the certificate names the origin's host. */
+  void secure(SSLSocketFactory sockets, Origin origin) throws IOException {
+    plain.allow(HANDSHAKE_BYTES_MAX);
+    var tls = (SSLSocket) sockets.createSocket(plain, origin.host(), origin.port(), true);
+    var parameters = tls.getSSLParameters();
+    parameters.setEndpointIdentificationAlgorithm("HTTPS");
+    tls.setSSLParameters(parameters);
+    tls.startHandshake();
+    speakOver(tls);
+  }
+
+  private void speakOver(Socket socket) throws IOException {
+    http = new DefaultBHttpClientConnection(HTTP);
+    http.bind(socket);
+  }
+
+  /** Sends a request, and reads the head of its response and the start of the body. */
+  Endpoints.Response exchange(ClassicHttpRequest request) throws IOException, HttpException {
+    isReusable = false;
+    boolean isSent = send(request);
+    var response = receiveHead();
+    var body = new byte[0];
+    try {
+      if (MessageSupport.canResponseHaveBody(request.getMethod(), response)) {
+        http.receiveResponseEntity(response);
+        // The stream stays open: closing it would read the rest.
+        var entity = response.getEntity();
+        body = entity == null ? body : entity.getContent().readNBytes(BODY_BYTES_MAX);
+      }
+      isReusable =
+          isSent
+              && body.length < BODY_BYTES_MAX
+              && DefaultConnectionReuseStrategy.INSTANCE.keepAlive(
+                  request, response, HttpCoreContext.create());
+    } catch (IOException | HttpException e) {
+      // The status stands, whatever becomes of the body.
+    }
+    return new Endpoints.Response(response, body);
+  }
+
+  /** False when the connection broke. A server may respond, and close, before it has read all. */
+  private boolean send(ClassicHttpRequest request) throws HttpException {
+    try {
+      http.sendRequestHeader(request);
+      http.sendRequestEntity(request);
+      http.flush();
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private ClassicHttpResponse receiveHead() throws IOException, HttpException {
+    plain.allow(RESPONSE_BYTES_MAX);
+    var response = http.receiveResponseHeader();
+    while (response != null && response.getCode() < HttpStatus.SC_OK) {
+      response = http.receiveResponseHeader();
+    }
+    if (response == null) {
+      throw new IOException("the connection was closed");
+    }
+    return response;
+  }
+
+  /** Whether the last exchange has left the connection fit for another one. */
+  boolean isReusable() {
+    return isReusable;
+  }
+
+  /** Whether the server has neither closed nor sent anything since. Does not wait. */
+  boolean isQuiet() {
+    try {
+      channel.configureBlocking(false);
+      boolean isQuiet = channel.read(ByteBuffer.allocate(1)) == 0;
+      channel.configureBlocking(true);
+      return isQuiet;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Never blocks: it sends no TLS alert, which an endpoint that does not read could hold up. */
+  @Override
+  public void close() {
+    try {
+      plain.close();
+    } catch (IOException e) {
+      // The descriptor is released all the same.
+    }
+  }
+}

@@ -1,0 +1,298 @@
+package dev.queencell.proxy.egress;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocketFactory;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpResponse;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+
+/**
+ * POSTs to tenants' endpoints. A call connects to the very address that it has checked, follows no
+ * redirect, keeps no cookie and is never repeated. One deadline covers the lookup, the connection,
+ * sending and reading.
+ *
+ * <p>Thread-safe; call it on virtual threads. The caller bounds the number of calls.
+ */
+public final class Endpoints implements AutoCloseable {
+  /** A request's body. */
+  public interface Body {
+    Body NONE =
+        new Body() {
+          @Override
+          public int length() {
+            return 0;
+          }
+
+          @Override
+          public void writeTo(OutputStream out) {}
+        };
+
+    int length();
+
+    void writeTo(OutputStream out) throws IOException;
+
+    /** The bytes are no longer needed, though the call goes on. */
+    default void sent() {}
+  }
+
+  /** A call, for the tenant whose turns and connections it uses. */
+  public record Request(
+      String tenant, URI url, Map<String, String> headers, Body body, long timeoutMs) {
+    @Override
+    public String toString() {
+      return "POST to " + url.getHost();
+    }
+  }
+
+  /** How a call has ended. No text has the URL's path or query. */
+  public sealed interface Result {}
+
+  /** Nothing of the request was sent. */
+  public record Unsent(String reason) implements Result {}
+
+  /** The endpoint may have got the request, and has not responded. */
+  public record Unanswered(String reason) implements Result {}
+
+  /** The endpoint has responded. */
+  public static final class Response implements Result {
+    private final HttpResponse head;
+    private final byte[] body;
+
+    Response(HttpResponse head, byte[] body) {
+      this.head = head;
+      this.body = body;
+    }
+
+    public int status() {
+      return head.getCode();
+    }
+
+    /** The first value of a header; null for none. */
+    public String header(String name) {
+      var header = head.getFirstHeader(name);
+      return header == null ? null : header.getValue();
+    }
+
+    /** The first 4 KiB of the body. */
+    public String text() {
+      return new String(body, StandardCharsets.UTF_8);
+    }
+  }
+
+  /** After this time the host's next address is tried. */
+  private static final int CONNECT_MS_MAX = 10_000;
+
+  private static final int ADDRESSES_MAX = 8;
+  private static final long SWEEP_SECONDS = 5;
+
+  private final EgressPolicy policy;
+  private final Predicate<InetAddress> isAllowed;
+  private final SSLSocketFactory tls;
+  private final Lookups lookups;
+  private final IdleConnections idle;
+  private final HandshakeTurns handshakes = new HandshakeTurns();
+  private final LongAdder opened = new LongAdder();
+  private final ScheduledThreadPoolExecutor timer =
+      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("egress").factory());
+
+  /**
+   * @param idleMax the most connections that are kept for later calls
+   * @throws IllegalStateException when the operator's certificates can't be read
+   */
+  public Endpoints(EgressPolicy policy, int idleMax) {
+    this(policy, idleMax, InetAddress::getAllByName, policy::allows);
+  }
+
+  Endpoints(
+      EgressPolicy policy,
+      int idleMax,
+      Lookups.Resolver resolver,
+      Predicate<InetAddress> isAllowed) {
+    this.policy = policy;
+    this.isAllowed = isAllowed;
+    this.tls = TrustRoots.sockets(policy.rootsFile());
+    this.lookups = new Lookups(resolver);
+    this.idle = new IdleConnections(idleMax);
+    timer.setRemoveOnCancelPolicy(true);
+    var _ =
+        timer.scheduleWithFixedDelay(
+            idle::closeExpired, SWEEP_SECONDS, SWEEP_SECONDS, TimeUnit.SECONDS);
+  }
+
+  /** Makes a call, and waits for its end. */
+  public Result post(Request request) {
+    var origin = Origin.of(request.url);
+    Connection connection;
+    Result result;
+    try (var deadline = new CallDeadline(timer, request.timeoutMs)) {
+      try {
+        connection = connection(request, origin, deadline);
+      } catch (IOException | HttpException | InterruptedException e) {
+        return new Unsent(whyUnsent(e, origin, deadline));
+      }
+      result = exchange(connection, message(request, origin), deadline);
+    }
+    if (connection.isReusable()) {
+      idle.keep(request.tenant, origin, connection);
+    } else {
+      connection.close();
+    }
+    return result;
+  }
+
+  /** The number of connections that were opened. */
+  public long connectionsOpened() {
+    return opened.sum();
+  }
+
+  private static Result exchange(
+      Connection connection, ClassicHttpRequest message, CallDeadline deadline) {
+    try {
+      return connection.exchange(message);
+    } catch (IOException | HttpException | RuntimeException e) {
+      // The parser's own text would quote what the server has sent.
+      return new Unanswered(
+          deadline.hasPassed()
+              ? "no response within the time limit"
+              : "the connection ended without a valid HTTP response");
+    }
+  }
+
+  private Connection connection(Request request, Origin origin, CallDeadline deadline)
+      throws IOException, HttpException, InterruptedException {
+    var kept = idle.take(request.tenant, origin);
+    if (kept != null) {
+      deadline.guard(kept);
+      return kept;
+    }
+    var objection = policy.objection(origin);
+    if (objection.isPresent()) {
+      throw new UnknownHostException(objection.get());
+    }
+    var addresses = addresses(request.tenant, origin, deadline);
+    if (origin.isSecure()) {
+      handshakes.await(request.tenant, deadline);
+    }
+    var connection = connectToAny(addresses, deadline);
+    try {
+      if (origin.isSecure() && policy.proxy() != null) {
+        connection.tunnel(origin);
+      }
+      if (origin.isSecure()) {
+        connection.secure(tls, origin);
+      }
+    } catch (IOException | HttpException | RuntimeException e) {
+      connection.close();
+      throw e;
+    }
+    opened.increment();
+    return connection;
+  }
+
+  /** The addresses to try: the egress proxy's, or those of the origin that pass the rule. */
+  private List<InetSocketAddress> addresses(String tenant, Origin origin, CallDeadline deadline)
+      throws IOException, InterruptedException {
+    boolean isDirect = policy.proxy() == null;
+    var next = isDirect ? origin : Origin.of(policy.proxy());
+    var literal = next.literal();
+    var all =
+        literal.isPresent()
+            ? List.of(literal.get())
+            : lookups.resolve(tenant, next.host(), deadline);
+    var allowed =
+        all.stream()
+            .filter(address -> !isDirect || isAllowed.test(address))
+            .limit(ADDRESSES_MAX)
+            .map(address -> new InetSocketAddress(address, next.port()))
+            .toList();
+    if (allowed.isEmpty()) {
+      throw new UnknownHostException(
+          isDirect ? policy.noAddress(origin.host()) : "the cell's egress proxy has no address");
+    }
+    return allowed;
+  }
+
+  private static Connection connectToAny(List<InetSocketAddress> addresses, CallDeadline deadline)
+      throws IOException {
+    for (int left = addresses.size(); ; left--) {
+      var connection = new Connection();
+      deadline.guard(connection);
+      try {
+        long shareMs = TimeUnit.NANOSECONDS.toMillis(deadline.leftNs()) / left;
+        connection.connect(
+            addresses.get(addresses.size() - left), Math.clamp(shareMs, 1, CONNECT_MS_MAX));
+        return connection;
+      } catch (IOException e) {
+        connection.close();
+        if (left == 1) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private ClassicHttpRequest message(Request request, Origin origin) {
+    var url = request.url;
+    var path = url.getRawPath().isEmpty() ? "/" : url.getRawPath();
+    var target = url.getRawQuery() == null ? path : path + "?" + url.getRawQuery();
+    boolean isAbsolute = policy.proxy() != null && !origin.isSecure();
+    var message = new BasicClassicHttpRequest("POST", (String) null);
+    message.setPath(isAbsolute ? "http://" + origin.authority() + target : target);
+    message.addHeader("host", url.getRawAuthority());
+    request.headers.forEach(message::addHeader);
+    message.addHeader("content-length", request.body.length());
+    message.setEntity(
+        new EntityTemplate(
+            request.body.length(),
+            null,
+            null,
+            out -> {
+              request.body.writeTo(out);
+              request.body.sent();
+            }));
+    return message;
+  }
+
+  private static String whyUnsent(Exception failure, Origin origin, CallDeadline deadline) {
+    if (failure instanceof UnknownHostException) {
+      return failure.getMessage();
+    }
+    if (deadline.hasPassed() && !(failure instanceof SocketTimeoutException)) {
+      return "no connection to " + origin.authority() + " within the time limit";
+    }
+    Throwable cause = failure;
+    while (cause.getCause() != null) {
+      cause = cause.getCause();
+    }
+    return "%s %s: %s"
+        .formatted(
+            failure instanceof SSLException ? "TLS has failed with" : "can't connect to",
+            origin.authority(),
+            Objects.requireNonNullElse(cause.getMessage(), "the connection was closed"));
+  }
+
+  /** Closes the idle connections. Calls in flight end at their deadlines. */
+  @Override
+  public void close() {
+    timer.shutdown();
+    lookups.close();
+    idle.close();
+  }
+}

@@ -1,0 +1,86 @@
+package dev.queencell.proxy.egress;
+
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.channels.SocketChannel;
+
+/**
+ * A channel as a socket that yields only an allowed number of bytes. It lies below TLS, so the one
+ * bound ends endless headers, interim responses, chunks and TLS records alike. Not thread-safe.
+ */
+final class MeteredSocket extends Socket {
+  private final Socket socket;
+  private int leftBytes;
+
+  MeteredSocket(SocketChannel channel) {
+    socket = channel.socket();
+  }
+
+  /** Sets how many more bytes may be read. */
+  void allow(int bytes) {
+    leftBytes = bytes;
+  }
+
+  @Override
+  public InputStream getInputStream() throws IOException {
+    return new FilterInputStream(socket.getInputStream()) {
+      @Override
+      public int read() throws IOException {
+        var one = new byte[1];
+        return read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+      }
+
+      @Override
+      public int read(byte[] into, int offset, int length) throws IOException {
+        if (leftBytes <= 0) {
+          throw new IOException("the endpoint sends too much");
+        }
+        int read = in.read(into, offset, Math.min(length, leftBytes));
+        leftBytes -= Math.max(0, read);
+        return read;
+      }
+    };
+  }
+
+  @Override
+  public OutputStream getOutputStream() throws IOException {
+    return socket.getOutputStream();
+  }
+
+  @Override
+  public InetAddress getInetAddress() {
+    return socket.getInetAddress();
+  }
+
+  @Override
+  public int getPort() {
+    return socket.getPort();
+  }
+
+  @Override
+  public boolean isConnected() {
+    return socket.isConnected();
+  }
+
+  // The two options that TLS and HTTP ask for. The superclass would open a descriptor to answer.
+
+  @Override
+  public int getSoTimeout() {
+    return 0;
+  }
+
+  @Override
+  public int getSoLinger() {
+    return -1;
+  }
+
+  @Override
+  public void close() throws IOException {
+    super.close();
+    socket.close();
+  }
+}

@@ -1,0 +1,221 @@
+package dev.queencell.proxy.egress;
+
+import static dev.queencell.proxy.egress.TestEndpoint.response;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.proxy.egress.EgressPolicy.Mode;
+import dev.queencell.proxy.egress.Endpoints.Response;
+import dev.queencell.proxy.egress.Endpoints.Result;
+import dev.queencell.proxy.egress.Endpoints.Unanswered;
+import dev.queencell.proxy.egress.Endpoints.Unsent;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests calls against an endpoint of the test's own, with the test's own resolver and rules. */
+class EndpointsTest {
+  private static final InetAddress LOOPBACK = InetAddress.ofLiteral("127.0.0.1");
+  private static final Lookups.Resolver TO_LOOPBACK = _ -> new InetAddress[] {LOOPBACK};
+  private static final long LONG_MS = 60_000;
+  private static final long SHORT_MS = 300;
+
+  private static TestEndpoint.Identity identity;
+
+  private final TestEndpoint endpoint = new TestEndpoint(identity);
+  private Endpoints endpoints;
+
+  @BeforeAll
+  static void makeIdentity(@TempDir Path folder) throws Exception {
+    identity = TestEndpoint.Identity.make(folder);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    endpoints.close();
+    endpoint.close();
+  }
+
+  private void start() {
+    start(TO_LOOPBACK, _ -> true);
+  }
+
+  private void start(Lookups.Resolver resolver, Predicate<InetAddress> rule) {
+    var policy = new EgressPolicy(Mode.TRUSTED, null, identity.certificate());
+    endpoints = new Endpoints(policy, 8, resolver, rule);
+  }
+
+  private String url(String scheme) {
+    return scheme + "://localhost:" + endpoint.port() + "/jobs?token=1";
+  }
+
+  private Result post(String tenant, String url, long timeoutMs) {
+    return endpoints.post(
+        new Endpoints.Request(tenant, URI.create(url), Map.of(), Endpoints.Body.NONE, timeoutMs));
+  }
+
+  private Response responded(String tenant, String url) {
+    return assertInstanceOf(Response.class, post(tenant, url, LONG_MS));
+  }
+
+  private String unsent(String url) {
+    var reason = assertInstanceOf(Unsent.class, post("a", url, LONG_MS)).reason();
+    assertEquals(List.of(), endpoint.calls());
+    return reason;
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"http", "https"})
+  void aConnectionIsKeptForItsOwnTenantUntilTheServerClosesIt(String scheme) throws IOException {
+    start();
+    endpoint.handle((_, out) -> out.write(response(200, "done")));
+    assertEquals("done", responded("a", url(scheme)).text());
+    responded("a", url(scheme));
+    assertEquals(1, endpoint.connections());
+    assertEquals("POST /jobs?token=1 HTTP/1.1", endpoint.calls().getFirst().line());
+
+    responded("b", url(scheme));
+    assertEquals(2, endpoint.connections());
+
+    endpoint.hangUp();
+    assertEquals(200, responded("a", url(scheme)).status());
+    assertEquals(4, endpoint.calls().size());
+  }
+
+  @Test
+  void anAddressThatTheRuleRefusesGetsNoConnection() {
+    start(TO_LOOPBACK, address -> Addresses.isPublic(address.getAddress()));
+    assertTrue(unsent(url("http")).startsWith("localhost has no address"));
+    assertTrue(unsent(endpoint.url("/")).startsWith("127.0.0.1 has no address"));
+    assertEquals(0, endpoint.connections());
+  }
+
+  @Test
+  void aRefusedAddressIsDroppedAndTheNextOneIsTried() {
+    var checks = new AtomicInteger();
+    start(_ -> new InetAddress[] {LOOPBACK, LOOPBACK}, _ -> checks.incrementAndGet() > 1);
+    assertEquals(204, responded("a", url("http")).status());
+    assertEquals(2, checks.get());
+  }
+
+  @Test
+  void aCertificateMustHaveATrustedRootAndNameTheHost() {
+    start();
+    var byAddress = unsent(endpoint.url("/").replace("http", "https"));
+    assertTrue(byAddress.startsWith("TLS has failed with 127.0.0.1"), byAddress);
+
+    endpoints.close();
+    endpoints =
+        new Endpoints(new EgressPolicy(Mode.TRUSTED, null, null), 8, TO_LOOPBACK, _ -> true);
+    var untrusted = unsent(url("https"));
+    assertTrue(untrusted.contains("unable to find valid certification path"), untrusted);
+  }
+
+  @Test
+  void theModePublicCallsNoOtherSchemeOrPort() {
+    var policy = new EgressPolicy(Mode.PUBLIC, null, identity.certificate());
+    endpoints = new Endpoints(policy, 8, TO_LOOPBACK, _ -> true);
+    assertEquals("this cell calls only https URLs, on port 443", unsent(url("http")));
+    assertEquals("this cell calls only https URLs, on port 443", unsent(url("https")));
+  }
+
+  @Test
+  void anEgressProxyGetsTheNameAndOwnsTheAddressCheck() {
+    var policy =
+        new EgressPolicy(Mode.TRUSTED, URI.create(endpoint.url("")), identity.certificate());
+    endpoints = new Endpoints(policy, 8, _ -> new InetAddress[0], _ -> false);
+    responded("a", url("https"));
+    assertEquals(List.of("CONNECT localhost:" + endpoint.port() + " HTTP/1.1"), endpoint.tunnels());
+    responded("a", url("http"));
+    assertEquals("POST " + url("http") + " HTTP/1.1", endpoint.calls().getLast().line());
+  }
+
+  @Test
+  void aRedirectIsNotFollowed() {
+    start();
+    endpoint.handle((_, out) -> out.write(response(307, "", "Location: " + endpoint.url("/next"))));
+    assertEquals(307, responded("a", url("http")).status());
+    assertEquals(1, endpoint.calls().size());
+  }
+
+  @Test
+  void theDeadlineEndsAResponseThatDrips() {
+    start();
+    responded("a", url("https"));
+    endpoint.handle(
+        (_, out) -> {
+          out.write("HTTP/1.1 200 OK\r\nX: ".getBytes(UTF_8));
+          while (true) {
+            out.write('x');
+            Thread.sleep(20);
+          }
+        });
+    assertEquals(
+        new Unanswered("no response within the time limit"), post("a", url("https"), SHORT_MS));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"HTTP/1.1 100 Continue\r\n\r\n", "\r\n", "HTTP/1.1 200 OK\r\n "})
+  void aHeadWithoutEndIsCutOffBeforeTheDeadline(String repeated) {
+    start();
+    endpoint.handle(
+        (_, out) -> {
+          while (true) {
+            out.write(repeated.repeat(100).getBytes(UTF_8));
+          }
+        });
+    assertEquals(
+        new Unanswered("the connection ended without a valid HTTP response"),
+        post("a", url("http"), LONG_MS));
+  }
+
+  @Test
+  void onlyTheStartOfABodyWithoutEndIsRead() {
+    start();
+    endpoint.handle(
+        (_, out) -> {
+          out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(UTF_8));
+          while (true) {
+            out.write("x".repeat(20_000).getBytes(UTF_8));
+          }
+        });
+    assertEquals("x".repeat(4_096), responded("a", url("https")).text());
+  }
+
+  @Test
+  void aLookupThatNeverEndsHoldsOneThreadAndDelaysNoOtherTenant() {
+    var lookups = new AtomicInteger();
+    var begun = new CompletableFuture<Void>();
+    var released = new CompletableFuture<Void>();
+    start(
+        host -> {
+          if (lookups.incrementAndGet() == 1) {
+            begun.complete(null);
+            released.join();
+          }
+          return TO_LOOPBACK.resolve(host);
+        },
+        _ -> true);
+    assertInstanceOf(Unsent.class, post("a", url("http"), SHORT_MS));
+    begun.join();
+    assertInstanceOf(Unsent.class, post("a", url("http"), SHORT_MS));
+    assertEquals(1, lookups.get());
+    assertEquals(204, responded("b", url("http")).status());
+    released.complete(null);
+    assertEquals(204, responded("a", url("http")).status());
+  }
+}
