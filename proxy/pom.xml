@@ -124,6 +124,11 @@
           <artifactId>http-auth-aws</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>com.standardwebhooks</groupId>
+          <artifactId>standardwebhooks</artifactId>
+          <scope>test</scope>
+        </dependency>
         <!-- Both are run as processes by the integration tests. -->
         <dependency>
           <groupId>dev.queencell</groupId>

@@ -8,6 +8,7 @@ import dev.queencell.platform.Settings;
 import dev.queencell.platform.process.ServerHeapPlan;
 import dev.queencell.proxy.directory.Directory;
 import dev.queencell.proxy.edge.EdgePolicy;
+import dev.queencell.proxy.egress.EgressPolicy;
 import dev.queencell.proxy.heap.ProxyHeapPlan;
 import dev.queencell.proxy.meter.Meter;
 import java.net.URI;
@@ -110,8 +111,18 @@ record ProxyConfig(
             WarmUp.readLimitMs(settings),
             known(settings),
             policy(settings, tlsCert != null));
+    checkTargets(settings, config.policy);
     settings.conclude();
     return config;
+  }
+
+  private static void checkTargets(Settings settings, EdgePolicy policy) {
+    if (policy.targets().isPublic() && !policy.enforce()) {
+      settings.problem("QUEENCELL_PROXY_TARGETS=public needs QUEEN_PROXY_ENFORCE=true");
+    }
+    if (policy.targets().isOn() && !policy.tenantHeader()) {
+      settings.problem("QUEENCELL_PROXY_TARGETS needs QUEEN_PROXY_TENANT_HEADER=true");
+    }
   }
 
   private static Path path(Settings settings, String name) {
@@ -158,7 +169,8 @@ record ProxyConfig(
         settings.number("QUEEN_PROXY_LONGPOLL_MAX_MS", 90_000, 0, HOUR_MS),
         settings.number("QUEEN_PROXY_LONGPOLL_MARGIN_MS", 10_000, 0, HOUR_MS),
         settings.number("QUEENCELL_PROXY_BROKER_WAIT_MS", 25_000, 0, HOUR_MS),
-        trustedProxies(settings));
+        trustedProxies(settings),
+        EgressPolicy.read(settings));
   }
 
   private static TrustedProxies trustedProxies(Settings settings) {

@@ -32,6 +32,7 @@ import dev.queencell.proxy.meter.StateUsageSink;
 import dev.queencell.proxy.metrics.AdminApi;
 import dev.queencell.proxy.metrics.EdgeMetrics;
 import dev.queencell.proxy.sqs.SqsFront;
+import dev.queencell.proxy.targets.Deliverer;
 import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import java.time.InstantSource;
@@ -157,20 +158,16 @@ public final class ProxyMain implements AutoCloseable {
     var reconciler =
         opened(new Reconciler(state, directory, inventory, cell, config.reconcileMs()));
     follow(follower, edge, reconciler, snapshot, early);
-    metrics.gauge(
-        "reconcile_rounds",
-        "Reconciliation passes over changed cluster inventories",
-        reconciler::rounds);
-    metrics.gauges(
-        "quota_used_ratio",
-        "The used share of a cluster's quota",
-        (series, all) -> addQuotas(series, all ? reconciler.allQuotas() : reconciler.quotas()));
+    addInventoryGauges(metrics, reconciler);
     var tls = config.tlsCert() == null ? null : opened(config.openTls());
     addAlertGauges(metrics, tls, directory, follower);
     BooleanSupplier knowsTenants = () -> follower.wasConnectedWithin(config.known().graceMs());
     var accepted = early.finish();
     int waitingClients = accepted.size();
     tenants = opened(new EdgeApi(socket, accepted, tls, edge, new SqsFront(edge), knowsTenants));
+    if (policy.targets().isOn()) {
+      opened(new Deliverer(edge, tenants.targetRequests(), calls, owners, config.replicas()));
+    }
     // Last, so that its health response also means that the tenants' port serves.
     startAdminAndWarmUp(config, metrics, tls, edge.enforcement, waitingClients);
   }
@@ -204,6 +201,17 @@ public final class ProxyMain implements AutoCloseable {
           reconciler.changed(kind, clusterId);
         };
     follower.start(both, afterPage, early::hasClients);
+  }
+
+  private static void addInventoryGauges(EdgeMetrics metrics, Reconciler reconciler) {
+    metrics.gauge(
+        "reconcile_rounds",
+        "Reconciliation passes over changed cluster inventories",
+        reconciler::rounds);
+    metrics.gauges(
+        "quota_used_ratio",
+        "The used share of a cluster's quota",
+        (series, all) -> addQuotas(series, all ? reconciler.allQuotas() : reconciler.quotas()));
   }
 
   private static void addAlertGauges(

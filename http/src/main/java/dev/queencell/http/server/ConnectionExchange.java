@@ -32,7 +32,9 @@ public abstract class ConnectionExchange implements AsyncExchange {
   /** A larger body holds a share of a memory budget, for which other requests may wait. */
   static final int SMALL_BODY_BYTES_MAX = 16 * 1024;
 
+  /** Null for a {@link LocalExchange}. */
   final ServerConnection connection;
+
   final HttpFields fields;
   volatile boolean bodyTimedOut;
 
@@ -86,13 +88,13 @@ public abstract class ConnectionExchange implements AsyncExchange {
   abstract HttpFields.Mutable responseFields();
 
   /** The thread that serves its connection. */
-  public final SelectorThread selector() {
+  public SelectorThread selector() {
     return connection.selector;
   }
 
   @Override
   public final void execute(Runnable task) {
-    connection.selector.later(task);
+    selector().later(task);
   }
 
   /** Caches one value for the later requests of this connection. */
@@ -156,7 +158,7 @@ public abstract class ConnectionExchange implements AsyncExchange {
   }
 
   @Override
-  public final InetAddress peer() {
+  public InetAddress peer() {
     return connection.peer;
   }
 
@@ -165,7 +167,7 @@ public abstract class ConnectionExchange implements AsyncExchange {
    * delayed.
    */
   public final boolean isSurplus() {
-    return connection.isSurplus;
+    return connection != null && connection.isSurplus;
   }
 
   /** True when the connection has TLS. */
@@ -178,12 +180,16 @@ public abstract class ConnectionExchange implements AsyncExchange {
    * for this one's resources. Lasts until {@link #restoreIdleTimeout} or the end of the response.
    */
   public final void shortenIdleTimeout(long silenceMsMax) {
-    connection.shortenIdleTimeout(silenceMsMax);
+    if (connection != null) {
+      connection.shortenIdleTimeout(silenceMsMax);
+    }
   }
 
   /** Undoes {@link #shortenIdleTimeout}. */
   public final void restoreIdleTimeout() {
-    connection.restoreIdleTimeout();
+    if (connection != null) {
+      connection.restoreIdleTimeout();
+    }
   }
 
   /** True when reading the body has failed because the client was silent. */

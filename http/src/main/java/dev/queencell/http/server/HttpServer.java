@@ -284,6 +284,11 @@ public final class HttpServer implements AutoCloseable {
     }
   }
 
+  /** A request of this process to its own handlers, which the caller then passes to one. */
+  public LocalExchange local(String method, String path, String query, byte[] body) {
+    return new LocalExchange(connector().selectors().getFirst(), method, path, query, body);
+  }
+
   SelectorConnector connector() {
     return (SelectorConnector) javalin.jettyServer().server().getConnectors()[0];
   }

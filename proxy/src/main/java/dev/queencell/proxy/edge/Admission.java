@@ -133,7 +133,9 @@ public final class Admission {
   private void enterAndAwaitLimits() {
     enter(admitted());
     // Before any wait, so that a waiting connection counts against its own cluster.
-    claimConnection();
+    if (exchange.wire.hasClient()) {
+      claimConnection();
+    }
     boolean mayWaitForTokens = exchange.wire.waitForTokens(exchange);
     long delayMs = applyLimits(true);
     if (delayMs > 0) {
@@ -161,7 +163,7 @@ public final class Admission {
     if (mayBlock && bodyMayExempt() && Inspection.onlySettles(exchange.route.operation(), body())) {
       purpose = Purpose.SETTLE;
     }
-    long delayMs = isPerson ? 0 : takeRequestToken();
+    long delayMs = isPerson || !exchange.wire.hasClient() ? 0 : takeRequestToken();
     if (mayBlock && byteRateApplies(isPerson)) {
       delayMs += exchange.limits.bytesPauseMs();
     }

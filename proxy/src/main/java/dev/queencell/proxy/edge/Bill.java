@@ -41,6 +41,7 @@ final class Bill {
     this.exchange = exchange;
     this.usageClass = usageClass(exchange.route);
     this.counter = counter;
+    this.requestMetered = !exchange.wire.hasClient();
   }
 
   /**

@@ -94,6 +94,11 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
     return server.port();
   }
 
+  /** The way by which the deliverer's requests enter this server. */
+  public TargetRequests targetRequests() {
+    return new TargetRequests(edge, server);
+  }
+
   @Override
   public void close() {
     server.handOver();

@@ -1,6 +1,7 @@
 package dev.queencell.proxy.edge;
 
 import dev.queencell.http.server.TrustedProxies;
+import dev.queencell.proxy.egress.EgressPolicy;
 import java.util.Set;
 
 /**
@@ -24,6 +25,7 @@ import java.util.Set;
  * @param longPollMarginMs how much longer than that timeout the broker may take
  * @param brokerWaitMs how long a request waits for an unavailable broker
  * @param trustedProxies the reverse proxies that are trusted to report a client's address
+ * @param targets which of the tenants' HTTP endpoints may be called
  */
 public record EdgePolicy(
     boolean enforce,
@@ -41,7 +43,8 @@ public record EdgePolicy(
     long longPollMaxMs,
     long longPollMarginMs,
     long brokerWaitMs,
-    TrustedProxies trustedProxies) {
+    TrustedProxies trustedProxies,
+    EgressPolicy targets) {
 
   /** Published clients time out after 30 s, so the proxy's own refusal has to come sooner. */
   private static final long DEADLINE_MS_DEFAULT = 29_000;

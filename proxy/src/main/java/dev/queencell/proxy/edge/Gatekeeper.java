@@ -63,7 +63,7 @@ public record Gatekeeper(Directory directory, UsedKeys usedKeys, EdgePolicy poli
    * client.
    */
   ClusterView admitAtOnce(ProxyExchange exchange) {
-    if (!(exchange.wire == NativeWire.INSTANCE
+    if (!(exchange.wire.equals(NativeWire.INSTANCE)
         && exchange.http.remembered() instanceof LastKey last
         && last.credential.equals(exchange.credential)
         && !exchange.headers.contains(ACT_CLUSTER))) {

@@ -6,6 +6,7 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.Messages;
 import dev.queencell.proxy.body.PushScan;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -55,6 +56,7 @@ record Inspection(ProxyExchange exchange) {
       case CONFIGURE -> new ManagementBodies(limits).configure(body.get());
       case DLQ_REPLAY -> new ManagementBodies(limits).replay(body.get());
 
+      case TARGET_PUT -> target(body);
       case KV_PUT, TRACES_WRITE, EPHEMERAL_POP, POP -> {
         // A write can then be retried. For a pop, the watch for a disconnect reads the connection.
         var _ = body.get();
@@ -62,6 +64,22 @@ record Inspection(ProxyExchange exchange) {
       default -> {
         // No limit of the proxy depends on the body, which passes unread.
       }
+    }
+  }
+
+  /** Applies the operator's mode. The broker refuses a URL that is malformed. */
+  private void target(Supplier<byte[]> body) {
+    var policy = exchange.edge.policy.targets();
+    if (!policy.isOn()) {
+      throw new HttpProblem(
+          403,
+          "this cell calls no targets; its operator can switch them on with up --targets",
+          "targets_off");
+    }
+    var objection =
+        Optional.ofNullable(Members.of(body.get(), "url").text("url")).flatMap(policy::objection);
+    if (objection.isPresent()) {
+      throw new HttpProblem(400, "url: " + objection.get(), "target_url_refused");
     }
   }
 

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
  * The protocol-specific steps of serving a request ({@link Wire}) for the native HTTP API, as
  * opposed to SQS. Stateless.
  */
-enum NativeWire implements Wire {
-  INSTANCE;
+class NativeWire implements Wire {
+  static final NativeWire INSTANCE = new NativeWire();
 
   @Override
   public ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayBlock) {

@@ -16,6 +16,14 @@ public interface Wire {
   /** Checks the request's key or session, see {@link Gatekeeper#admit}. */
   ClusterView authorize(Gatekeeper gatekeeper, ProxyExchange exchange, boolean mayBlock);
 
+  /**
+   * False for a request that the proxy makes for a tenant. It has no connection, and counts for no
+   * request limit or bill; its messages and bytes do.
+   */
+  default boolean hasClient() {
+    return true;
+  }
+
   /** Whether the request would have to wait for a token, for which it needs a thread. */
   default boolean lacksTokens(ProxyExchange exchange) {
     return false;

@@ -26,6 +26,14 @@ public record ProxyHeapPlan(long heapBytes) {
     return heapBytes / 3 / CLUSTER_BYTES;
   }
 
+  /**
+   * The most calls of targets in flight. One that hangs takes about 60 KiB, and as many idle
+   * connections are kept.
+   */
+  public int targetCallsMax() {
+    return Math.clamp(heapBytes / (300 << 10), 16, 4_096);
+  }
+
   public long bodyBytes() {
     return heapBytes / 8;
   }

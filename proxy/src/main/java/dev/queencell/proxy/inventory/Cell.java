@@ -9,8 +9,8 @@ import dev.queencell.proxy.upstream.CellBrokers;
  *
  * @param authorization the header for the brokers, or null
  */
-record Cell(CellBrokers brokers, String authorization) {
-  static Cell of(ClusterView cluster) {
+public record Cell(CellBrokers brokers, String authorization) {
+  public static Cell of(ClusterView cluster) {
     return new Cell(cluster.brokers(), cluster.cellAuthorization());
   }
 

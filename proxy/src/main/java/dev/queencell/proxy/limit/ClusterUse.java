@@ -237,6 +237,16 @@ public final class ClusterUse {
     return credit.promise(wanted, bucket == null ? wanted : bucket.offer(), cell.clock.getAsLong());
   }
 
+  /**
+   * How long until a message may be delivered. A worker's pops are paced by their request tokens;
+   * those of the deliverer take none, and wait for this time instead.
+   */
+  public long deliveryPauseMs() {
+    var bucket = messages;
+    long missing = bucket == null || credit.hasMessages() ? 0 : 1 - bucket.offer();
+    return missing <= 0 ? 0 : Math.ceilDiv(1_000 * missing, Math.max(1, bucket.rate().perSecond()));
+  }
+
   void releaseBatch(long batch) {
     credit.release(batch);
   }

@@ -37,6 +37,10 @@ final class ConsumerCredit {
     return true;
   }
 
+  synchronized boolean hasMessages() {
+    return messages > 0;
+  }
+
   synchronized void spendMessages(long count) {
     messages = Math.max(0, messages - count);
   }

@@ -42,6 +42,7 @@ public final class EdgeMetrics implements AutoCloseable {
   private final ConcurrentMap<Outcome, Timer> requests = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> refusals = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> wouldBlock = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, Counter> targetCalls = new ConcurrentHashMap<>();
   private final List<BiConsumer<SeriesText, Boolean>> ofTenants = new CopyOnWriteArrayList<>();
   private final Counter clientsGone =
       Counter.builder("queencell_proxy_clients_gone")
@@ -80,6 +81,11 @@ public final class EdgeMetrics implements AutoCloseable {
   public void wouldBlock(String limit) {
     var description = "Requests over a limit that shadow mode let through";
     count(wouldBlock, "would_block", description, "limit", limit);
+  }
+
+  /** Counts a call of a tenant's target by how it has ended. */
+  public void targetCalled(String outcome) {
+    count(targetCalls, "target_calls", "Calls of targets, by outcome", "outcome", outcome);
   }
 
   /** Counts a client that disconnected before its response. */

@@ -1,0 +1,182 @@
+package dev.queencell.proxy.targets;
+
+import dev.queencell.api.plan.PlanLimit;
+import dev.queencell.api.targets.DueTarget;
+import dev.queencell.api.targets.TargetCall;
+import dev.queencell.api.targets.TargetCall.Outcome;
+import dev.queencell.platform.HttpProblem;
+import dev.queencell.platform.Interrupts;
+import dev.queencell.proxy.directory.ClusterLimits;
+import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.edge.Edge;
+import dev.queencell.proxy.edge.TargetRequests;
+import dev.queencell.proxy.egress.Endpoints;
+import dev.queencell.proxy.heap.ProxyHeapPlan;
+import dev.queencell.proxy.upstream.HttpCalls;
+import dev.queencell.proxy.upstream.Owners;
+import java.io.IOException;
+import java.net.URI;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The consumer of all queues that have a target. The broker lists a target that is due ({@link
+ * Listings}); the target gets places for its calls ({@link Places}); a pop fills them; and each
+ * message is POSTed and then acknowledged with the {@link Verdict}. Each pop and each call has a
+ * virtual thread.
+ *
+ * <p>Whatever goes wrong here, a lease expires or a listing is repeated. So a failure is only
+ * logged, and a proxy may be killed at any time.
+ */
+public final class Deliverer implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Deliverer.class);
+
+  /** A lease outlasts its call by the time that the acknowledgement may wait for a broker. */
+  private static final int LEASE_MARGIN_SECONDS = 30;
+
+  /** How long the pop of a busy target waits for its next message. */
+  private static final long LINGER_MS = 1_500;
+
+  /** A rate's pause is checked again after this time, since the plan may have changed. */
+  private static final long PAUSE_MS_MAX = 1_000;
+
+  /** How long a stop waits for calls. The others are repeated after their leases. */
+  private static final long DRAIN_MS = 2_000;
+
+  private final InstantSource clock = InstantSource.system();
+  private final Edge edge;
+  private final TargetRequests broker;
+  private final int replicas;
+  private final Tenants tenants;
+  private final Endpoints endpoints;
+  private final Consent consent;
+  private final CallCounts counts;
+  private final Places places;
+  private final Listings listings;
+
+  /**
+   * Starts delivering.
+   *
+   * @param replicas the number of proxies, which divide a plan's calls among them
+   * @throws IllegalStateException when the operator's certificates can't be read
+   */
+  public Deliverer(Edge edge, TargetRequests broker, HttpCalls calls, Owners owners, int replicas) {
+    int callsMax = ProxyHeapPlan.OWN.targetCallsMax();
+    this.edge = edge;
+    this.broker = broker;
+    this.replicas = replicas;
+    tenants = new Tenants(edge.directory);
+    endpoints = new Endpoints(edge.policy.targets(), callsMax);
+    consent = new Consent(endpoints, calls, owners, clock);
+    counts = new CallCounts(edge.metrics);
+    places = new Places(callsMax, this::placesOf, turn -> start(() -> take(turn)));
+    edge.metrics.budget("target_calls", places::use);
+    edge.metrics.gauge("targets_waiting", "Due targets that wait for a call", places::queued);
+    edge.metrics.gauge(
+        "target_connections_opened", "Connections opened to targets", endpoints::connectionsOpened);
+    listings = new Listings(tenants, owners, places::listed);
+  }
+
+  private long placesOf(UUID tenant) {
+    var cluster = tenants.cluster(tenant).filter(TargetRequests::allows);
+    long limit = cluster.map(one -> one.limits().get(PlanLimit.MAX_TARGET_CALLS)).orElse(0L);
+    boolean isEnforced = edge.enforcement.isOn() || edge.policy.targets().isPublic();
+    boolean applies = cluster.isEmpty() || (isEnforced && limit != ClusterLimits.UNLIMITED);
+    return applies ? Math.ceilDiv(limit, replicas) : Long.MAX_VALUE;
+  }
+
+  private static void start(Runnable work) {
+    Thread.ofVirtual()
+        .name("target")
+        .uncaughtExceptionHandler((_, e) -> LOG.error("a delivery to a target failed", e))
+        .start(work);
+  }
+
+  private void take(Places.Turn turn) {
+    var target = turn.target();
+    var cluster = tenants.cluster(target.tenant()).orElse(null);
+    List<Job> jobs = List.of();
+    try {
+      jobs = cluster == null ? jobs : jobs(cluster, turn);
+    } catch (IOException | HttpProblem e) {
+      LOG.debug("can't pop for {}: {}", target, e.toString());
+    } finally {
+      turn.popped(jobs.size());
+    }
+    jobs.forEach(job -> start(() -> deliver(cluster, turn, job)));
+  }
+
+  /** Pops, unless the target has yet to consent or its tenant is at its rate. */
+  private List<Job> jobs(ClusterView cluster, Places.Turn turn) throws IOException {
+    var target = turn.target();
+    if (edge.policy.targets().isPublic() && !target.consented()) {
+      turn.keepOnePlace();
+      count(cluster, target, consent.ask(cluster, target));
+      turn.challenged();
+      return List.of();
+    }
+    long pauseMs = broker.pauseMs(cluster);
+    if (pauseMs > 0) {
+      turn.putOff();
+      Interrupts.sleep(Math.min(pauseMs, PAUSE_MS_MAX));
+      return List.of();
+    }
+    var query =
+        "batch="
+            + turn.places()
+            + "&partitions="
+            + turn.places()
+            + "&leaseSeconds="
+            + (target.timeoutSeconds() + LEASE_MARGIN_SECONDS)
+            + (turn.mayWait() && broker.mayWait(cluster) ? "&wait=true&timeout=" + LINGER_MS : "");
+    var share = edge.memory.share(cluster.id());
+    List<Job> jobs = List.of();
+    try {
+      var json =
+          broker.pop(cluster, target.queue(), query, TargetCall.pop(target.revision()), share);
+      jobs = json == null ? jobs : Popped.jobs(json, share::close);
+      return jobs;
+    } finally {
+      if (jobs.isEmpty()) {
+        share.close();
+      }
+    }
+  }
+
+  private void deliver(ClusterView cluster, Places.Turn turn, Job job) {
+    var target = turn.target();
+    try {
+      var verdict = call(target, job);
+      count(cluster, target, verdict.outcome());
+      broker.acknowledge(cluster, verdict.call(target), verdict.acknowledgement(job));
+    } catch (IOException e) {
+      LOG.debug("can't acknowledge a call of {}: {}", target, e.toString());
+    } finally {
+      turn.callEnded();
+    }
+  }
+
+  private Verdict call(DueTarget target, Job job) {
+    try (var _ = job.payload()) {
+      if (!job.isReadable()) {
+        return Verdict.UNDECRYPTABLE;
+      }
+      var result = endpoints.post(new SignedCall(target, clock).of(job));
+      return Verdict.of(result, target, clock.instant());
+    }
+  }
+
+  private void count(ClusterView cluster, DueTarget target, Outcome outcome) {
+    counts.count(cluster, URI.create(target.url()).getHost(), outcome);
+  }
+
+  @Override
+  public void close() {
+    listings.close();
+    places.close(DRAIN_MS);
+    endpoints.close();
+  }
+}

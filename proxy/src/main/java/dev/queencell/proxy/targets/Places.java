@@ -1,0 +1,262 @@
+package dev.queencell.proxy.targets;
+
+import dev.queencell.api.targets.DueTarget;
+import dev.queencell.platform.process.BudgetUse;
+import dev.queencell.platform.share.Budget;
+import dev.queencell.platform.share.FairQueue;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+
+/**
+ * Decides which target pops next, and for how many messages. A call holds a <em>place</em> from
+ * before its pop until its acknowledgement, so no message is leased that can't be sent at once. A
+ * tenant has at most its plan's places, and no more than stay free for the others. Tenants take
+ * turns, and so do the queues of one tenant.
+ *
+ * <p>A target has one pop at a time. After a pop that brought messages it pops again, and may wait
+ * for a moment, which spares a busy target the way through the listing. After an empty pop it is
+ * forgotten until it is listed again.
+ *
+ * <p>Thread-safe.
+ */
+final class Places {
+  /** So many due targets are remembered for each place. The broker lists the others again. */
+  private static final int TARGETS_PER_PLACE = 4;
+
+  private record Key(UUID tenant, String queue) {}
+
+  private enum Phase {
+    /** Has calls in flight, and wants no pop now. */
+    CALLING,
+    /** Waits for a place. */
+    QUEUED,
+    POPPING
+  }
+
+  /** What is known of a target while it is due or has calls in flight. */
+  private static final class Lane {
+    final Key key;
+    DueTarget target;
+    Phase phase = Phase.CALLING;
+    int calls;
+
+    /** How many calls the broker allowed at the last listing. */
+    int callsMax;
+
+    /** Whether the broker has listed the target since its last pop began. */
+    boolean isListed;
+
+    /** The messages of its last pop, and whether they took all its places. */
+    int lastCount;
+
+    boolean wasFull;
+
+    Lane(Key key) {
+      this.key = key;
+    }
+  }
+
+  /** The right to one pop. {@link #popped} ends it, and {@link #callEnded} each of its calls. */
+  final class Turn {
+    private final Lane lane;
+    private final DueTarget target;
+    private final boolean mayWait;
+    private int places;
+
+    private Turn(Lane lane, int places, boolean mayWait) {
+      this.lane = lane;
+      this.target = lane.target;
+      this.places = places;
+      this.mayWait = mayWait;
+    }
+
+    DueTarget target() {
+      return target;
+    }
+
+    /** The most messages that the pop may take. */
+    int places() {
+      return places;
+    }
+
+    /** Whether the pop may be a short long poll: nobody else needs its places. */
+    boolean mayWait() {
+      return mayWait;
+    }
+
+    /** Frees the places of a pop that is put off; no other pop of the target begins meanwhile. */
+    void putOff() {
+      synchronized (Places.this) {
+        budget.giveBack(target.tenant(), places);
+        places = 0;
+        lane.isListed = true;
+        dispatch();
+      }
+    }
+
+    /** Frees the places that a single call without a pop does not need. */
+    void keepOnePlace() {
+      synchronized (Places.this) {
+        budget.giveBack(target.tenant(), places - 1);
+        places = 1;
+        dispatch();
+      }
+    }
+
+    /** Drops a listing from the time of the challenge, which would lead to a second one. */
+    void challenged() {
+      synchronized (Places.this) {
+        lane.isListed &= lane.target.consented() || lane.target.revision() != target.revision();
+      }
+    }
+
+    /** Frees the places that got no message. */
+    void popped(int messages) {
+      synchronized (Places.this) {
+        budget.giveBack(target.tenant(), places - messages);
+        lane.calls += messages;
+        lane.lastCount = messages;
+        lane.wasFull = messages == places;
+        lane.phase = Phase.CALLING;
+        advance(lane);
+      }
+    }
+
+    void callEnded() {
+      synchronized (Places.this) {
+        budget.giveBack(target.tenant(), 1);
+        lane.calls--;
+        advance(lane);
+      }
+    }
+  }
+
+  private final ToLongFunction<UUID> placesOfPlan;
+  private final Consumer<Turn> begin;
+
+  // Guarded by the monitor.
+  private final Budget<UUID> budget;
+  private final Map<Key, Lane> lanes = new HashMap<>();
+  private final FairQueue<UUID, Lane> queued = new FairQueue<>(lane -> lane.key.tenant);
+  private boolean isClosed;
+
+  /**
+   * @param placesOfPlan a tenant's limit; 0 for one whose targets may not be called
+   * @param begin starts a turn. Like the limit, it is called under the lock and must not block
+   */
+  Places(int placesMax, ToLongFunction<UUID> placesOfPlan, Consumer<Turn> begin) {
+    this.budget = new Budget<>(placesMax);
+    this.placesOfPlan = placesOfPlan;
+    this.begin = begin;
+  }
+
+  /** Takes a target that the broker has listed; false if it was about to pop anyway. */
+  synchronized boolean listed(DueTarget target) {
+    var key = new Key(target.tenant(), target.queue());
+    if (!lanes.containsKey(key) && isFullFor(target.tenant())) {
+      return false;
+    }
+    var lane = lanes.computeIfAbsent(key, Lane::new);
+    boolean isNews = lane.phase == Phase.CALLING && lane.lastCount == 0;
+    lane.target = target;
+    lane.callsMax = lane.calls + target.places();
+    lane.isListed = true;
+    advance(lane);
+    return isNews;
+  }
+
+  /** The second half of the room is kept for tenants of which no target waits yet. */
+  private boolean isFullFor(UUID tenant) {
+    long room = TARGETS_PER_PLACE * budget.capacity();
+    return queued.size() >= (queued.waits(tenant) ? room / 2 : room);
+  }
+
+  private void advance(Lane lane) {
+    if (lane.phase == Phase.CALLING) {
+      if ((lane.isListed || lane.lastCount > 0) && lane.calls < lane.callsMax && !isClosed) {
+        lane.phase = Phase.QUEUED;
+        queued.add(lane);
+      } else {
+        forgetIfIdle(lane);
+      }
+    }
+    dispatch();
+  }
+
+  private void forgetIfIdle(Lane lane) {
+    if (lane.calls == 0) {
+      lanes.remove(lane.key);
+    }
+  }
+
+  private void dispatch() {
+    while (budget.free() > 0 && !isClosed) {
+      // A tenant that holds no place and can get none is served too, so that its targets leave.
+      var lane =
+          queued.poll(one -> budget.held(one.key.tenant) == 0 || available(one.key.tenant) > 0);
+      if (lane == null) {
+        return;
+      }
+      serve(lane);
+    }
+    if (isClosed) {
+      notifyAll();
+    }
+  }
+
+  private long available(UUID tenant) {
+    long ofCell = Math.max(budget.available(tenant), budget.allows(tenant, 1) ? 1 : 0);
+    return Math.min(ofCell, placesOfPlan.applyAsLong(tenant) - budget.held(tenant));
+  }
+
+  private void serve(Lane lane) {
+    var tenant = lane.key.tenant;
+    long available = available(tenant);
+    int room = lane.callsMax - lane.calls;
+    // Doubling finds the batch of a backlog, and a quiet target keeps few places from the others.
+    int places =
+        (int) Math.min(available, lane.isListed ? room : Math.min(room, 2 * lane.lastCount));
+    boolean mayWait =
+        !lane.isListed
+            && places < available
+            && !queued.waits(tenant)
+            && budget.free() > budget.capacity() / 2;
+    boolean isWorthIt = places > 0 && (lane.isListed || lane.wasFull || mayWait);
+    lane.isListed = false;
+    if (isWorthIt) {
+      lane.phase = Phase.POPPING;
+      budget.take(tenant, places);
+      begin.accept(new Turn(lane, places, mayWait));
+    } else {
+      lane.phase = Phase.CALLING;
+      lane.lastCount = 0;
+      forgetIfIdle(lane);
+    }
+  }
+
+  BudgetUse use() {
+    return budget.use();
+  }
+
+  /** The number of due targets that wait for a place. */
+  synchronized int queued() {
+    return queued.size();
+  }
+
+  /** Begins no more turns, and waits a while for the calls in flight. */
+  synchronized void close(long waitMs) {
+    isClosed = true;
+    long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
+    try {
+      while (budget.use().used() > 0 && endNs - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, endNs - System.nanoTime());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

@@ -1,0 +1,174 @@
+package dev.queencell.proxy.targets;
+
+import dev.queencell.api.targets.DueTarget;
+import dev.queencell.api.targets.TargetCall;
+import dev.queencell.api.targets.TargetCall.Outcome;
+import dev.queencell.http.Status;
+import dev.queencell.platform.Json;
+import dev.queencell.platform.Numbers;
+import dev.queencell.proxy.egress.Endpoints;
+import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.apache.hc.client5.http.utils.DateUtils;
+import tools.jackson.databind.node.ObjectNode;
+
+/**
+ * What the end of a call means for its message and for its target.
+ *
+ * @param restSeconds what a busy target has asked for; else 0
+ * @param retryDelayMs replaces the queue's backoff; -1 for none
+ * @param error for the tenant to read; null for a success
+ */
+record Verdict(Outcome outcome, Fate fate, int restSeconds, int retryDelayMs, String error) {
+  /** What becomes of the message. */
+  enum Fate {
+    COMPLETED,
+    /** Is delivered again, and uses no retry. */
+    GIVEN_BACK,
+    FAILED,
+    DEAD_LETTER
+  }
+
+  static final Verdict UNDECRYPTABLE =
+      new Verdict(Outcome.NONE, Fate.FAILED, "the cell has no key that decrypts this message");
+
+  private static final int GONE = 410;
+  private static final int TOO_MANY_REQUESTS = 429;
+  private static final int BAD_GATEWAY = 502;
+  private static final int UNAVAILABLE = 503;
+  private static final int GATEWAY_TIMEOUT = 504;
+
+  private static final int EXCERPT_CHARS_MAX = 300;
+
+  /** A shorter part of a header or a query would hide ordinary words too. */
+  private static final int SECRET_CHARS_MIN = 8;
+
+  private static final Pattern SEPARATORS = Pattern.compile("[ &=;,]");
+  private static final Pattern BLANKS = Pattern.compile("[\\s\\p{Cc}]+");
+
+  Verdict(Outcome outcome, Fate fate, String error) {
+    this(outcome, fate, 0, -1, error);
+  }
+
+  static Verdict of(Endpoints.Result result, DueTarget target, Instant now) {
+    return switch (result) {
+      case Endpoints.Unsent(var reason) -> new Verdict(Outcome.UNSENT, Fate.GIVEN_BACK, reason);
+      case Endpoints.Unanswered(var reason) -> new Verdict(Outcome.TIMEOUT, Fate.FAILED, reason);
+      case Endpoints.Response response when Status.isSuccess(response.status()) ->
+          new Verdict(Outcome.COMPLETED, Fate.COMPLETED, null);
+      case Endpoints.Response response -> ofRefusal(response, describe(response, target), now);
+    };
+  }
+
+  /** Quotes no response: a URL that has not consented may be a third party's. */
+  static Verdict ofChallenge(Endpoints.Result result, String nonce, Instant now) {
+    return switch (result) {
+      case Endpoints.Unsent(var reason) -> new Verdict(Outcome.UNSENT, Fate.GIVEN_BACK, reason);
+      case Endpoints.Unanswered(var reason) ->
+          new Verdict(Outcome.NO_CONSENT, Fate.GIVEN_BACK, "the challenge got " + reason);
+      case Endpoints.Response response -> {
+        if (Status.isSuccess(response.status())
+            && nonce.equals(response.header(SignedCall.CHALLENGE))) {
+          yield new Verdict(Outcome.CONSENTED, Fate.GIVEN_BACK, null);
+        }
+        var error =
+            "the challenge got HTTP %d; it needs a 2xx that repeats the header %s"
+                .formatted(response.status(), SignedCall.CHALLENGE);
+        var refusal = ofRefusal(response, error, now);
+        yield refusal.fate == Fate.GIVEN_BACK
+            ? refusal
+            : new Verdict(Outcome.NO_CONSENT, Fate.GIVEN_BACK, error);
+      }
+    };
+  }
+
+  private static Verdict ofRefusal(Endpoints.Response response, String error, Instant now) {
+    int status = response.status();
+    var retryAfter = response.header("Retry-After");
+    if (status == TOO_MANY_REQUESTS || (status == UNAVAILABLE && retryAfter != null)) {
+      return new Verdict(Outcome.BUSY, Fate.GIVEN_BACK, restSeconds(retryAfter, now), -1, error);
+    }
+    if (status == GONE) {
+      return new Verdict(Outcome.GONE, Fate.GIVEN_BACK, error);
+    }
+    boolean isGateway = status >= BAD_GATEWAY && status <= GATEWAY_TIMEOUT;
+    boolean aborts = "abort-message".equalsIgnoreCase(response.header("webhook-delivery"));
+    long delaySeconds = seconds(response.header("queen-retry-after"));
+    return new Verdict(
+        isGateway ? Outcome.GATEWAY : Outcome.FAILED,
+        aborts ? Fate.DEAD_LETTER : Fate.FAILED,
+        0,
+        Math.clamp(1_000 * delaySeconds, -1, Integer.MAX_VALUE),
+        error);
+  }
+
+  /** {@code Retry-After} is seconds or a date. 0 stands for none, so "at once" is a second. */
+  private static int restSeconds(String retryAfter, Instant now) {
+    long seconds = seconds(retryAfter);
+    if (seconds < 0) {
+      var date = retryAfter == null ? null : DateUtils.parseStandardDate(retryAfter);
+      if (date == null) {
+        return 0;
+      }
+      seconds = Duration.between(now, date).toSeconds() + 1;
+    }
+    return Math.clamp(seconds, 1, Integer.MAX_VALUE);
+  }
+
+  /** -1 for no text, and for one that is no whole number. */
+  private static long seconds(String text) {
+    long seconds = text == null ? -1 : Numbers.parse(text, 0, Long.MAX_VALUE).orElse(-1);
+    return Math.min(seconds, Integer.MAX_VALUE);
+  }
+
+  /**
+   * The status and the start of the body. An error page may quote the request, with its secrets.
+   */
+  private static String describe(Endpoints.Response response, DueTarget target) {
+    var text = response.text();
+    for (var secret : secrets(target)) {
+      text = text.replace(secret, "[hidden]");
+    }
+    text = BLANKS.matcher(text).replaceAll(" ").strip();
+    if (text.codePointCount(0, text.length()) > EXCERPT_CHARS_MAX) {
+      text = text.substring(0, text.offsetByCodePoints(0, EXCERPT_CHARS_MAX)) + "…";
+    }
+    return "HTTP " + response.status() + (text.isEmpty() ? "" : ": " + text);
+  }
+
+  private static List<String> secrets(DueTarget target) {
+    var wholes = new ArrayList<>(target.secrets());
+    wholes.addAll(target.headers().values());
+    var query = URI.create(target.url()).getRawQuery();
+    if (query != null) {
+      wholes.add(query);
+    }
+    var all = new ArrayList<>(wholes);
+    wholes.forEach(whole -> SEPARATORS.splitAsStream(whole).forEach(all::add));
+    all.removeIf(part -> part.length() < SECRET_CHARS_MIN);
+    return all;
+  }
+
+  TargetCall call(DueTarget target) {
+    return new TargetCall(target.revision(), outcome, restSeconds);
+  }
+
+  /** The body of the acknowledgement. */
+  byte[] acknowledgement(Job job) {
+    ObjectNode json = job.identify(Json.object());
+    switch (fate) {
+      case COMPLETED -> json.put("status", "completed");
+      case GIVEN_BACK -> json.put("status", "retry").put("giveBack", true);
+      case FAILED -> json.put("status", "failed");
+      case DEAD_LETTER -> json.put("status", "dlq");
+    }
+    if (retryDelayMs >= 0) {
+      json.put("retryDelay", retryDelayMs);
+    }
+    return Json.bytes(error == null ? json : json.put("error", error));
+  }
+}

@@ -1,0 +1,131 @@
+package dev.queencell.proxy.targets;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.targets.DueTarget;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class PlacesTest {
+  private static final int OF_CELL = 64;
+
+  private final ArrayDeque<Places.Turn> turns = new ArrayDeque<>();
+  private final Places places = new Places(OF_CELL, _ -> this.ofPlan, turns::add);
+  private long ofPlan = 10;
+
+  private void list(int tenant, String queue, int free) {
+    places.listed(
+        new DueTarget(new UUID(0, tenant), queue, 1, free, "", List.of(), Map.of(), 1, false));
+  }
+
+  /** The next turn, whose pop fills all its places. */
+  private Places.Turn filled() {
+    var turn = turns.remove();
+    turn.popped(turn.places());
+    return turn;
+  }
+
+  @Test
+  void aTenantHasItsPlansPlacesAndItsQueuesTakeTurnsForThem() {
+    list(1, "first", 100);
+    list(1, "second", 100);
+    var first = filled();
+    assertEquals(10, first.places());
+    assertTrue(turns.isEmpty());
+
+    first.callEnded();
+    assertEquals("second", filled().target().queue());
+    first.callEnded();
+    assertEquals("first", filled().target().queue());
+    assertEquals(10, places.use().used());
+  }
+
+  @Test
+  void tenantsWhoseCallsHangLeavePlacesForTheNext() {
+    ofPlan = Long.MAX_VALUE;
+    for (int expected : new int[] {32, 16, 8, 4, 2, 1, 1}) {
+      list((int) places.use().used(), "q", 1_000);
+      assertEquals(expected, filled().places());
+      assertTrue(turns.isEmpty());
+    }
+  }
+
+  @Test
+  void aBusyTargetWaitsForItsNextMessageAndIsForgottenWithoutOne() {
+    list(1, "q", 10);
+    var listed = turns.remove();
+    assertFalse(listed.mayWait());
+    listed.popped(1);
+
+    var next = turns.remove();
+    assertTrue(next.mayWait());
+    assertEquals(2, next.places());
+    next.popped(0);
+    listed.callEnded();
+    assertTrue(turns.isEmpty());
+    assertEquals(0, places.use().used());
+  }
+
+  @Test
+  void aPopDoesNotWaitWithItsTenantsLastPlace() {
+    ofPlan = 1;
+    list(1, "q", 10);
+    filled().callEnded();
+    assertFalse(turns.remove().mayWait());
+  }
+
+  @Test
+  void aListingDuringAnEmptyPopIsNotLost() {
+    list(1, "q", 10);
+    var turn = turns.remove();
+    list(1, "q", 10);
+    assertTrue(turns.isEmpty());
+    turn.popped(0);
+    assertEquals(1, turns.size());
+  }
+
+  @Test
+  void aListingDuringAChallengeLeadsToNoSecondOne() {
+    list(1, "q", 10);
+    var turn = turns.remove();
+    turn.keepOnePlace();
+    assertEquals(1, places.use().used());
+    list(1, "q", 10);
+    turn.challenged();
+    turn.popped(0);
+    assertTrue(turns.isEmpty());
+  }
+
+  @Test
+  void aPopThatIsPutOffHoldsNoPlaceAndComesAgain() {
+    list(1, "q", 10);
+    var turn = turns.remove();
+    turn.putOff();
+    assertEquals(0, places.use().used());
+    turn.popped(0);
+    assertEquals(10, turns.remove().places());
+  }
+
+  @Test
+  void theTargetsOfATenantWithoutPlacesAreDropped() {
+    ofPlan = 0;
+    list(1, "q", 10);
+    assertTrue(turns.isEmpty());
+    assertEquals(0, places.queued());
+  }
+
+  @Test
+  void oneTenantsDueTargetsLeaveRoomForAnothersInTheQueue() {
+    for (int queue = 0; queue < 100 * OF_CELL; queue++) {
+      list(1, "q" + queue, 10);
+    }
+    assertEquals(2 * OF_CELL, places.queued());
+    list(2, "q", 10);
+    assertEquals(new UUID(0, 2), turns.getLast().target().tenant());
+  }
+}
