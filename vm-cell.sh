@@ -25,6 +25,7 @@ Options
                      the memory cap too
                      an up without them reuses the caps that the home remembers
   --enforce 0|1      requests over a plan limit: 0 counts them, 1 refuses them   (up; default 0)
+  --targets MODE     calls of tenants' HTTP endpoints: off, public or trusted    (up; default off)
   --cap HOW          auto, systemd, cgroup or none                               (up; default auto)
   --pg WHERE         embedded, system or postgres://USER:PASSWORD@HOST:PORT/DB   (up; default embedded)
                      or set QUEENCELL_PG, which keeps the URL out of the process list
@@ -74,7 +75,7 @@ parse_options() {
   local names='' words_max=0
   COMMAND=${1:-}
   case $COMMAND in
-    up | try) names='cell-cpus= cell-mem= enforce= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= source-of= without-key port-base= build no-build no-way-back warm force' ;;
+    up | try) names='cell-cpus= cell-mem= enforce= targets= cap= pg= state-pg= listen= listen-broker= tls-cert= tls-key= no-tls cell= replace-brokers restore= source-of= without-key port-base= build no-build no-way-back warm force' ;;
     down) names='purge force' ;;
     rollback) ;;
     status) names=json ;;

@@ -19,6 +19,8 @@ data:
   QUEEN_KV_TRUSTED_PROXY: "true"
   QUEEN_PROXY_OPERATOR_ENABLED: "true"
   QUEEN_PROXY_ENFORCE: "true"
+  # Or public or trusted, see docs/operators/targets.md.
+  QUEENCELL_PROXY_TARGETS: "off"
   # The addresses of the ingress, whose X-Forwarded-For names the client. Without them all users share one sign-in rate
   # limit. Any pod in these ranges can claim any client address, so narrow them to your ingress.
   QUEENCELL_PROXY_TRUSTED_PROXIES: 10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10,fc00::/7

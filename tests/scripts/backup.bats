@@ -16,7 +16,7 @@ setup_file() {
   chmod a+r "$FOLDER/key.pem"
   mkdir -p "$CELL_HOME/conf"
   printf 'QUEEN_ENCRYPTION_KEY=%s\n' "$(openssl rand -hex 32)" >"$CELL_HOME/conf/broker.local.env"
-  kit up --enforce 1 --port-base "$(free_port_base)" --cap none --cell first --listen 127.0.0.2 --listen-broker 127.0.0.3 \
+  kit up --enforce 1 --targets trusted --port-base "$(free_port_base)" --cap none --cell first --listen 127.0.0.2 --listen-broker 127.0.0.3 \
     --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
   KEY=$("$ROOT/tools/tenant.sh" --home "$CELL_HOME" create acme --plan bench | grep -o 'qk_.*')
 }
@@ -65,6 +65,8 @@ is_restored() {
   has 'copy the backup: conf/broker.local.env'
   has 'stored messages, 0 dead letters'
   has '--enforce 1, proxy at https://127.0.0.2:'
+  has "the backup's cell called targets, and this one does not"
+  [[ $(CELL_HOME=$OWN_HOME setting QUEENCELL_TARGETS) == off ]]
 
   CELL_HOME=$OWN_HOME run push read
   has '"duplicate"'

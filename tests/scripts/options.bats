@@ -148,6 +148,15 @@ ends_with() {
   has "PGSS is 'on'; it takes 0 or 1"
 }
 
+@test "--targets takes a mode, and public needs enforced limits" {
+  refused up --targets on
+  has "--targets is 'on'; it takes off, public"
+  run kit_shell 'QUEENCELL_TARGETS=public QUEENCELL_ENFORCE=1 OPT_ENFORCE=0; check_targets'
+  exits 2
+  has '--targets public needs --enforce 1'
+  kit_shell 'OPT_TARGETS=public QUEENCELL_ENFORCE=1; check_targets'
+}
+
 @test "QUEENCELL_PATIENCE multiplies the deadlines, and takes whole numbers only" {
   for value in 0 -1 1.5 101 many; do
     QUEENCELL_PATIENCE=$value run "$ROOT/vm-cell.sh" status

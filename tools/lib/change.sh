@@ -121,6 +121,7 @@ change_settings() {
     if has_new_settings "$name"; then why+="${why:+, }conf/$name.local.env" wanted+="$name ${DATABASE_USER[$name]:-} "; fi
   done
   if is_change "$OPT_ENFORCE" "$QUEENCELL_ENFORCE"; then why+="${why:+, }--enforce $OPT_ENFORCE" QUEENCELL_ENFORCE=$OPT_ENFORCE; fi
+  if is_change "${OPT_TARGETS:-}" "${QUEENCELL_TARGETS:-off}"; then why+="${why:+, }--targets $OPT_TARGETS" QUEENCELL_TARGETS=$OPT_TARGETS; fi
   if [[ -z $why ]]; then return 0; fi
   refuse_during_point
   for name in $(cell_units); do

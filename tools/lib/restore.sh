@@ -5,7 +5,7 @@
 # folder holds the call's options and the files that were copied to conf/. Any `up` that finds the folder
 # restores again from the beginning.
 
-RESTORE_OPTIONS=(RESTORE SOURCE_OF WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE CAP PG LISTEN LISTEN_BROKER TLS_CERT TLS_KEY NO_TLS)
+RESTORE_OPTIONS=(RESTORE SOURCE_OF WITHOUT_KEY PORT_BASE CELL_CPUS CELL_MEM ENFORCE TARGETS CAP PG LISTEN LISTEN_BROKER TLS_CERT TLS_KEY NO_TLS)
 # What a cell takes from the backup's cell.env, unless an option says otherwise.
 RESTORED_SETTINGS=(CELL_SLUG CELL_CPUS CELL_MEM ENFORCE CAP_WANTED PORT_BASE LISTEN LISTEN_BROKER TLS_CERT TLS_KEY)
 
@@ -48,6 +48,9 @@ check_restore() {
     if [[ ! -r $OPT_RESTORE/$name ]]; then die "can't read $OPT_RESTORE/$name, which belongs to a backup"; fi
   done
   for name in "${RESTORED_SETTINGS[@]}"; do printf -v "QUEENCELL_$name" '%s' "$(setting_of "$OPT_RESTORE" "$name")"; done
+  if [[ -z ${OPT_TARGETS:-}${OPT_SOURCE_OF:-} && $(setting_of "$OPT_RESTORE" TARGETS) == @(public|trusted) ]]; then
+    note "the backup's cell called targets, and this one does not, so that a trial sends no old jobs; if it replaces that cell, run $(cell_command up --targets "$(setting_of "$OPT_RESTORE" TARGETS)")"
+  fi
   if [[ $(setting_of "$OPT_RESTORE" PG_MODE) == system ]]; then QUEENCELL_PG_MODE=system; fi
   if [[ -z ${OPT_SOURCE_OF:-} && $(setting_of "$OPT_RESTORE" STATEPG_MODE) == external ]]; then
     note "the backup's cell shared an external tenant state, and this one gets a private copy; to share it again, run down, and up --state-pg URL"

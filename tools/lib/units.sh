@@ -99,6 +99,8 @@ check_settings() {
       die "$file matches no service; expected one of ${UNITS[*]/%/.local.env}"
     fi
     read_settings "$file"
+    # A restore copies these files, and must not begin to call targets.
+    if [[ " ${SETTING_NAMES[*]} " == *' QUEENCELL_PROXY_TARGETS '* ]]; then die "$file sets QUEENCELL_PROXY_TARGETS; remove that line, and use up --targets"; fi
   done
 }
 
@@ -148,6 +150,7 @@ build_java_unit() {
         "QUEEN_PROXY_SPOOL_DIR=$QUEENCELL_HOME/spool/proxy" "QUEEN_PROXY_OPERATOR_ENABLED=true"
         "QUEEN_PROXY_ENFORCE=$([[ $QUEENCELL_ENFORCE == 1 ]] && echo true || echo false)"
       )
+      if [[ ${QUEENCELL_TARGETS:-off} != off ]]; then UNIT_ENV+=("QUEENCELL_PROXY_TARGETS=$QUEENCELL_TARGETS"); fi
       ;;
   esac
   UNIT_ENV+=("QUEENCELL_LOG_FILES=$logs")

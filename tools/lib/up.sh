@@ -8,7 +8,7 @@ DISK_FREE_AGAIN_MB=32
 
 # What cell.env says of a cell. No secrets: their files are named instead.
 CELL_ENV_STATE=(
-  CELL_SLUG CELL_CPUS CELL_MEM CAP CAPPED CAP_WANTED CAP_WHY ENFORCE PGSS
+  CELL_SLUG CELL_CPUS CELL_MEM CAP CAPPED CAP_WANTED CAP_WHY ENFORCE TARGETS PGSS
   PORT_BASE PORT_PG PORT_STATEPG PORT_STATE PORT_BROKER PORT_PROXY PORT_PROXY_ADMIN
   BROKER_URL PROXY_URL STATE_URL ADMIN_TOKEN_FILE LISTEN LISTEN_BROKER TLS_CERT TLS_KEY
   PG_MODE PG_BIN PG_HOST PG_DB PG_JDBC_URL PG_USER PG_PASSWORD_FILE
@@ -81,6 +81,7 @@ ensure_up() {
   if [[ -d $(unfinished_up) ]]; then step 'stop what an unfinished up had started' stop_unfinished_up; fi
   resume_restore
   if [[ -n ${OPT_RESTORE:-} ]]; then check_restore; fi
+  check_targets
   refuse_lost_secrets
   if [[ -e $QUEENCELL_HOME/up ]] && set_backend && of_units any unit_running; then
     change_running_cell
@@ -104,6 +105,7 @@ check_up_options() {
   number_in "${OPT_CELL_MEM:-0}" "$CELL_MEM_MIN" "$CELL_MEM_MAX" ||
     wrong_use "--cell-mem is '$OPT_CELL_MEM'; it takes GiB from $CELL_MEM_MIN to $CELL_MEM_MAX, fractions allowed, no unit, or 0 for no cap"
   case $OPT_ENFORCE in '' | 0 | 1) ;; *) wrong_use "--enforce is '$OPT_ENFORCE'; it takes 0 (only count requests over a limit) or 1 (refuse them)" ;; esac
+  case ${OPT_TARGETS:-} in '' | off | public | trusted) ;; *) wrong_use "--targets is '$OPT_TARGETS'; it takes off, public (for strangers) or trusted (any address)" ;; esac
   case $OPT_CAP in '' | auto | systemd | cgroup | none) ;; *) wrong_use "--cap is '$OPT_CAP'; it takes auto, systemd, cgroup or none" ;; esac
   if [[ -n ${OPT_SOURCE_OF:-} && (-z ${OPT_RESTORE:-} || ! $OPT_SOURCE_OF =~ ^[0-9a-f-]{36}$) ]]; then wrong_use '--source-of takes a UUID, and requires --restore'; fi
   case ${PGSS:-0} in 0 | 1) ;; *) wrong_use "PGSS is '$PGSS'; it takes 0 or 1" ;; esac
@@ -111,6 +113,13 @@ check_up_options() {
   if [[ -n $OPT_STATE_PG ]]; then (parse_statepg "$OPT_STATE_PG") || exit 2; fi
   if [[ -n $OPT_PORT_BASE ]] && ! { [[ $OPT_PORT_BASE =~ ^[1-9][0-9]{3,4}$ ]] && ((OPT_PORT_BASE >= PORT_BASE_MIN && OPT_PORT_BASE <= PORT_BASE_MAX)); }; then
     wrong_use "--port-base is '$OPT_PORT_BASE'; it takes the first of six ports, from $PORT_BASE_MIN to $PORT_BASE_MAX"
+  fi
+}
+
+# check_targets: without limits, a stranger could have the cell flood an endpoint.
+check_targets() {
+  if [[ ${OPT_TARGETS:-${QUEENCELL_TARGETS:-}} == public && ${OPT_ENFORCE:-${QUEENCELL_ENFORCE:-0}} != 1 ]]; then
+    wrong_use '--targets public needs --enforce 1'
   fi
 }
 
@@ -147,6 +156,7 @@ take_settings() {
   QUEENCELL_CELL_CPUS=$(plain_number "${OPT_CELL_CPUS:-${QUEENCELL_CELL_CPUS:-$(default_cpus)}}")
   QUEENCELL_CELL_MEM=$(plain_number "${OPT_CELL_MEM:-${QUEENCELL_CELL_MEM:-$(default_mem)}}")
   QUEENCELL_ENFORCE=${OPT_ENFORCE:-${QUEENCELL_ENFORCE:-0}}
+  QUEENCELL_TARGETS=${OPT_TARGETS:-${QUEENCELL_TARGETS:-off}}
   QUEENCELL_CAP_WANTED=${OPT_CAP:-${QUEENCELL_CAP_WANTED:-auto}}
   QUEENCELL_PGSS=${PGSS:-0}
   QUEENCELL_PORT_BASE=${OPT_PORT_BASE:-${QUEENCELL_PORT_BASE:-}}

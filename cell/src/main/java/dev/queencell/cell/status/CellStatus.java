@@ -15,6 +15,7 @@ import java.util.StringJoiner;
  * @param processes the cell's processes, in the order of their start
  * @param proxyAdminPort the port of the proxy's metrics and health
  * @param isEnforcing whether the proxy refuses requests over a limit, or only counts them
+ * @param targets which HTTP endpoints of tenants the proxy calls
  * @param pg the PostgreSQL server of the messages
  * @param pgMode embedded, system or external
  * @param statePg the PostgreSQL server of the tenant-state service
@@ -28,6 +29,7 @@ record CellStatus(
     List<UnitStatus> processes,
     int proxyAdminPort,
     boolean isEnforcing,
+    Targets targets,
     PostgresView pg,
     String pgMode,
     PostgresView statePg,
@@ -40,6 +42,14 @@ record CellStatus(
    * @param email of the operator's account; empty, like the file, when {@code up} created none
    */
   record Console(String url, String email, String passwordFile) {}
+
+  /**
+   * The mode of delivery to tenants' HTTP endpoints.
+   *
+   * @param mode off, public or trusted
+   * @param trustsStrangers whether the mode is trusted while anybody may sign up
+   */
+  record Targets(String mode, boolean trustsStrangers) {}
 
   /** Exit codes of {@code status}, for scripts. */
   static final int EXIT_HEALTHY = 0;

@@ -65,6 +65,7 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
           processes,
           home.port("proxy_admin"),
           isEnforcing(processes),
+          targets(),
           pg.get(),
           home.get("PG_MODE"),
           statePg.get(),
@@ -85,6 +86,14 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(home.get("ENFORCE").equals("1"));
+  }
+
+  private CellStatus.Targets targets() {
+    var mode = home.get("TARGETS").isEmpty() ? "off" : home.get("TARGETS");
+    return new CellStatus.Targets(
+        mode,
+        mode.equals("trusted")
+            && ask("STATEPG", "sign-up-mode.sql", String.class).contains("open"));
   }
 
   /** With TLS the admin port is used: the certificate need not name this machine. */

@@ -25,6 +25,7 @@ final class StatusText {
     text.append(caps(status.caps())).append('\n');
     text.append(processes(status)).append('\n');
     text.append("proxy  %s; admin port %d%n".formatted(mode(status), status.proxyAdminPort()));
+    text.append(targets(status.targets()));
     text.append("disk   %s%n".formatted(disk(status.disk())));
     text.append(overPromise(status.disk()));
     status
@@ -122,6 +123,17 @@ final class StatusText {
     return status.isEnforcing()
         ? "enforce: requests over a limit are refused"
         : "shadow: requests over a limit are counted and allowed";
+  }
+
+  private static String targets(CellStatus.Targets targets) {
+    var mode =
+        switch (targets.mode()) {
+          case "public" -> "proxy  targets public: calls HTTPS endpoints at public addresses\n";
+          case "trusted" -> "proxy  targets trusted: calls endpoints in private networks too\n";
+          default -> "";
+        };
+    var warning = "sign-up is open, so strangers can call into your network; use --targets public";
+    return mode + (targets.trustsStrangers() ? line(warning, true) : "");
   }
 
   private static String disk(CellStatus.Disk disk) {

@@ -56,6 +56,7 @@ class StatusOutputTest {
         List.of(processes),
         6712,
         true,
+        new CellStatus.Targets("off", false),
         pg,
         "embedded",
         pg,
