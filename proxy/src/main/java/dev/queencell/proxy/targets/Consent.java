@@ -87,7 +87,7 @@ final class Consent {
 
   private void report(ClusterView cluster, DueTarget target, Verdict verdict) throws IOException {
     var request = new HttpPost(owners.of(cluster.brokers()).url(TargetCall.REPORT_PATH));
-    cluster.identify(true, request::addHeader);
+    cluster.identify(true, null, request::addHeader);
     request.addHeader(InternalHeader.TARGET.field, verdict.call(target).header());
     var body = Json.object().put("queue", target.queue()).put("error", verdict.error());
     request.setEntity(new ByteArrayEntity(Json.bytes(body), ContentType.APPLICATION_JSON));
