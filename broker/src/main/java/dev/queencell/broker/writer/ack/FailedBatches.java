@@ -13,20 +13,23 @@ import java.util.Map;
  * Immutable.
  *
  * @param byLease by the lease id as it was sent, which may be null
+ * @param completesAny the request also completes a message, so its consumer judges them one by one
  */
-public record FailedBatches(Map<String, Integer> byLease) {
-  public static final FailedBatches NONE = new FailedBatches(new HashMap<>(0));
+public record FailedBatches(Map<String, Integer> byLease, boolean completesAny) {
+  public static final FailedBatches NONE = new FailedBatches(new HashMap<>(0), false);
 
   public static FailedBatches of(List<AckItem> call) {
-    var found = NONE;
+    var byLease = NONE.byLease;
+    boolean completesAny = false;
     for (var item : call) {
+      completesAny |= item.status() == AckStatus.COMPLETED;
       boolean fails = item.status() == AckStatus.FAILED || item.status() == AckStatus.RETRY;
       if (fails && !item.retriesPerMessage()) {
-        found = found.byLease.isEmpty() ? new FailedBatches(new HashMap<>()) : found;
-        found.byLease.merge(item.leaseId(), 1, Integer::sum);
+        byLease = byLease.isEmpty() ? new HashMap<>() : byLease;
+        byLease.merge(item.leaseId(), 1, Integer::sum);
       }
     }
-    return found;
+    return byLease.isEmpty() ? NONE : new FailedBatches(byLease, completesAny);
   }
 
   /** Whether the call fails the whole batch, of several messages, in which a message came. */

@@ -68,9 +68,6 @@ final class MessageAcks implements Acks {
   /** In an ordered partition, the offset of the first message that fails in this call. */
   private long firstFailure;
 
-  /** The call completes a message of this partition, so its consumer judges messages one by one. */
-  private boolean completesAny;
-
   /** The call names a message of this partition against which no failure has been counted yet. */
   private boolean hasUnblamed;
 
@@ -132,11 +129,10 @@ final class MessageAcks implements Acks {
       }
     }
     firstFailure = Long.MAX_VALUE;
-    completesAny = false;
+
     hasUnblamed = false;
     deciding.forEach(
         (message, index) -> {
-          completesAny |= status(index) == AckStatus.COMPLETED;
           hasUnblamed |= message.failures == 0;
           if (cursor.keepsOrder() && status(index).isFailure()) {
             firstFailure = Math.min(firstFailure, message.offset);
@@ -448,7 +444,7 @@ final class MessageAcks implements Acks {
     message.failures = decision.retries();
     message.unanswered = 0;
     message.alone |=
-        !completesAny
+        !batch.failedBatches.completesAny()
             && countsAsFailure(message)
             && !item.retriesPerMessage()
             && cursor.singlesOut();
