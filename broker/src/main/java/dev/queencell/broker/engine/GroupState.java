@@ -36,6 +36,12 @@ public record GroupState(
   public record PagedCursors(
       long count, long lagging, long lag, long open, long waiting, boolean consumed) {
     public static final PagedCursors NONE = new PagedCursors(0, 0, 0, 0, 0, false);
+
+    /** These totals with further unlisted partitions, none of whose messages were delivered. */
+    public PagedCursors plusUnread(long partitions, long messages) {
+      return new PagedCursors(
+          count + partitions, lagging + partitions, lag + messages, open, waiting, consumed);
+    }
   }
 
   /** The same group at a later instant, with at most so many of its cursors. */
@@ -66,7 +72,6 @@ public record GroupState(
   /**
    * The position of the group in one partition.
    *
-   * @param isPlaced false where a group that pops by name has yet to pop
    * @param lag messages that the group has yet to complete
    * @param nextOffset the offset of the oldest of those messages
    * @param dueAt when that message was, or is, due; null unless its segment is in memory
@@ -76,7 +81,6 @@ public record GroupState(
   public record Cursor(
       String partition,
       PartitionId partitionId,
-      boolean isPlaced,
       long lag,
       long nextOffset,
       Instant dueAt,

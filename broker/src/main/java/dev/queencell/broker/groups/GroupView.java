@@ -65,9 +65,9 @@ public final class GroupView {
     return state.pagedOut();
   }
 
-  /** The partitions that the group reads, without those that it has yet to pop by name. */
+  /** The partitions that the group reads. */
   long cursorCount() {
-    return cursors.stream().filter(cursor -> cursor.state.isPlaced()).count() + pagedOut().count();
+    return cursors.size() + pagedOut().count();
   }
 
   public long lag() {

@@ -43,10 +43,14 @@ public record Groups(WriterCalls calls) {
     return new GroupCalls(calls).list(tenant, name).flatMap(this::views);
   }
 
+  /** The same for all groups, with only as many lagging cursors as it takes to judge them. */
+  public Stream<GroupView> listBacklogs(UUID tenant) {
+    return new GroupCalls(calls).listBacklogs(tenant).flatMap(this::views);
+  }
+
   /** The cursors of a listed group that a filter chooses, also in paged-out partitions. */
   Stream<CursorView> cursors(UUID tenant, GroupView group, PartitionFilter filter) {
-    if (filter.equals(PartitionFilter.ALL)
-        && group.pagedOut().equals(GroupState.PagedCursors.NONE)) {
+    if (filter.equals(PartitionFilter.ALL) && group.pagedOut().count() == 0) {
       return group.cursors.stream()
           .sorted(Comparator.comparing(cursor -> cursor.state.partition(), Position::compareNames));
     }

@@ -1,6 +1,7 @@
 package dev.queencell.broker.http;
 
 import dev.queencell.broker.engine.Limits;
+import dev.queencell.broker.engine.NameShape;
 import dev.queencell.broker.json.Utf8;
 import dev.queencell.platform.HttpProblem;
 
@@ -48,26 +49,8 @@ public final class Names {
 
   /** Why a name with its own length limit is invalid; null if it is valid. */
   public static String problemOf(String name, int bytesMax) {
-    if (name.isEmpty()) {
-      return "is empty";
-    }
-    // The start of the current segment, after the last slash or backslash.
-    int part = 0;
-    for (int i = 0; i < name.length(); i++) {
-      char c = name.charAt(i);
-      if (isControl(c)) {
-        return "holds the control character U+%04X at index %d".formatted((int) c, i);
-      }
-      if (c == '/' || c == '\\') {
-        if (isDots(name, part, i)) {
-          return dots(name, part, i);
-        }
-        part = i + 1;
-      }
-    }
-    return isDots(name, part, name.length())
-        ? dots(name, part, name.length())
-        : textProblemOf(name, bytesMax);
+    var problem = NameShape.problemOf(name);
+    return problem == null ? textProblemOf(name, bytesMax) : problem;
   }
 
   /** Why a string that never appears in a path is invalid; null if it is valid. */
@@ -84,19 +67,5 @@ public final class Names {
       return "is %d UTF-8 bytes long; at most %d".formatted(bytes, bytesMax);
     }
     return text.indexOf('\0') >= 0 ? "holds the character U+0000" : null;
-  }
-
-  private static boolean isControl(char c) {
-    return c < ' ' || c == 0x7f;
-  }
-
-  private static boolean isDots(String name, int from, int to) {
-    int length = to - from;
-    return (length == 1 || length == 2) && name.charAt(from) == '.' && name.charAt(to - 1) == '.';
-  }
-
-  private static String dots(String name, int from, int to) {
-    return "has the segment '%s', which is not allowed in a URL path"
-        .formatted(name.substring(from, to));
   }
 }

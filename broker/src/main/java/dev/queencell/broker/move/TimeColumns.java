@@ -19,8 +19,10 @@ final class TimeColumns {
           "groups.subscribed_from",
           "cursors.lease_until" ->
           timestamp(column);
-      // Only SQS queues set the first field, and only other queues the second.
-      case "queues.options" -> inJson(column, "(?:purged|orphaned)AtMicros", "jsonb");
+      // Only SQS queues set purgedAtMicros, and only other queues orphanedAtMicros.
+      case "queues.options" ->
+          inJson(
+              inJson(column, "upgradedAtMicros", "jsonb"), "(?:purged|orphaned)AtMicros", "jsonb");
 
       case "paged_queues.times" ->
           SQL.named("tables/shifted_array").formatted(micros("micros", "micros", "true"), column);

@@ -154,6 +154,11 @@ public final class OptionsJson {
     return with(options, Map.of("orphanedAtMicros", atMicros));
   }
 
+  /** A copy with another {@code upgradedAtMicros}. */
+  public static QueueOptions upgraded(QueueOptions options, long atMicros) {
+    return with(options, Map.of("upgradedAtMicros", atMicros));
+  }
+
   /** A copy for a new queue, with a plan's default retention; 0 is none. */
   public static QueueOptions retaining(QueueOptions options, int seconds) {
     var values =

@@ -18,6 +18,8 @@ import dev.queencell.platform.Json;
  * @param delaysMessages some message of the queue has had a delay of its own
  * @param orphanedAtMicros when the deletion of the queue's last group began, if that group left
  *     waiting jobs; else 0
+ * @param upgradedAtMicros for 30 days after an upgrade to release 0.8, when the queue was first
+ *     loaded, or -1 before that; 0 otherwise, and without a group that pops by name
  * @param defaultRetentionSeconds the default retention of the plan under which the queue was
  *     created; 0 for none
  * @param partitionsMax the partitions that the plan includes, once the queue has more; else 0
@@ -78,6 +80,7 @@ public record QueueOptions(
     boolean retryLimitAsked,
     boolean delaysMessages,
     long orphanedAtMicros,
+    long upgradedAtMicros,
     int defaultRetentionSeconds,
     int partitionsMax,
     Pauser pauser,

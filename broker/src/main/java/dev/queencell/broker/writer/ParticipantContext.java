@@ -224,7 +224,7 @@ public final class ParticipantContext {
     boolean isStored = offset >= partition.firstOffset;
     boolean isCompleted = false;
     var awaited = new ArrayList<Group>();
-    for (var group : partition.queue.groups.values()) {
+    for (var group : partition.readers()) {
       var cursor = partition.cursor(group);
       if (cursor == null ? group.subscribes() && isStored : cursor.isPending(offset)) {
         awaited.add(group);

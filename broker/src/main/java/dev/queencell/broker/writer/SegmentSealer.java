@@ -25,7 +25,8 @@ final class SegmentSealer implements AutoCloseable {
   void seal() {
     for (var partition : parts.commit.created) {
       if (partition.open == null) {
-        // Its messages were refused, so no segment will schedule its cleanup.
+        // A pop has created it, or its messages were refused, so no segment will schedule its
+        // cleanup.
         parts.retention.leave(partition);
       }
     }

@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer;
 
+import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.broker.engine.IdMint;
 import dev.queencell.broker.host.Host;
 import dev.queencell.broker.journal.Journal;
@@ -53,6 +54,7 @@ import dev.queencell.broker.writer.pop.PopCommand;
 import dev.queencell.broker.writer.pop.PopDiscovery;
 import dev.queencell.broker.writer.pop.PopMatch;
 import dev.queencell.broker.writer.pop.PopServer;
+import dev.queencell.broker.writer.pop.PopsByName;
 import dev.queencell.broker.writer.residency.Eviction;
 import dev.queencell.broker.writer.residency.Residency;
 import dev.queencell.broker.writer.residency.TenantLoader;
@@ -198,7 +200,7 @@ public final class WriterParts {
     dedup = new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
     entries = newEntries(term.epoch, time, config);
     inventories = new Inventories(directory, tenants, entries);
-    var quota = new StorageQuota(commit, tenants, inventories::bytesOf, inventories::holdingsOf);
+    var quota = new StorageQuota(commit, tenants, this::measureStorage, inventories::holdingsOf);
     appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
     overload = newOverload(term, config);
 
@@ -231,6 +233,12 @@ public final class WriterParts {
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
     boolean atOnce = host.unloadsAtOnce() || term.isScratch();
     eviction = new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
+  }
+
+  private long measureStorage(UUID tenant) {
+    long bytes = inventories.bytesOf(tenant);
+    retention.measured(tenant, bytes, tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES));
+    return bytes;
   }
 
   public Requeue newRequeue(Runnable then) {
@@ -315,8 +323,9 @@ public final class WriterParts {
     var offers = new Offers(cursors, reader, leases, budget, timeouts);
     var server =
         new PopServer(commit, reader, offers, parked, responses, history, counters, overload);
+    var byName = new PopsByName(commit, directory, growth, appends.quota(), disk, cursors);
     return new PopMatch(
-        touched, holdMs, clock, directory, growth, cursors, discovery, parked, server);
+        touched, holdMs, clock, directory, growth, cursors, byName, discovery, parked, server);
   }
 
   private OpenCommit newCommit(Term term, Host host) {

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * The producers and consumers of one tenant's queue in a {@link RandomHistory}. Their requests
@@ -27,6 +28,10 @@ final class RandomClients {
   private static final String QUEUE = "jobs";
   private static final List<String> PARTITIONS = List.of("p", "q");
   private static final List<String> GROUPS = List.of(PopRequest.QUEUE_MODE, "audit");
+
+  /** Pops only its own partition, by name, and from before that exists. */
+  private static final String DEVICE = "device";
+
   private static final int LEASE_SECONDS = 5;
   private static final long LEASE_MS = LEASE_SECONDS * 1_000L;
 
@@ -40,6 +45,11 @@ final class RandomClients {
 
   /** The tenant's bound of open messages. */
   private final int openMax;
+
+  /** The partition of the group {@link #DEVICE}; null for a history without that group. */
+  private final String devicePartition;
+
+  private boolean hasRetention;
 
   private final Map<String, DeliveryModel> ledgers = new HashMap<>();
 
@@ -63,6 +73,11 @@ final class RandomClients {
     }
     // Retention keeps a message only for the groups that exist.
     GROUPS.forEach(group -> pop(group, null, 1, 0));
+    devicePartition = random.nextBoolean() ? pick(PARTITIONS) : null;
+    if (devicePartition != null) {
+      ledgers.put(DEVICE + devicePartition, new DeliveryModel(promises));
+      pop(DEVICE, devicePartition, 1, 0);
+    }
   }
 
   private DeliveryModel.Promises configure() {
@@ -73,7 +88,8 @@ final class RandomClients {
             .put("dedupWindowSeconds", 604_800)
             .put("retryDelay", pick(List.of(0, 0, 700, 5_500)))
             .put("delayedProcessing", pick(List.of(0, 0, 0, 1)));
-    if (random.nextBoolean()) {
+    hasRetention = random.nextBoolean();
+    if (hasRetention) {
       options.put("retentionEnabled", true).put("completedRetentionSeconds", 3);
     }
     var promises = new DeliveryModel.Promises(true, 0, 0, 0);
@@ -145,8 +161,13 @@ final class RandomClients {
 
   /** Pops from the queue or from one partition, with or without a wait. */
   void pop() {
+    boolean isDevice = devicePartition != null && random.nextInt(5) == 0;
     var partition = random.nextInt(3) == 0 ? pick(PARTITIONS) : null;
-    pop(pick(GROUPS), partition, 1 + random.nextInt(4), pick(List.of(0, 0, 3_000)));
+    pop(
+        isDevice ? DEVICE : pick(GROUPS),
+        isDevice ? devicePartition : partition,
+        1 + random.nextInt(4),
+        pick(List.of(0, 0, 3_000)));
   }
 
   private void pop(String group, String partition, int batch, long waitMs) {
@@ -277,29 +298,42 @@ final class RandomClients {
   /** Pops and completes all available messages, with an engine that responds at once. */
   void drain() {
     batches.clear();
-    for (var group : GROUPS) {
-      for (pop(group, null, 100, 0); !batches.isEmpty(); pop(group, null, 100, 0)) {
-        while (!batches.isEmpty()) {
-          var batch = batches.removeLast();
-          ack(batch, batch.messages().size(), AckStatus.COMPLETED);
-        }
+    GROUPS.forEach(group -> drain(group, null));
+    if (devicePartition != null) {
+      drain(DEVICE, devicePartition);
+    }
+  }
+
+  private void drain(String group, String partition) {
+    for (pop(group, partition, 100, 0); !batches.isEmpty(); pop(group, partition, 100, 0)) {
+      while (!batches.isEmpty()) {
+        var batch = batches.removeLast();
+        ack(batch, batch.messages().size(), AckStatus.COMPLETED);
       }
     }
   }
 
   /** Messages that some group has not completed, by the engine's own count. */
   long pending() {
-    return GROUPS.stream()
+    return Stream.concat(GROUPS.stream(), Stream.of((String) null))
         .mapToLong(group -> history.engine().queue(tenant, QUEUE, group).orElseThrow().pending())
         .sum();
   }
 
-  /** Every confirmed push has reached every group. */
+  /** Every confirmed push has reached every group that reads its partition. */
   void checkDrained() {
     assertEquals(0, pending(), "left in the queue");
     stored.forEach(
         (partition, texts) ->
             GROUPS.forEach(group -> ledgers.get(group + partition).checkDrained(texts)));
+    if (devicePartition != null) {
+      ledgers.get(DEVICE + devicePartition).checkDrained(stored.get(devicePartition));
+    }
+  }
+
+  /** The messages that retention has yet to remove, once no group is owed any. */
+  long awaitingRetention() {
+    return hasRetention ? history.engine().queue(tenant, QUEUE, null).orElseThrow().retained() : 0;
   }
 
   /** The broker has died, and the open pops with it. */

@@ -182,6 +182,14 @@ final class RandomHistory implements Simulation.Listener {
     }
     assertEquals(0, open.size(), "requests without an answer");
     tenants.forEach(RandomClients::checkDrained);
+    for (int round = 0; round < DRAIN_ROUNDS_MAX && awaitingRetention() > 0; round++) {
+      simulation.pass(Duration.ofSeconds(2));
+    }
+    assertEquals(0, awaitingRetention(), "kept for nobody");
+  }
+
+  private long awaitingRetention() {
+    return tenants.stream().mapToLong(RandomClients::awaitingRetention).sum();
   }
 
   /** Sends a request. A refusal carries nothing that the ledger needs. */

@@ -6,8 +6,10 @@ import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.host.PagingSizes;
+import dev.queencell.broker.rule.OptionsJson;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Rows.PagingRow;
+import dev.queencell.broker.store.Rows.QueueRow;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -16,20 +18,41 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Loads a queue's binary states in the formats of release 0.6. That release stored these bytes
+ * Loads a queue's binary states in the formats of releases 0.6 and 0.7. They stored these bytes
  * after the same simulated calls.
  */
 class EarlierFormatsTest extends PagingFixture {
   private static final long QUEUE_ID = 1;
   private static final long PUSHED = 1_800_000_060_000_000L;
+  private static final long WRITTEN = 1_800_000_001_000_000L;
   private static final long[] PAGING_TIMES = {
     0, PUSHED, PUSHED, PUSHED, -1, -1, PUSHED, 0, PUSHED + 1, -1, -1, -1, -1
   };
   private static final String PAGING_STATE =
       "0c0200106f726465722d313926262626fc5912121200bc2a040c70686f6e6573000000000000000000000000"
           + "0e62696c6c696e6726262626fc5912121200bc2a0200000000001200";
+  private static final long[] REGIONS_TIMES = {
+    0,
+    WRITTEN + 10,
+    WRITTEN,
+    -1,
+    -1,
+    WRITTEN + 4,
+    WRITTEN + 2,
+    WRITTEN + 11,
+    WRITTEN + 9,
+    -1,
+    -1,
+    -1,
+    -1
+  };
+  private static final String REGIONS_STATE =
+      "0c02000875732d3308081008e01408081000e0140404757304081004b00a04040800b00a02000465750408"
+          + "1004b00a04040800b00a02000000000000000000";
   private static final String SAVED_QUEUE =
       "0e06020406000280c8ceb40d000002028480c489e5c5b206000002feffffff0ffeffffffffffffffff01fe"
           + "ffffffffffffffff0100080002020200000288c083808a978ca303c7d28488b6b59aa1920100809ce0c2"
@@ -41,18 +64,18 @@ class EarlierFormatsTest extends PagingFixture {
    */
   private void loadPagedOrders() {
     simulation.restartWith(new PagingSizes(0, 0, false, 1, 0, 0, 4, 2, 300));
-    popByName("phones", "ann");
+    popFromStart("phones", "ann");
     drain("billing");
     simulation.pass(Duration.ofMinutes(1));
     push(0, 20);
-    range(10, 20).forEach(n -> popByName("billing", "order-" + n));
+    range(10, 20).forEach(n -> popFromStart("billing", "order-" + n));
     simulation.pass(Duration.ofMinutes(1));
     simulation.unload(TENANT);
     var state = new PagingRow(QUEUE_ID, HexFormat.of().parseHex(PAGING_STATE), PAGING_TIMES);
     simulation.storage.plantPaging(state, LongStream.rangeClosed(2, 20));
   }
 
-  private List<String> popByName(String group, String partition) {
+  private List<String> popFromStart(String group, String partition) {
     var request =
         PopRequests.plain(
             TENANT, "orders", partition, null, null, group, 1, 1, true, 0, 0, false, null);
@@ -68,16 +91,10 @@ class EarlierFormatsTest extends PagingFixture {
         .getFirst();
   }
 
-  private long lagOfPhones() {
-    var phones = state("phones");
-    return phones.pagedOut().lag()
-        + phones.cursors().stream().mapToLong(GroupState.Cursor::lag).sum();
-  }
-
   @Test
   void aLapFindsTheBacklogInRowsThatAreNotMarkedReadyAlsoAfterACrash() {
     loadPagedOrders();
-    assertEquals(List.of("5"), popByName("billing", "order-5"));
+    assertEquals(List.of("5"), popFromStart("billing", "order-5"));
     simulation.kill();
 
     assertEquals(
@@ -85,18 +102,70 @@ class EarlierFormatsTest extends PagingFixture {
     assertEquals(0, lag("billing"));
   }
 
-  @Test
-  void theLagOfAGroupThatPopsByNameCountsEachPartitionOnceFromItsFirstPageIn() {
-    loadPagedOrders();
-    long inMemory = lagOfPhones();
-    push(20, 25);
+  /**
+   * "eu" and "us" have each completed three partitions by name, of which two are paged out. Release
+   * 0.7 has counted those of the other group as their lag.
+   */
+  private void upgradeRegions() {
+    List.of("eu", "us").forEach(region -> popByName(region, region));
+    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':600");
+    simulation.pass(Duration.ofSeconds(1));
+    var names = List.of("eu-1", "us-1", "eu-2", "us-2", "eu-3", "us-3");
+    names.forEach(name -> queue.pushTo(name, 0, "1", "2"));
+    names.forEach(name -> popByName(name.substring(0, 2), name));
     simulation.pass(Duration.ofMinutes(1));
+    simulation.unload(TENANT);
+    var state = new PagingRow(QUEUE_ID, HexFormat.of().parseHex(REGIONS_STATE), REGIONS_TIMES);
+    simulation.storage.plantPaging(state, LongStream.rangeClosed(3, 6));
+    simulation.storage.changeQueues(TENANT, EarlierFormatsTest::markedByTheMigration);
+  }
 
-    for (int n = 1; n <= 10; n++) {
-      popByName("billing", "order-" + (9 + n));
-      simulation.pass(Duration.ofMinutes(1));
-      assertEquals(inMemory + 5 + n, lagOfPhones());
+  private static QueueRow markedByTheMigration(QueueRow row) {
+    var options = OptionsJson.write(OptionsJson.upgraded(OptionsJson.read(row.optionsJson()), -1));
+    return new QueueRow(
+        row.id(),
+        row.tenant(),
+        row.name(),
+        row.namespace(),
+        row.task(),
+        options,
+        row.createdAtMicros(),
+        row.slotMax(),
+        row.hashSlotMax(),
+        row.awaited());
+  }
+
+  @Test
+  void theLagThatWasCountedForPartitionsWhichAGroupNeverPoppedIsRecounted() {
+    upgradeRegions();
+
+    assertEquals(12, queue.view().retained());
+    simulation.kill();
+
+    assertEquals(
+        List.of(0L, 0L, 0L), List.of(listedLag("eu"), listedLag("us"), queue.view().pending()));
+    assertEquals(6, lag("eu"), "the depth includes the partitions that a group does not read");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retentionWaitsThirtyDaysForThoseGroupsButOnlyWithMessagesFromBeforeTheUpgrade(
+      boolean unloads) {
+    upgradeRegions();
+    queue.pushTo("eu-4", 0, "1");
+    popByName("eu", "eu-4");
+    skip(Duration.ofDays(29));
+    assertEquals(12, queue.view().retained());
+    assertEquals(List.of("1", "2"), popByName("eu", "us-3"));
+    runRetention();
+    assertEquals(10, queue.view().retained());
+    if (unloads) {
+      simulation.unload(TENANT);
     }
+
+    skip(Duration.ofDays(2));
+
+    assertEquals(0, queue.view().retained());
   }
 
   @Test

@@ -22,7 +22,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** Asserts the invariants of the writer's in-memory state between two iterations of its loop. */
 final class Invariants {
@@ -244,6 +246,15 @@ final class Invariants {
       int fetching = group.seeding ? 1 : 0;
       int open = 0;
       int offloaded = 0;
+      require(
+          Set.copyOf(group.cursors())
+              .equals(
+                  queue.partitions.values().stream()
+                      .map(partition -> partition.cursor(group))
+                      .filter(Objects::nonNull)
+                      .collect(Collectors.toSet())),
+          "a group lists its cursors",
+          group.name);
       for (var partition : queue.partitions.values()) {
         var cursor = partition.cursor(group);
         fetching += cursor != null && cursor.fetching ? 1 : 0;

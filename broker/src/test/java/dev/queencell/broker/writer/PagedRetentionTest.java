@@ -3,11 +3,8 @@ package dev.queencell.broker.writer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.queencell.broker.engine.AckStatus;
-import dev.queencell.broker.engine.GroupState.Cursor;
 import dev.queencell.broker.engine.PartitionFilter;
 import dev.queencell.broker.engine.PopRequest;
-import dev.queencell.broker.engine.PopRequests;
-import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import java.time.Duration;
@@ -16,7 +13,6 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -120,107 +116,5 @@ class PagedRetentionTest extends PagingFixture {
         new GroupCalls(simulation.engine().calls())
             .pages(TENANT, PopRequest.QUEUE_MODE, "orders", PartitionFilter.ALL);
     assertEquals(3, pages.toList().getFirst().getFirst().cursors().getFirst().completed());
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"span", "shared", "ordered"})
-  void aGroupThatPopsByNameMissesNothingAfterItsPartitionWasRemoved(String delivery) {
-    queue.configure(
-        "'delivery':'%s','retentionEnabled':true,'completedRetentionSeconds':5,".formatted(delivery)
-            + "'emptyPartitionSeconds':5,'dedupWindowSeconds':0");
-    queue.pushTo("ann", 0, "before the group");
-    assertEquals(List.of(), popByName("ann"));
-    IntStream.range(0, 4).forEach(_ -> simulation.pass(Duration.ofSeconds(10)));
-    assertEquals(0, queue.view().partitionCount());
-
-    queue.pushTo("ann", 0, "1", "2", "3");
-    simulation.kill();
-
-    assertEquals(List.of("1", "2", "3"), popByName("ann"));
-  }
-
-  @Test
-  void aLargeQueueKeepsMessagesForAnOfflineDeviceThatAnotherGroupHasCompleted() {
-    simulation
-        .engine()
-        .calls()
-        .admit(TENANT, TenantLimits.parse("{\"max_partitions_per_queue\":2}"));
-    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':5,'dedupWindowSeconds':0");
-    assertEquals(List.of(), popByName("ann"));
-    simulation.pass(Duration.ofSeconds(1));
-    queue.pushTo("ann", 0, "0");
-    assertEquals(List.of("0"), popByName("ann"));
-    for (int round = 0; round < 4; round++) {
-      push(5 * round, 5 * round + 5);
-      drain("audit");
-      simulation.pass(Duration.ofSeconds(40));
-    }
-
-    queue.pushTo("ann", 0, "1", "2", "3");
-    drain("audit");
-    simulation.pass(Duration.ofMinutes(1));
-
-    assertEquals(List.of("1", "2", "3"), popByName("ann"));
-  }
-
-  /** Gives so many devices a command after their group's first pop; another group reads all. */
-  private void sendToNewDevices(String options, int devices) {
-    queue.configure("'retentionEnabled':true,'completedRetentionSeconds':5," + options);
-    queue.pushTo("older", 0, "0");
-    simulation.pass(Duration.ofSeconds(1));
-    assertEquals(List.of(), popByName("ann"));
-    simulation.pass(Duration.ofSeconds(1));
-    queue.pushTo("ann", 0, "1", "2", "3");
-    push(1, devices);
-    drain("audit");
-    simulation.pass(Duration.ofSeconds(6));
-    runRetention();
-    simulation.pass(Duration.ofMinutes(1));
-  }
-
-  private long lagOfPhones() {
-    var state =
-        new GroupCalls(simulation.engine().calls())
-            .list(TENANT, "phones")
-            .toList()
-            .getFirst()
-            .getFirst();
-    return state.pagedOut().lag() + state.cursors().stream().mapToLong(Cursor::lag).sum();
-  }
-
-  @ParameterizedTest
-  @CsvSource({"span, 1", "shared, 1", "ordered, 1", "span, 600", "shared, 600"})
-  void retentionWaitsForAGroupThatPopsByNameInPartitionsYoungerThanIt(
-      String delivery, int devices) {
-    sendToNewDevices("'delivery':'" + delivery + "'", devices);
-    assertEquals(devices > 1, simulation.pagedOutPartitions() > 0);
-    simulation.kill();
-    assertEquals(
-        List.of(devices + 2L, devices + 2L), List.of(queue.view().retained(), lagOfPhones()));
-
-    assertEquals(List.of("1", "2", "3"), popByName("ann"));
-
-    runRetention();
-    assertEquals(
-        List.of(devices - 1L, devices - 1L), List.of(queue.view().retained(), lagOfPhones()));
-    new GroupCalls(simulation.engine().calls()).delete(TENANT, "phones", "orders", true);
-    runRetention();
-    assertEquals(List.of(0L, 0L), List.of(queue.view().retained(), queue.view().pending()));
-  }
-
-  @Test
-  void retentionByAgeDoesNotWaitForAGroupThatPopsByName() {
-    sendToNewDevices("'retentionSeconds':3600", 600);
-    simulation.pass(Duration.ofHours(1));
-    runRetention();
-    assertEquals(List.of(0L, 0L), List.of(queue.view().retained(), lagOfPhones()));
-  }
-
-  private List<String> popByName(String partition) {
-    var request =
-        PopRequests.plain(
-            TENANT, "orders", partition, null, null, "phones", 10, 1, true, 0, 0, true, null);
-    return SimulatedQueue.texts(
-        SimulatedQueue.messages(simulation.engine().pop(request).result().join()));
   }
 }

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
+import dev.queencell.broker.engine.GroupState;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.engine.PopRequests;
 import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.PushOutcome;
 import dev.queencell.broker.engine.QueueCaps;
@@ -14,6 +16,7 @@ import dev.queencell.broker.engine.TenantLimits;
 import dev.queencell.broker.store.Caller;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.store.SqsOptions;
+import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.platform.Json;
 import java.time.Duration;
@@ -129,6 +132,27 @@ abstract class PagingFixture {
     simulation.pass(Duration.ofMinutes(1));
   }
 
+  /** Completes up to a hundred messages of one partition; a new group skips earlier ones. */
+  List<String> popByName(String group, String partition) {
+    var request =
+        PopRequests.plain(
+            TENANT, "orders", partition, null, null, group, 100, 1, true, 0, 0, true, null);
+    return SimulatedQueue.texts(
+        SimulatedQueue.messages(simulation.engine().pop(request).result().join()));
+  }
+
+  /** The lag that the list of groups shows. */
+  long listedLag(String group) {
+    var state =
+        new GroupCalls(simulation.engine().calls())
+            .list(TENANT, group)
+            .toList()
+            .getFirst()
+            .getFirst();
+    return state.pagedOut().lag()
+        + state.cursors().stream().mapToLong(GroupState.Cursor::lag).sum();
+  }
+
   long inMemory() {
     return simulation.engine().calls().term().partitionCount();
   }
@@ -139,6 +163,12 @@ abstract class PagingFixture {
 
   static CursorKey all(String group) {
     return new CursorKey(TENANT, group, "orders", null);
+  }
+
+  /** Lets much time pass at once, without the writer's work of each minute, and runs retention. */
+  void skip(Duration time) {
+    simulation.clock().advance(time.toNanos());
+    runRetention();
   }
 
   void runRetention() {

@@ -144,8 +144,9 @@ public final class BacklogRanking {
     ranked.addAll(caughtUp);
     int shown = all ? ranked.size() : Math.min(ranked.size(), Math.max(aged, FILLED_TO));
     var listed = new ArrayList<GroupBacklog>();
+    var cursors = states.lagging();
     for (var count : ranked.subList(0, shown)) {
-      listed.add(backlog(count, listed.size() < aged ? AGES_MAX / aged : 0));
+      listed.add(backlog(count, cursors, listed.size() < aged ? AGES_MAX / aged : 0));
     }
     return new ListedBacklogs(
         listed,
@@ -183,12 +184,13 @@ public final class BacklogRanking {
     var counts = lagging(queues);
     int available = unloadedGroups.available(tenant);
     int cursorsMax = Math.clamp(available / Math.max(1, counts.size()), 1, COPIED_CURSORS_MAX);
+    var cursors = states.lagging();
     var groups =
         counts.stream()
             .filter(count -> nowMicros < count.dormantAtMicros())
             .sorted(URGENT_FIRST)
             .limit(available)
-            .map(count -> copy(count, cursorsMax));
+            .map(count -> copy(count, cursors, cursorsMax));
     unloadedGroups.add(tenant, groups, URGENT_FIRST, nowMicros + DORMANT_MICROS);
     var depths =
         queues.stream()
@@ -202,11 +204,11 @@ public final class BacklogRanking {
     return lag(counts);
   }
 
-  private Count copy(Count count, int cursorsMax) {
+  private Count copy(Count count, LaggingCursors cursors, int cursorsMax) {
     if (count.group == null) {
       return count;
     }
-    var state = states.of(count.group, longest(count.group, cursorsMax));
+    var state = states.of(count.group, longest(count.group, cursors, cursorsMax));
     return new Count(
         count.queue,
         null,
@@ -334,20 +336,23 @@ public final class BacklogRanking {
     return counts.mapToLong(Count::messages).sum();
   }
 
-  private GroupBacklog backlog(Count count, int cursorsMax) {
+  private GroupBacklog backlog(Count count, LaggingCursors cursors, int cursorsMax) {
     var key = count.queue;
     var group =
-        count.group == null ? null : states.of(count.group, longest(count.group, cursorsMax));
+        count.group == null
+            ? null
+            : states.of(count.group, longest(count.group, cursors, cursorsMax));
     if (count.copy != null) {
       group = count.copy.later(commit.timeline().instant(commit.nowMicros()), cursorsMax);
     }
     return new GroupBacklog(key.tenant(), planOf(key.tenant()), key.name(), count.messages, group);
   }
 
-  private Collection<GroupCursor> longest(Group group, int cursorsMax) {
+  private static Collection<GroupCursor> longest(
+      Group group, LaggingCursors cursors, int cursorsMax) {
     var longest = new PriorityQueue<>(Comparator.comparingLong(GroupCursor::pending));
     if (cursorsMax > 0) {
-      for (var cursor : states.lagging(group).toList()) {
+      for (var cursor : cursors.of(group).cursors()) {
         longest.add(cursor);
         if (longest.size() > cursorsMax) {
           longest.remove();

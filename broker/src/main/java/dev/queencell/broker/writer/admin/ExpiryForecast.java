@@ -114,7 +114,7 @@ public final class ExpiryForecast {
   private void plan(Partition partition) {
     long end = partition.sealedEnd();
     long undelivered =
-        partition.cursors().length == 0 || partition.awaitsFirstPop() ? partition.firstOffset : end;
+        partition.cursors().length == 0 || partition.isUnread() ? partition.firstOffset : end;
     for (var cursor : partition.cursors()) {
       undelivered = Math.min(undelivered, cursor.nextWanted());
     }

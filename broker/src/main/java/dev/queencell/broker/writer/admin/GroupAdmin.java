@@ -235,7 +235,7 @@ public record GroupAdmin(
         partition.removeCursor(cursor);
       }
       // What only this group had not completed is wanted by nobody.
-      retention.completed(partition);
+      retention.lostReader(partition);
       deleted += cursor != null || group.subscribes() ? 1 : 0;
     }
     group.lap.clear();

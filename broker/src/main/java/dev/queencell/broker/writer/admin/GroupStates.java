@@ -24,7 +24,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * Builds immutable snapshots of consumer groups and their backlogs from the writer's memory, for
@@ -44,16 +43,23 @@ public record GroupStates(
   /** The cursors by which a group is judged: those with the most deliveries of their message. */
   private static final int CURSORS_JUDGED_MAX = 8;
 
+  /** Which of a group's cursors in memory a snapshot lists. */
+  public enum Detail {
+    ALL_CURSORS,
+    /** Only those that {@link LaggingCursors} finds. The group's lag is exact nevertheless. */
+    BACKLOG
+  }
+
   /** Identifies a consumer group on one queue by names, which stay valid after a reload. */
   public record Name(String group, String queue) {}
 
   /**
    * The names of a tenant's groups, ordered by group and queue, in parts that each take one short
-   * step of {@link #of(UUID, List)}.
+   * step of {@link #of(UUID, List, Detail)}.
    *
    * @param name null for all
    */
-  public List<List<Name>> steps(UUID tenant, String name) {
+  public List<List<Name>> steps(UUID tenant, String name, Detail detail) {
     Comparator<Group> byName = Comparator.comparing(group -> group.name);
     var groups = directory.groupsOf(tenant, name);
     var steps = new ArrayList<List<Name>>();
@@ -64,19 +70,24 @@ public record GroupStates(
         cursors = 0;
       }
       steps.getLast().add(new Name(group.name, group.queue.key.name()));
-      cursors += 1 + group.queue.partitions.size();
+      boolean listsAll = detail == Detail.ALL_CURSORS && group.subscribes();
+      cursors += 1 + (listsAll ? group.queue.partitions.size() : LaggingCursors.countOf(group));
     }
     return steps;
   }
 
-  /** Those of the named groups that exist, with all their cursors. */
-  public List<GroupState> of(UUID tenant, List<Name> names) {
+  /** Those of the named groups that exist. */
+  public List<GroupState> of(UUID tenant, List<Name> names, Detail detail) {
+    var lagging = lagging();
     var states = new ArrayList<GroupState>();
     for (var name : names) {
       var queue = directory.findPopped(tenant, name.queue());
       var group = queue == null ? null : queue.groups.get(name.group());
       if (group != null) {
-        states.add(of(group, cursors.views(group).toList()));
+        states.add(
+            detail == Detail.ALL_CURSORS
+                ? of(group, cursors.views(group).toList())
+                : of(group, lagging.of(group)));
       }
     }
     return states;
@@ -89,6 +100,18 @@ public record GroupStates(
 
   /** A group with some of its cursors. */
   GroupState of(Group group, Collection<GroupCursor> cursors) {
+    return of(group, cursors, pagedOut(group));
+  }
+
+  private GroupState of(Group group, LaggingCursors.Found found) {
+    return of(
+        group,
+        found.cursors(),
+        pagedOut(group).plusUnread(found.otherPartitions(), found.otherMessages()));
+  }
+
+  private GroupState of(
+      Group group, Collection<GroupCursor> cursors, GroupState.PagedCursors unlisted) {
     var subscription =
         group.registered
             ? new GroupState.Subscription(
@@ -104,7 +127,7 @@ public record GroupStates(
         group.consumers.count() + discovery.waitingFor(group),
         group.lastPopMicros == 0 ? null : instantOf(group.lastPopMicros),
         group.lastAckMicros == 0 ? null : instantOf(group.lastAckMicros),
-        pagedOut(group),
+        unlisted,
         cursors.stream().map(this::of).toList());
   }
 
@@ -119,7 +142,7 @@ public record GroupStates(
     var paged = PagedQueue.of(group.queue);
     long count = paged.totals().readBy(group).partitions();
     var backlog = paged.totals().backlogOf(group);
-    return count == 0 && backlog.messages() == 0
+    return count == 0
         ? GroupState.PagedCursors.NONE
         : new GroupState.PagedCursors(
             count,
@@ -137,7 +160,6 @@ public record GroupStates(
     return new GroupState.Cursor(
         partition.name,
         new PartitionId(partition.queue.id, partition.id),
-        cursor.group.subscribes() || partition.cursor(cursor.group) != null,
         cursor.pending(),
         head.offset(),
         dueAt(cursor, head),
@@ -227,27 +249,32 @@ public record GroupStates(
       boolean deleted = directory.find(queue.key.tenant(), queue.id) == null;
       backlogs.add(
           deleted ? new QueueBacklog(queue.key.tenant(), 0, 0, List.of()) : backlog(queue));
-      cursors += 1 + (long) queue.partitions.size() * Math.max(1, queue.groups.size());
+      cursors +=
+          1
+              + queue.partitions.size()
+              + queue.groups.values().stream().mapToLong(LaggingCursors::countOf).sum();
     }
     return backlogs;
   }
 
   private QueueBacklog backlog(Queue queue) {
     var view = QueueViews.of(queue, commit.timeline());
+    var lagging = lagging();
     List<GroupState> groups =
         view.pending() == 0
             ? List.of()
-            : queue.groups.values().stream().map(group -> of(group, judged(group))).toList();
+            : queue.groups.values().stream()
+                .map(group -> of(group, judged(lagging.of(group))))
+                .toList();
     return new QueueBacklog(queue.key.tenant(), view.pending(), view.deadLetters(), groups);
   }
 
-  /** A cursor for each partition in which a group has a backlog, only to be looked at. */
-  Stream<GroupCursor> lagging(Group group) {
-    return cursors.views(group).filter(GroupCursor::hasPending);
+  LaggingCursors lagging() {
+    return new LaggingCursors(cursors);
   }
 
-  private List<GroupCursor> judged(Group group) {
-    return lagging(group)
+  private static List<GroupCursor> judged(LaggingCursors.Found lagging) {
+    return lagging.cursors().stream()
         .sorted(Comparator.comparingInt(cursor -> -cursor.head().attempts()))
         .limit(CURSORS_JUDGED_MAX)
         .toList();

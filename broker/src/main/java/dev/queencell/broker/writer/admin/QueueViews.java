@@ -77,7 +77,7 @@ public final class QueueViews {
     var group = groupName == null ? null : partition.queue.groups.get(groupName);
     boolean read =
         groupName == null
-            ? partition.awaitsFirstPop()
+            ? partition.isUnread()
             : group != null && group.subscribes() && partition.cursor(group) == null;
     long pending = read ? partition.nextOffset - partition.firstOffset : 0;
     long processing = 0;

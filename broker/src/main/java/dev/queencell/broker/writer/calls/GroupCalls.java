@@ -13,6 +13,7 @@ import dev.queencell.broker.writer.Term;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.WriterTask;
 import dev.queencell.broker.writer.admin.GroupStates;
+import dev.queencell.broker.writer.admin.GroupStates.Detail;
 import dev.queencell.broker.writer.delivery.Cursors;
 import dev.queencell.broker.writer.delivery.DeadLetterFiling;
 import dev.queencell.broker.writer.inbox.PartitionNames;
@@ -40,8 +41,17 @@ public record GroupCalls(WriterCalls calls) {
    * @param name null for all
    */
   public Stream<List<GroupState>> list(UUID tenant, String name) {
-    return calls.onWriter(tenant, writer -> writer.groupStates.steps(tenant, name)).stream()
-        .map(names -> copy(tenant, names));
+    return list(tenant, name, Detail.ALL_CURSORS);
+  }
+
+  /** The same for all groups, with only as many lagging cursors as it takes to judge them. */
+  public Stream<List<GroupState>> listBacklogs(UUID tenant) {
+    return list(tenant, null, Detail.BACKLOG);
+  }
+
+  private Stream<List<GroupState>> list(UUID tenant, String name, Detail detail) {
+    return calls.onWriter(tenant, writer -> writer.groupStates.steps(tenant, name, detail)).stream()
+        .map(names -> copy(tenant, names, detail));
   }
 
   /** A group once for each page of the partitions that a filter chooses, with its cursors there. */
@@ -69,14 +79,14 @@ public record GroupCalls(WriterCalls calls) {
     return names -> names.add(key.queue(), key.partition());
   }
 
-  private List<GroupState> copy(UUID tenant, List<GroupStates.Name> names) {
+  private List<GroupState> copy(UUID tenant, List<GroupStates.Name> names, Detail detail) {
     var pace = calls.shares().pace;
     LockSupport.parkNanos(pace.waitNanos(tenant));
     return calls.onWriter(
         tenant,
         writer -> {
           long beginNanos = writer.clock.nanoTime();
-          var states = writer.groupStates.of(tenant, names);
+          var states = writer.groupStates.of(tenant, names, detail);
           pace.charge(tenant, writer.clock.nanoTime() - beginNanos);
           return states;
         });

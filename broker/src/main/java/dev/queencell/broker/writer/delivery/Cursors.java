@@ -11,11 +11,11 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -76,22 +76,22 @@ public record Cursors(
 
   /** A cursor for each partition that a group reads, only to be looked at. */
   public Stream<GroupCursor> views(Group group) {
-    var partitions = group.queue.partitions.values().stream();
-    return partitions.map(partition -> view(group, partition)).filter(Objects::nonNull);
+    return group.subscribes()
+        ? group.queue.partitions.values().stream().map(partition -> view(group, partition))
+        : group.cursors().stream();
   }
 
   /** The same for each group that reads a partition, oldest group first. */
   public Stream<GroupCursor> views(Partition partition) {
-    return partition.queue.groups.values().stream()
+    return partition.readers().stream()
         .sorted(Comparator.comparingLong(group -> group.id))
-        .map(group -> view(group, partition))
-        .filter(Objects::nonNull);
+        .map(group -> view(group, partition));
   }
 
   /** The same for one partition; null if the group does not read it. */
   public GroupCursor view(Group group, Partition partition) {
     var cursor = partition.cursor(group);
-    return cursor == null && (group.subscribes() || partition.pendingFor(group) > 0)
+    return cursor == null && group.subscribes()
         ? create(group, partition, partition.firstOffset - 1)
         : cursor;
   }
@@ -142,18 +142,16 @@ public record Cursors(
    * @param isFirst these are the partition's first messages ever
    */
   public void appended(Partition partition, boolean isFirst) {
-    for (var group : partition.queue.groups.values()) {
-      var cursor = partition.cursor(group);
-      if (cursor == null && (group.subscribes() || group.consumers.awaits(partition.name))) {
-        cursor = placeNew(group, partition, isFirst);
+    if (partition.isUnread()) {
+      placeNew(partition.queue.filled.subscribers(), partition, isFirst);
+    }
+    placeNew(partition.queue.awaitedPartitions.groupsAt(partition.name), partition, isFirst);
+    for (var cursor : partition.cursors()) {
+      cursor.isPushed = true;
+      if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
+        cursor.endSuspension();
       }
-      if (cursor != null) {
-        cursor.isPushed = true;
-        if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
-          cursor.endSuspension();
-        }
-        follow(cursor);
-      }
+      follow(cursor);
     }
   }
 
@@ -423,14 +421,16 @@ public record Cursors(
   }
 
   /**
-   * Places a cursor for a pop on one partition, if the group does not read it yet. All messages of
-   * a partition that is younger than the group are new: it may replace one that the cleanup has
+   * Places a cursor for a pop on one partition, if the group has none there. All messages of a
+   * partition that is younger than the group are new: it may replace one that the cleanup has
    * removed, together with the group's cursor.
    */
-  public void seedPinned(Group group, PopRequest request) {
-    var partition = group.queue.partitions.get(request.partition());
-    if (partition == null || group.subscribes() || partition.cursor(group) != null) {
-
+  public void seedPinned(Group group, Partition partition, PopRequest request) {
+    if (partition.cursor(group) != null) {
+      return;
+    }
+    if (partition.nextOffset == 0) {
+      write(add(group, partition, -1));
       return;
     }
     Instant from = request.from();
@@ -468,23 +468,23 @@ public record Cursors(
         });
   }
 
-  /** Places a group on a partition with new messages; null where that needs no cursor yet. */
-  private GroupCursor placeNew(Group group, Partition partition, boolean isFirst) {
-    if (isFirst && group.registered && commit.nowMicros() < group.subscribedFromMicros) {
-      // The subscription begins in the future, so the group skips this partition's messages.
-      var cursor = add(group, partition, partition.nextOffset - 1);
-      cursor.markDirty();
-      return cursor;
+  /** Places some groups on a partition with new messages, where they lack a cursor. */
+  private void placeNew(Collection<Group> groups, Partition partition, boolean isFirst) {
+    for (var group : groups) {
+      if (partition.cursor(group) != null) {
+        continue;
+      }
+      if (isFirst && group.registered && commit.nowMicros() < group.subscribedFromMicros) {
+        // The subscription begins in the future, so the group skips this partition's messages.
+        add(group, partition, partition.nextOffset - 1).markDirty();
+      } else if (!group.subscribes()) {
+        add(group, partition, partition.firstOffset - 1).markDirty();
+      } else if (needsCursorsAtOnce(group)) {
+        var _ = add(group, partition, partition.firstOffset - 1);
+      } else {
+        group.consumers.touch(partition.name);
+      }
     }
-    if (group.subscribes() && !needsCursorsAtOnce(group)) {
-      group.consumers.touch(partition.name);
-      return null;
-    }
-    var cursor = add(group, partition, partition.firstOffset - 1);
-    if (!group.subscribes()) {
-      cursor.markDirty();
-    }
-    return cursor;
   }
 
   /** Changes the instant from which a group subscribes; moves no cursor. */

@@ -178,11 +178,7 @@ public final class Requeue {
 
   /** The other groups that read a cursor's partition. */
   private static List<Group> otherReaders(GroupCursor cursor) {
-    var partition = cursor.partition;
-    return partition.queue.groups.values().stream()
-        .filter(group -> group != cursor.group)
-        .filter(group -> group.subscribes() || partition.cursor(group) != null)
-        .toList();
+    return cursor.partition.readers().stream().filter(group -> group != cursor.group).toList();
   }
 
   /** Retention keeps a segment that no group reads, but not one that all groups have skipped. */

@@ -51,8 +51,7 @@ public record CapCheck(QueueDirectory directory, GrowthLimits growth, Entries en
       if (queue == null) {
         newQueues.add(to.queue());
       }
-      if (to.partition() != null
-          && (queue == null || !queue.partitions.containsKey(to.partition()))) {
+      if (to.partition() != null && (queue == null || !queue.hasWritten(to.partition()))) {
         newPartitions.computeIfAbsent(to.queue(), _ -> new HashSet<>()).add(to.partition());
       }
     }

@@ -10,6 +10,7 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
 import dev.queencell.broker.writer.state.TailCache;
 import java.util.Comparator;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,7 +40,8 @@ public record PageOut(
       shed(queue);
     }
 
-    int rowsEach = 1 + queue.groups.size();
+    int rowsEach = 1 + PagedQueue.cursorsEach(queue);
+    var beginning = queue.filled.subscribers().stream().filter(Group::needsUnread).toList();
 
     boolean isSettled =
         queue.groups.values().stream().noneMatch(group -> group.seeding && !group.backfilling);
@@ -47,7 +49,8 @@ public record PageOut(
     int removed =
         idle.evict(
             Math.ceilDiv(rowsMax, rowsEach),
-            one -> isSettled && !isNamed.test(one) && tryPageOut(one));
+            one ->
+                isSettled && !isNamed.test(one) && !isNextOfAny(beginning, one) && tryPageOut(one));
     if (removed > 0) {
       commit.dropPagedOut();
       cache.pagedOut(removed);
@@ -66,11 +69,11 @@ public record PageOut(
    * active consumer stay while the tenant's share of memory allows.
    */
   private void shed(Queue queue) {
-    var consuming = queue.groups.values().stream().filter(Group::isConsuming).toList();
+    var consuming = queue.filled.subscribers().stream().filter(Group::isConsuming).toList();
     var byDemand =
         queue.partitions.values().stream()
             .filter(Partition::isFresh)
-            .collect(Collectors.partitioningBy(one -> consuming.stream().anyMatch(one::hasDueFor)));
+            .collect(Collectors.partitioningBy(one -> isWanted(one, consuming)));
     var wanted = byDemand.get(true);
     int kept =
         Math.max(queue.idle.sizes().fresh(), wanted.size() / (queue.charge.admitsReplay() ? 1 : 2));
@@ -80,6 +83,19 @@ public record PageOut(
             kept < wanted.size() ? wanted.stream().sorted(BY_ID) : wanted.stream(),
             byDemand.get(false).stream().sorted(BY_ID));
     queue.idle.shed(fresh.skip(kept).toList().reversed());
+  }
+
+  private static boolean isWanted(Partition partition, List<Group> consumingSubscribers) {
+    return consumingSubscribers.stream().anyMatch(partition::hasDueFor)
+        || Stream.of(partition.cursors())
+            .map(cursor -> cursor.group)
+            .anyMatch(group -> group.isConsuming() && partition.hasDueFor(group));
+  }
+
+  private static boolean isNextOfAny(List<Group> groups, Partition partition) {
+    return partition.firstOffset < partition.nextOffset
+        && groups.stream()
+            .anyMatch(group -> partition.cursor(group) == null && group.needsUnread());
   }
 
   private boolean tryPageOut(Partition partition) {
@@ -102,7 +118,8 @@ public record PageOut(
         && !partition.queue.idle.isHeld(partition)
         && !hasDelayedSqsMessages(partition)
         && retention.wakeMicros(partition) > commit.nowMicros() + Walks.EXPIRY_LEAD_MICROS
-        && partition.queue.groups.values().stream().noneMatch(group -> group.needs(partition));
+        && partition.queue.awaitedPartitions.groupsAt(partition.name).isEmpty()
+        && Stream.of(partition.cursors()).noneMatch(cursor -> cursor.group.needs(cursor));
   }
 
   /** SQS counts its delayed messages in memory, also those that a native group has skipped. */

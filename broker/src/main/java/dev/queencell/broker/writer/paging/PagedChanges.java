@@ -100,7 +100,7 @@ public record PagedChanges(PagedQueue paged) {
     }
     var sums = paged.sums;
     boolean changesBacklog =
-        sums.readBy(group).partitions() + sums.readBy(group).messages() > 0
+        sums.readBy(group).partitions() > 0
             && !(paged.isCaughtUp(group) && sums.hasReaderOfAllBeside(group));
     boolean hadDeferred = paged.hasDeferred(group);
     if (hadDeferred) {
@@ -121,7 +121,7 @@ public record PagedChanges(PagedQueue paged) {
       sums.backlog = sums.backlogAtMost(PagedTotals.Open.NONE);
     }
     if (!isDerived || paged.isCounting()) {
-      paged.beginRecount(false);
+      paged.beginRecount(Recount.Scope.BACKLOGS);
     }
   }
 
@@ -141,7 +141,7 @@ public record PagedChanges(PagedQueue paged) {
         || paged.isCounting()
         || !paged.laggingGroups().isEmpty()
         || !paged.sums.deriveBacklog()) {
-      paged.beginRecount(true);
+      paged.beginRecount(Recount.Scope.BYTES);
     }
   }
 

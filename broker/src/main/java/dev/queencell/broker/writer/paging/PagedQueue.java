@@ -5,6 +5,7 @@ import dev.queencell.broker.store.PagedRows.Order;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.writer.retention.RetentionSchedule;
+import dev.queencell.broker.writer.retention.UpgradeGrace;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.OpenCommit;
@@ -45,7 +46,9 @@ public final class PagedQueue implements PagedOut {
     /** Also reaches the partitions that a purge has emptied. */
     AGE(Order.OLDEST_MESSAGE),
     COMPLETION(Order.OLDEST_MESSAGE),
-    DISUSE(Order.LAST_USE);
+    DISUSE(Order.LAST_USE),
+    /** Reaches the empty partitions that the last rule has spared for a cursor. */
+    LONG_DISUSE(Order.LAST_USE);
 
     final Order order;
 
@@ -94,12 +97,6 @@ public final class PagedQueue implements PagedOut {
   /** A change of the options has ended the backoffs of spans in earlier epochs. */
   long resumedEpoch;
 
-  /**
-   * Release 0.6 or an earlier one has paged out the partitions of earlier epochs, so the sums lack
-   * their backlog of the groups that {@linkplain Group#predates predate} them.
-   */
-  long byNameEpoch;
-
   long newestMicros;
 
   /** The partitions that have left since the last {@link PagedRows#countLoaded}. */
@@ -110,6 +107,9 @@ public final class PagedQueue implements PagedOut {
 
   /** The longest {@link Partition#spanMicros} that was ever paged out. */
   long spanMicrosMax;
+
+  /** The most cursors with which a partition was ever paged out. */
+  int cursorsMax;
 
   /**
    * How many of the partitions had work when they were paged out. Only the number is stored, so the
@@ -136,6 +136,12 @@ public final class PagedQueue implements PagedOut {
   /** Restores the state of a queue that has its groups. */
   public static void load(QueueDirectory directory, Queue queue, PagingRow row) {
     directory.beginPaging(queue, commit -> PagingState.restore(new PagedQueue(queue, commit), row));
+  }
+
+  /** About how many cursors, stored or implied, one of a queue's partitions has at most. */
+  static int cursorsEach(Queue queue) {
+    return Math.min(
+        queue.groups.size(), queue.filled.subscribers().size() + Math.max(1, of(queue).cursorsMax));
   }
 
   public long purgedEpoch() {
@@ -285,8 +291,10 @@ public final class PagedQueue implements PagedOut {
     return (isCounting() ? recount.counted : sums).backlog.messages();
   }
 
-  void beginRecount(boolean countsBytes) {
-    recount = new Recount(this, countsBytes || (isCounting() && recount.countsBytes));
+  void beginRecount(Recount.Scope scope) {
+    recount =
+        new Recount(
+            this, isCounting() && recount.scope.compareTo(scope) > 0 ? recount.scope : scope);
     discardRead();
   }
 
@@ -341,6 +349,9 @@ public final class PagedQueue implements PagedOut {
   @Override
   public void forget(Group group) {
     new PagedChanges(this).remove(group);
+    if (hasBegun()) {
+      rewind(Expiry.DISUSE, expiresAfter.get(Expiry.LONG_DISUSE).micros());
+    }
   }
 
   @Override
@@ -363,6 +374,7 @@ public final class PagedQueue implements PagedOut {
   public long expiryMicros(RetentionSchedule retention) {
     long micros = Long.MAX_VALUE;
     if (count() > 0) {
+      micros = UpgradeGrace.endMicros(queue);
       for (var rule : Expiry.values()) {
         micros = Math.min(micros, reachesMicros(retention, rule, expiresAfter.get(rule)));
       }
@@ -375,8 +387,9 @@ public final class PagedQueue implements PagedOut {
     if (position.isEnd()) {
       return Long.MAX_VALUE;
     }
-    if (rule == Expiry.DISUSE) {
-      return commit.timeline().ageFrom(position.micros()) + retention.cleanupMicros(queue);
+    if (rule.order == Order.LAST_USE) {
+      return commit.timeline().ageFrom(position.micros())
+          + retention.cleanupMicros(queue, rule == Expiry.LONG_DISUSE);
     }
     if (rule == Expiry.AGE && position.micros() <= purgedAtMicros) {
       return 0;
@@ -406,6 +419,7 @@ public final class PagedQueue implements PagedOut {
     lastName = isBeyondLast(partition.name) ? partition.name : lastName;
     newestMicros = Math.max(newestMicros, partition.newestAtMicros);
     spanMicrosMax = Math.max(spanMicrosMax, partition.spanMicros());
+    cursorsMax = Math.max(cursorsMax, partition.cursors().length);
     unscanned++;
     return notePositions(partition);
   }
@@ -437,7 +451,7 @@ public final class PagedQueue implements PagedOut {
     boolean isReady = false;
     long dueMicros = partition.backlogDueMicros(nowMicros());
     dueAfter = dueMicros == 0 ? dueAfter : dueAfter.rewoundTo(dueMicros);
-    for (var group : queue.groups.values()) {
+    for (var group : partition.readers()) {
       var paged = of(group);
       var cursor = partition.cursor(group);
       if (cursor != null && cursor.passed() >= partition.firstOffset) {
@@ -477,11 +491,11 @@ public final class PagedQueue implements PagedOut {
     if (hasBegun() && isCaughtUp(group) && !isCounting() && sums.backlogOf(group).messages() > 0) {
       // A move can reorder times that lie around a step of the clock.
       of(group).addWrittenSince(0);
-      beginRecount(false);
+      beginRecount(Recount.Scope.BACKLOGS);
     }
   }
 
-  private void rewind(Expiry rule, long micros) {
+  void rewind(Expiry rule, long micros) {
     expiresAfter.put(rule, expiresAfter.get(rule).rewoundTo(micros));
   }
 

@@ -46,10 +46,7 @@ final class PagedSums implements PagedTotals {
 
   Tally backlog = Tally.NONE;
 
-  /**
-   * The bytes of these tallies are not kept up to date. A partition that a group has yet to pop by
-   * name adds its messages, but not itself: a subscription or seek has to place a cursor there.
-   */
+  /** The bytes of these tallies are not kept up to date. */
   final Map<Group, Tally> readByGroup = new HashMap<>();
 
   final Map<Group, Tally> backlogByGroup = new HashMap<>();
@@ -127,45 +124,32 @@ final class PagedSums implements PagedTotals {
     stored = stored.plus(own, sign);
     outliving = outliving.plus(copies, sign);
 
-    boolean isRead = false;
+    var readers = partition.readers();
     long pending = 0;
     long ready = 0;
-    for (var group : partition.queue.groups.values()) {
+    for (var group : readers) {
       var cursor = partition.cursor(group);
-      if (group.subscribes() || cursor != null) {
-        var ofGroup =
-            cursor == null
-                ? own.unread()
-                : backlogIn(
-                    own,
-                    cursor.pending(),
-                    cursor.openCount(),
-                    cursor.waitingCount(),
-                    cursor.deferredBytes());
-        readByGroup.put(group, readBy(group).plus(own, sign));
-        backlogByGroup.put(group, backlogOf(group).plus(ofGroup, sign));
-        if (copies.messages > 0) {
-          outlivingByGroup.put(group, outlivingReadBy(group).plus(copies, sign));
-        }
-        isRead = true;
-        pending = Math.max(pending, ofGroup.messages());
-        ready = Math.max(ready, ofGroup.ready());
-      } else if (messages > 0 && group.predates(partition) && countsByName(partition)) {
-        readByGroup.put(group, readBy(group).plus(new Tally(0, 1, messages, 0, 0), sign));
-        backlogByGroup.put(group, backlogOf(group).plus(own.unread(), sign));
-        isRead = true;
-        pending = Math.max(pending, messages);
-        ready = Math.max(ready, messages);
+      var ofGroup =
+          cursor == null
+              ? own.unread()
+              : backlogIn(
+                  own,
+                  cursor.pending(),
+                  cursor.openCount(),
+                  cursor.waitingCount(),
+                  cursor.deferredBytes());
+      readByGroup.put(group, readBy(group).plus(own, sign));
+      backlogByGroup.put(group, backlogOf(group).plus(ofGroup, sign));
+      if (copies.messages > 0) {
+        outlivingByGroup.put(group, outlivingReadBy(group).plus(copies, sign));
       }
+      pending = Math.max(pending, ofGroup.messages());
+      ready = Math.max(ready, ofGroup.ready());
     }
     long waiting = pending - ready;
     backlog =
-        backlog.plus(isRead ? backlogIn(own, pending, waiting, waiting, 0) : own.unread(), sign);
-  }
-
-  private static boolean countsByName(Partition partition) {
-    var row = partition.pagedRow;
-    return row == null || row.epoch() >= PagedQueue.of(partition.queue).byNameEpoch;
+        backlog.plus(
+            readers.isEmpty() ? own.unread() : backlogIn(own, pending, waiting, waiting, 0), sign);
   }
 
   private static Tally backlogIn(
@@ -225,8 +209,14 @@ final class PagedSums implements PagedTotals {
   }
 
   /** Takes the result of a recount, which may lack groups that have joined since. */
-  void take(PagedSums counted, boolean withBytes) {
-    stored = withBytes ? stored.withBytes(counted.stored.bytes()) : stored;
+  void take(PagedSums counted, Recount.Scope scope) {
+    stored = scope == Recount.Scope.BACKLOGS ? stored : stored.withBytes(counted.stored.bytes());
+    if (scope == Recount.Scope.READERS) {
+      // The scan leaves out the empty partitions, so their number stays.
+      readByGroup.replaceAll(
+          (group, read) ->
+              readsAll(group) ? read : counted.readBy(group).withPartitions(read.partitions()));
+    }
     backlog = counted.backlog;
     outliving = counted.outliving;
     for (var group : readByGroup.keySet()) {

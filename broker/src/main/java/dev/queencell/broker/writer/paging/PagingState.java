@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.paging;
 import dev.queencell.broker.store.PagedRows.Position;
 import dev.queencell.broker.store.Rows.PagingRow;
 import dev.queencell.broker.writer.paging.PagedGroup.Placement;
+import dev.queencell.broker.writer.paging.PagedQueue.Expiry;
 import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.PagedTotals;
 import dev.queencell.broker.writer.state.PagedTotals.Tally;
@@ -19,7 +20,10 @@ import java.util.stream.LongStream;
  * ids and shifts times. The state can't be rebuilt, so every released format must stay readable.
  */
 final class PagingState {
-  private static final int FORMAT = 6;
+  private static final int FORMAT = 7;
+
+  /** The format of releases 0.5 to 0.7, each of which appended fields. */
+  private static final int FORMAT_WITH_OPTIONAL_END = 6;
 
   /** Stands for the end of time, which a move must not shift. */
   private static final long NEVER = -1;
@@ -43,7 +47,8 @@ final class PagingState {
           out.text(group.name);
           group.saveTerms(out);
         });
-    out.number(paged.withWork).number(paged.resumedEpoch).number(paged.byNameEpoch);
+    out.number(paged.withWork).number(paged.resumedEpoch).number(paged.cursorsMax);
+    out.flag(paged.isCounting() && paged.recount.scope == Recount.Scope.READERS);
     out.flag(paged.groups.values().stream().anyMatch(own -> own.ready.includesUnready()));
     paged.groups.values().forEach(own -> times.add(own.passedBeforeMicros));
     times.add(paged.outdatedAfter.micros()).add(paged.undeferredAfter.micros());
@@ -88,7 +93,8 @@ final class PagingState {
   static PagedQueue restore(PagedQueue paged, PagingRow row) {
     var queue = paged.queue;
     var in = new StateInput(row.state());
-    if (in.number() != FORMAT) {
+    long format = in.number();
+    if (format != FORMAT && format != FORMAT_WITH_OPTIONAL_END) {
       throw new IllegalStateException("paged_queues has an unknown format for queue " + queue.id);
     }
     LongSupplier times =
@@ -98,7 +104,11 @@ final class PagingState {
             ::nextLong;
     paged.purgedAtMicros = times.getAsLong();
     paged.newestMicros = times.getAsLong();
-    paged.expiresAfter.replaceAll((_, _) -> Position.before(times.getAsLong()));
+    paged.expiresAfter.replaceAll(
+        (rule, _) ->
+            rule == Expiry.LONG_DISUSE && format != FORMAT
+                ? Position.END
+                : Position.before(times.getAsLong()));
     paged.epoch = in.number();
     paged.purgedEpoch = in.number();
     paged.lastName = in.text();
@@ -118,7 +128,7 @@ final class PagingState {
       paged.withWork = in.integer();
       paged.resumedEpoch = in.number();
     }
-    paged.byNameEpoch = in.hasMore() ? in.number() : ++paged.epoch;
+    boolean recountsReaders = format == FORMAT ? restoreReaders(paged, in) : skipReaders(paged, in);
     // Release 0.6 and earlier ones marked no row as ready.
     boolean includesUnready = !in.hasMore() || in.flag();
     restoreDelays(paged, times);
@@ -129,10 +139,30 @@ final class PagingState {
         own.addWrittenSince(own.ready.after().micros());
       }
     }
-    if (wasCounting) {
-      paged.recount = new Recount(paged, true);
+    if (recountsReaders || wasCounting) {
+      paged.recount =
+          new Recount(paged, recountsReaders ? Recount.Scope.READERS : Recount.Scope.BYTES);
     }
     return paged;
+  }
+
+  /** Returns whether the partitions that each group reads are being recounted. */
+  private static boolean restoreReaders(PagedQueue paged, StateInput in) {
+    paged.cursorsMax = in.integer();
+    return in.flag();
+  }
+
+  /**
+   * The same for the earlier format. The sums of release 0.7 count a group that pops by name as a
+   * reader of all younger partitions, so they need that recount.
+   */
+  private static boolean skipReaders(PagedQueue paged, StateInput in) {
+    paged.cursorsMax = paged.queue.groups.size();
+    if (!in.hasMore()) {
+      return false;
+    }
+    var _ = in.number();
+    return paged.queue.groups.values().stream().anyMatch(group -> !group.registered);
   }
 
   /**

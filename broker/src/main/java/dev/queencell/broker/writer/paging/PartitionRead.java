@@ -23,7 +23,9 @@ import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.Seek;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,10 +50,12 @@ final class PartitionRead {
   final List<PagedRows.Row> leftOut = new ArrayList<>(0);
 
   private final PagedQueue paged;
-  private final long[] groupIds;
+  private final Map<Long, Group> groupsById = new HashMap<>();
+  private final List<Group> placedGroups = new ArrayList<>(0);
   private final boolean readsCursors;
   private final boolean countsDeadLetters;
   private final Map<CursorId, CursorRow> cursorRows = new HashMap<>();
+  private final Map<Long, List<Long>> groupsWithRows = new HashMap<>();
   private final Map<CursorId, RateRow> rates = new HashMap<>();
   private final Map<CursorId, RetryRow> retries = new HashMap<>();
   private final Map<CursorId, List<OpenRow>> deferred = new HashMap<>();
@@ -68,12 +72,18 @@ final class PartitionRead {
   PartitionRead(Queue queue, boolean withCursors) {
     this.queue = queue;
     paged = PagedQueue.of(queue);
-    groupIds = queue.groups.values().stream().mapToLong(group -> group.id).toArray();
+
     readsCursors = withCursors && !queue.groups.isEmpty();
     countsDeadLetters = withCursors && queue.deadLetters.get() > 0;
-    for (var own : paged.groups.values()) {
-      own.placements.forEach(one -> placedEpochs.merge(one.sinceMicros(), one.epoch(), Math::max));
-    }
+    paged.groups.forEach(
+        (group, own) -> {
+          groupsById.put(group.id, group);
+          if (!own.placements.isEmpty()) {
+            placedGroups.add(group);
+          }
+          own.placements.forEach(
+              one -> placedEpochs.merge(one.sinceMicros(), one.epoch(), Math::max));
+        });
   }
 
   /** Begins the queue's one read. */
@@ -136,11 +146,12 @@ final class PartitionRead {
           .paged()
           .cursors(
               ids,
-              row -> cursorRows.put(new CursorId(row.partitionId(), row.groupId()), row),
+              this::addCursorRow,
               row -> rates.put(new CursorId(row.partitionId(), row.groupId()), row),
               row -> retries.put(new CursorId(row.partitionId(), row.groupId()), row));
       var withDeferred = pagedOutIds(row -> row.deferred().rows() > 0);
       if (withDeferred.length > 0) {
+        var groupIds = groupsById.keySet().stream().mapToLong(Long::longValue).toArray();
         stored.paged().openMessages(withDeferred, groupIds, this::addDeferred);
       }
       for (var placed : placedEpochs.entrySet()) {
@@ -243,9 +254,27 @@ final class PartitionRead {
     partition.usedAtSeconds = (int) TimeUnit.MICROSECONDS.toSeconds(usedMicros);
     partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
     if (readsCursors) {
-      paged.groups.forEach((group, own) -> addCursor(cursors, partition, group, own.placements));
+      for (var group : mayHaveCursors(partition)) {
+        addCursor(cursors, partition, group, paged.of(group).placements);
+      }
     }
     return partition;
+  }
+
+  /** The groups with a row in a partition, and those that a placement may give a cursor there. */
+  private Collection<Group> mayHaveCursors(Partition partition) {
+    var groups = new LinkedHashSet<>(placedGroups);
+    for (long id : groupsWithRows.getOrDefault(partition.id, List.of())) {
+      if (groupsById.containsKey(id)) {
+        groups.add(groupsById.get(id));
+      }
+    }
+    return groups;
+  }
+
+  private void addCursorRow(CursorRow row) {
+    cursorRows.put(new CursorId(row.partitionId(), row.groupId()), row);
+    groupsWithRows.computeIfAbsent(row.partitionId(), _ -> new ArrayList<>(1)).add(row.groupId());
   }
 
   private void addCursor(

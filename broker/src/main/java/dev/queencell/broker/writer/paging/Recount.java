@@ -14,8 +14,16 @@ import java.util.List;
  * their own row, and the others are read with their groups' positions.
  */
 final class Recount {
-  /** The stored bytes are counted too, so the scan covers the finished partitions. */
-  final boolean countsBytes;
+  /** What a recount covers; each scope includes the ones before it. */
+  enum Scope {
+    BACKLOGS,
+    /** The stored bytes, so the scan covers the finished partitions. */
+    BYTES,
+    /** The messages that each group reads, so every partition is read with its cursors. */
+    READERS
+  }
+
+  final Scope scope;
 
   private final PagedQueue paged;
 
@@ -24,11 +32,11 @@ final class Recount {
 
   private Position after;
 
-  Recount(PagedQueue paged, boolean countsBytes) {
+  Recount(PagedQueue paged, Scope scope) {
     this.paged = paged;
-    this.countsBytes = countsBytes;
+    this.scope = scope;
     after =
-        countsBytes || !paged.sums.hasReaderOfAll()
+        scope != Scope.BACKLOGS || !paged.sums.hasReaderOfAll()
             ? Position.START
             : paged.laggingGroups().stream()
                 .map(paged::backlogAfter)
@@ -43,7 +51,8 @@ final class Recount {
   void scan(PageIn pageIn) {
     var lagging = paged.laggingGroups();
     boolean isRead = paged.sums.hasReaderOfAll();
-    long beforeEpoch = isRead || paged.sums.isUnread() ? Long.MAX_VALUE : 0;
+    boolean maySum = scope != Scope.READERS && (isRead || paged.sums.isUnread());
+    long beforeEpoch = maySum ? Long.MAX_VALUE : 0;
     long sinceMicros = 0;
     for (var group : lagging) {
       var seek = paged.of(group).lastSeek();
@@ -65,7 +74,7 @@ final class Recount {
     }
     after = sum.next();
     if (after.isEnd()) {
-      paged.sums.take(counted, countsBytes);
+      paged.sums.take(counted, scope);
       paged.endRecount();
     }
   }

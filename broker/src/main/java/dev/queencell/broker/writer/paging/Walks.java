@@ -145,9 +145,7 @@ public record Walks(
       return PagedQueue.of(group.queue).of(group).addBacklog(partition, true);
     }
     pageIn.take(partition);
-    var _ = cursors.need(partition, group.name);
-    // A group that pops by name may have no cursor here.
-    group.sample = cursors.view(group, partition);
+    group.sample = cursors.need(partition, group.name);
     return true;
   }
 
@@ -167,6 +165,7 @@ public record Walks(
   boolean expire(Queue queue) {
     var paged = PagedQueue.of(queue);
     long now = commit.nowMicros();
+    retention.followGrace(queue);
     if (paged.expiryMicros(retention) > now) {
       paged.expiring.clear();
       return false;
@@ -201,9 +200,11 @@ public record Walks(
           switch (rule) {
             case AGE -> true;
             case COMPLETION -> RetentionSchedule.isHeadCompleted(partition);
-            case DISUSE -> partition.openCount() == 0;
+            case DISUSE, LONG_DISUSE -> partition.openCount() == 0;
           };
-      if (isDue) {
+      if (isDue && rule == Expiry.DISUSE && isSpared(partition)) {
+        paged.rewind(Expiry.LONG_DISUSE, position.micros());
+      } else if (isDue) {
         pageIn.take(partition);
         paged.expiring.add(partition);
         retention.pagedIn.set(true);
@@ -214,6 +215,11 @@ public record Walks(
       paged.purgedAtMicros = 0;
     }
     paged.changed();
+  }
+
+  private boolean isSpared(Partition partition) {
+    return retention.cleanupMicros(partition.queue, partition.isSharedByName())
+        > retention.cleanupMicros(partition.queue, false);
   }
 
   /** Keeps loads quick, see {@link PagedRows#countLoaded}. May run beside the queue's read. */

@@ -58,13 +58,8 @@ public final class GroupPops implements Group.Consumers {
   }
 
   @Override
-  public boolean awaits(String partition) {
-    return pinned.containsKey(partition);
-  }
-
-  @Override
   public void touch(String partition) {
-    if (awaits(partition)) {
+    if (pinned.containsKey(partition)) {
       pinnedDue.add(partition);
     }
     touched.add(this);
@@ -109,6 +104,7 @@ public final class GroupPops implements Group.Consumers {
     } else {
       pinned.computeIfAbsent(pop.request.partition(), key -> new LinkedHashSet<>(2)).add(pop);
       pinnedDue.add(pop.request.partition());
+      group.queue.awaitedPartitions.add(pop.request.partition(), group);
       if (!pop.waits) {
         impatientPinned
             .computeIfAbsent(pop.request.partition(), _ -> new LinkedHashSet<>(2))
@@ -146,6 +142,7 @@ public final class GroupPops implements Group.Consumers {
     if (waited && waiting.isEmpty()) {
       pinned.remove(partition);
       pinnedDue.remove(partition);
+      group.queue.awaitedPartitions.remove(partition, group);
     }
     return waited;
   }

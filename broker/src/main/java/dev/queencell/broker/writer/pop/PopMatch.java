@@ -47,6 +47,7 @@ public final class PopMatch {
   private final QueueDirectory directory;
   private final GrowthLimits growth;
   private final Cursors cursors;
+  private final PopsByName byName;
   private final PopDiscovery discovery;
   private final ParkedPops parked;
   private final PopServer server;
@@ -60,6 +61,7 @@ public final class PopMatch {
       QueueDirectory directory,
       GrowthLimits growth,
       Cursors cursors,
+      PopsByName byName,
       PopDiscovery discovery,
       ParkedPops parked,
       PopServer server) {
@@ -69,6 +71,7 @@ public final class PopMatch {
     this.directory = directory;
     this.growth = growth;
     this.cursors = cursors;
+    this.byName = byName;
     this.discovery = discovery;
     this.parked = parked;
     this.server = server;
@@ -110,7 +113,7 @@ public final class PopMatch {
     if (request.partition() == null || request.conflation()) {
       cursors.register(group, request);
     } else {
-      cursors.seedPinned(group, request);
+      byName.record(group, request);
     }
     parked.park(pop, group);
   }

@@ -108,6 +108,7 @@ public final class TenantLoader {
   }
 
   private void restore() {
+
     for (var row : leased) {
       cursor(row.partitionId(), row.groupId()).load(row);
     }
@@ -133,6 +134,7 @@ public final class TenantLoader {
     rows.formerIds.forEach(
         (tenant, ids) ->
             directory.formerIds.load(tenant, directory.poppedOf(tenant).isEmpty() ? null : ids));
+    queues.values().forEach(retention::followGrace);
   }
 
   private void addGroup(GroupRow row) {
@@ -154,7 +156,7 @@ public final class TenantLoader {
     directory.add(partition);
     queue.idle.load(partition, stored.idleOffset());
     partitions.put(partition.id, partition);
-    stepRowsLeft -= queue.groups.size();
+    stepRowsLeft -= queue.filled.subscribers().size();
     unwatched.add(partition);
   }
 
@@ -202,10 +204,14 @@ public final class TenantLoader {
   private void watch(Partition partition) {
     // In a crowded queue, watching the first partition lets retention delete the empty ones.
     if (directory.isThere(partition)) {
+      boolean isSaved = rows.saved.containsKey(partition.queue.id);
+      if (!isSaved && partition.isSharedByName()) {
+        // No row has the time of its last pop.
+        partition.usedAt(clock.now());
+      }
       retention.watchLoaded(partition);
       partition.queue.idle.follow(partition);
-      boolean isSaved = rows.saved.containsKey(partition.queue.id);
-      for (var group : partition.queue.groups.values()) {
+      for (var group : partition.queue.filled.subscribers()) {
         stepRowsLeft--;
         if (!isSaved) {
           cursors.addIfNeeded(group, partition);

@@ -17,6 +17,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -109,9 +110,23 @@ public final class RetentionSchedule {
     if (queue.wasCrowded != queue.isCrowded()) {
       queue.wasCrowded = !queue.wasCrowded;
       commit.pagingDue.add(queue);
-      queue.partitions.values().stream()
-          .filter(partition -> queue.wasCrowded && partition.segmentCount == 0)
-          .forEach(this::watch);
+      watchEmptyIfCrowded(queue);
+    }
+  }
+
+  /** Brings that of the partitions that are kept for a cursor forward, above half of a quota. */
+  public void measured(UUID tenant, long storedBytes, long quotaBytes) {
+    for (var queue : directory.queuesOf(tenant)) {
+      if (queue.measured(storedBytes > quotaBytes / 2)) {
+        watchEmptyIfCrowded(queue);
+      }
+    }
+  }
+
+  private void watchEmptyIfCrowded(Queue queue) {
+    if (queue.isCrowded()) {
+      commit.pagingDue.add(queue);
+      queue.partitions.values().stream().filter(one -> one.segmentCount == 0).forEach(this::watch);
     }
   }
 
@@ -138,6 +153,14 @@ public final class RetentionSchedule {
     }
   }
 
+  /**
+   * Reschedules a partition whose messages or whose cleanup may have waited for a deleted group.
+   */
+  public void lostReader(Partition partition) {
+    completed(partition);
+    watch(partition);
+  }
+
   private void add(Partition partition, long at) {
     partition.due = due.at(at, partition);
     publishNext();
@@ -152,24 +175,31 @@ public final class RetentionSchedule {
       return 0;
     }
     if (partition.segmentCount == 0) {
-      return usedMicros(partition) + cleanupMicros(partition.queue);
+      return removalMicros(partition);
     }
     int seconds = partition.queue.retention.firstSeconds();
     return seconds == 0 ? Long.MAX_VALUE : expiryMicros(partition.oldestAtMicros, seconds);
   }
 
-  /** How long an empty partition stays after its last use. */
-  public long cleanupMicros(Queue queue) {
+  /** When an empty partition is removed, unless it is used again. */
+  public long removalMicros(Partition partition) {
+    return commit.timeline().ageFrom(partition.usedMicros())
+        + cleanupMicros(partition.queue, partition.isSharedByName());
+  }
+
+  /**
+   * How long an empty partition stays after its last use. A crowded queue shortens that time, since
+   * its partitions count as storage. It spares one that is {@linkplain Partition#isSharedByName
+   * shared by name} while the tenant has storage to spare.
+   */
+  public long cleanupMicros(Queue queue, boolean isSharedByName) {
     var options = queue.options;
     // The transaction keys go with their partition.
     int seconds = Math.max(options.emptyPartitionSeconds(), options.dedupWindowSeconds());
     long usual = options.emptyPartitionSeconds() == 0 ? cleanupMicros : seconds * MICROS;
     long crowded = Math.max(CROWDED_SECONDS_MIN, options.dedupWindowSeconds()) * MICROS;
-    return Math.min(usual, queue.isCrowded() ? crowded : Long.MAX_VALUE);
-  }
-
-  private long usedMicros(Partition partition) {
-    return commit.timeline().ageFrom(partition.usedMicros());
+    boolean isSpared = isSharedByName && !queue.isShortOfStorage();
+    return queue.isCrowded() && !isSpared ? Math.min(usual, crowded) : usual;
   }
 
   /** Takes due partitions off the schedule, until {@link #expire} or {@link #leave} gets them. */
@@ -185,7 +215,10 @@ public final class RetentionSchedule {
       if (!directory.isThere(partition)) {
         continue;
       }
-      if (partition.sweepDue || mayExpire(partition, now)) {
+      if (UpgradeGrace.endMicros(partition.queue) <= now) {
+        followGrace(partition.queue);
+        watchAnew(partition);
+      } else if (partition.sweepDue || mayExpire(partition, now)) {
         partition.due = TAKEN;
         partition.waitsForGroup = false;
         taken.add(partition);
@@ -208,8 +241,23 @@ public final class RetentionSchedule {
     partition.due = null;
     partition.waitsForGroup = true;
     int seconds = partition.queue.retention.allSeconds();
-    if (seconds > 0) {
-      add(partition, expiryMicros(partition.oldestAtMicros, seconds));
+    long at =
+        Math.min(
+            seconds > 0 ? expiryMicros(partition.oldestAtMicros, seconds) : Long.MAX_VALUE,
+            UpgradeGrace.endMicros(partition.queue));
+    if (at != Long.MAX_VALUE) {
+      add(partition, at);
+    }
+  }
+
+  /** Begins or ends the {@link UpgradeGrace} of a queue, if it is time for that. */
+  public void followGrace(Queue queue) {
+    if (UpgradeGrace.isPending(queue)) {
+      directory.upgraded(queue, commit.nowMicros());
+    } else if (UpgradeGrace.endMicros(queue) <= commit.nowMicros()) {
+      directory.upgraded(queue, 0);
+      queue.pagedOut.readersChanged();
+      queue.partitions.values().forEach(this::completed);
     }
   }
 
@@ -260,7 +308,10 @@ public final class RetentionSchedule {
       // An SQS queue keeps its messages for queue mode, also before the first receive.
       return 0;
     }
-    long below = partition.cursors().length == 0 || partition.awaitsFirstPop() ? 0 : Long.MAX_VALUE;
+    if (partition.cursors().length == 0 || partition.isUnread() || UpgradeGrace.keeps(partition)) {
+      return 0;
+    }
+    long below = Long.MAX_VALUE;
     for (var cursor : partition.cursors()) {
       // A deletion relies on the segments that it has found, and requeues only other messages.
       // During a seeding, a cursor stands at the end until its start has been read.
@@ -363,7 +414,7 @@ public final class RetentionSchedule {
 
   /** Gives up all segments of a partition that has no open one. */
   public void purge(Partition partition) {
-    partition.usedAtSeconds = (int) (commit.nowMicros() / MICROS);
+    partition.usedAt(commit.nowMicros());
     partition.startAt(partition.nextOffset);
     partition.segmentCount = 0;
     partition.retainedBytes = 0;
@@ -401,14 +452,16 @@ public final class RetentionSchedule {
       boolean unusedStill =
           directory.isThere(partition)
               && partition.isIdle(now)
-              && usedMicros(partition) + cleanupMicros(partition.queue) <= now
+              && removalMicros(partition) <= now
               && !stillNeeded.contains(partition.id);
       if (unusedStill) {
         remove(partition);
         removed++;
       } else if (directory.isThere(partition)) {
-        long backoff = stillNeeded.contains(partition.id) ? backoffMicros(partition.queue) : 0;
-        partition.usedAtSeconds = (int) Math.min(Integer.MAX_VALUE, (now + backoff) / MICROS);
+        if (removalMicros(partition) <= now) {
+          boolean isNeeded = stillNeeded.contains(partition.id);
+          partition.usedAt(now + (isNeeded ? backoffMicros(partition.queue) : 0));
+        }
         watch(partition);
       }
     }
@@ -421,7 +474,7 @@ public final class RetentionSchedule {
    */
   private long backoffMicros(Queue queue) {
     return Math.max(
-        0, queue.partitionCount() * MICROS / RECHECKS_PER_SECOND - cleanupMicros(queue));
+        0, queue.partitionCount() * MICROS / RECHECKS_PER_SECOND - cleanupMicros(queue, false));
   }
 
   private void remove(Partition partition) {

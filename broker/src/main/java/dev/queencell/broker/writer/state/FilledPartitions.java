@@ -1,5 +1,6 @@
 package dev.queencell.broker.writer.state;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -14,19 +15,14 @@ import java.util.stream.Stream;
  * pointer to the first, which moves forward.
  */
 public final class FilledPartitions {
-  private final Queue queue;
+
   private Partition first;
   private Partition last;
 
   /** How many partitions have ever joined; orders unread partitions among ready cursors. */
   long fills;
 
-  /** The groups of the queue that subscribe. */
-  int subscribers;
-
-  FilledPartitions(Queue queue) {
-    this.queue = queue;
-  }
+  private final List<Group> subscribers = new ArrayList<>(1);
 
   /** Lists a partition that has got messages, and unlists one that has lost all. */
   public void follow(Partition partition) {
@@ -34,8 +30,8 @@ public final class FilledPartitions {
     if (isFilled == partition.isFilled()) {
       return;
     }
-    for (var group : queue.groups.values()) {
-      if (group.subscribes() && partition.cursor(group) == null) {
+    for (var group : subscribers) {
+      if (partition.cursor(group) == null) {
         if (isFilled) {
           addUnread(group, partition);
         } else {
@@ -68,14 +64,19 @@ public final class FilledPartitions {
     }
   }
 
+  /** The groups of the queue that subscribe. The others read only where they have a cursor. */
+  public List<Group> subscribers() {
+    return subscribers;
+  }
+
   /** Counts a group that has begun to subscribe. */
   public void subscribe(Group group) {
-    subscribers++;
+    subscribers.add(group);
     recount(group);
   }
 
   void unsubscribe(Group group) {
-    subscribers--;
+    subscribers.remove(group);
     group.unread = 0;
     group.firstUnread = null;
   }

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Function;
 
 /**
@@ -67,6 +66,9 @@ public final class Group {
 
   /** The group was being seeded when its queue's paging state was last stored. */
   private boolean wasSeeding;
+
+  /** In no order. */
+  private final List<GroupCursor> cursors = new ArrayList<>(0);
 
   /** The cursors with messages to deliver, longest ready first; an entry may be stale. */
   public final ArrayDeque<GroupCursor> ready = new ArrayDeque<>();
@@ -137,9 +139,6 @@ public final class Group {
    */
   public interface Consumers {
     int count();
-
-    /** Whether a pop waits for this partition alone. */
-    boolean awaits(String partition);
 
     /** Whether a pop waits for whichever partition is ready. */
     boolean awaitsAny();
@@ -229,11 +228,14 @@ public final class Group {
   }
 
   /**
-   * Whether the group only pops partitions by name, and is older than this one. Its first pop there
-   * will get all messages, so they count as its lag, and retention waits for it.
+   * Whether the group only pops partitions by name, and is older than this one's first message. Its
+   * first pop there gets all stored messages.
    */
   public boolean predates(Partition partition) {
-    return !registered && createdAtMicros < partition.createdAtMicros;
+    // A pop of another group may have created the partition long before its first message.
+    boolean hasFirst = partition.firstOffset == 0 && partition.segmentCount > 0;
+    return !registered
+        && createdAtMicros < (hasFirst ? partition.oldestAtMicros : partition.createdAtMicros);
   }
 
   /** Whether a load has to resume the seeding, so that retention keeps what the group wants. */
@@ -297,28 +299,27 @@ public final class Group {
   /** Whether a paged-out backlog has no partition in memory that gives its lag an age. */
   public boolean lacksSample() {
     return queue.pagedOut.hasReadyBacklog(this)
-        && (sample == null || sample.gone || sample.partition.isPagedOut || sample.isWaiting());
+        && (sample == null || sample.gone || sample.isWaiting());
   }
 
-  /** Whether a pop, the group's status or a near turn keeps a partition from being paged out. */
-  public boolean needs(Partition partition) {
-    if (consumers.awaits(partition.name)) {
-      return true;
-    }
-    if (partition.pendingFor(this) == 0) {
+  /** Whether a near turn keeps the partitions in memory that the group has yet to begin. */
+  public boolean needsUnread() {
+    return unread > 0 && !seeding && !isBeingDeleted() && lap.isTurnNear(null);
+  }
+
+  /** Whether the group's status or a near turn keeps a cursor's partition from being paged out. */
+  public boolean needs(GroupCursor cursor) {
+    if (!cursor.hasPending()) {
       return false;
     }
-    var cursor = partition.cursor(this);
-    if ((sample != null && sample.partition == partition)
-        || (cursor != null && cursor.equals(nextDue()))) {
+    if (cursor.equals(sample) || cursor.equals(nextDue())) {
       return true;
     }
-    if (seeding || isBeingDeleted() || (cursor != null && cursor.isWaiting())) {
+    if (seeding || isBeingDeleted() || cursor.isWaiting()) {
       return false;
     }
     long now = commit.nowMicros();
-    if (cursor != null
-        && cursor.isDelayed()
+    if (cursor.isDelayed()
         && (cursor.openCount() == cursor.waitingCount() || cursor.blockedUntilMicros() > now)) {
       return cursor.delayedUntilMicros() <= now + GroupCursor.DUE_LEAD_MICROS;
     }
@@ -383,12 +384,30 @@ public final class Group {
     commit.serves(this);
   }
 
-  /** The group's existing cursors; {@code Cursors.views} adds those that are only implied. */
+  /**
+   * The group's cursors in memory, by partition id; {@code Cursors.views} adds those that are only
+   * implied.
+   */
   public List<GroupCursor> cursors() {
-    return queue.partitions.values().stream()
-        .map(partition -> partition.cursor(this))
-        .filter(Objects::nonNull)
-        .toList();
+    return cursors.stream().sorted(Comparator.comparingLong(one -> one.partition.id)).toList();
+  }
+
+  public int cursorCount() {
+    return cursors.size();
+  }
+
+  /** Notes a cursor that has come into memory. */
+  void list(GroupCursor cursor) {
+    cursor.indexInGroup = cursors.size();
+    cursors.add(cursor);
+  }
+
+  void unlist(GroupCursor cursor) {
+    var last = cursors.removeLast();
+    if (!last.equals(cursor)) {
+      last.indexInGroup = cursor.indexInGroup;
+      cursors.set(last.indexInGroup, last);
+    }
   }
 
   void changed(GroupCursor cursor) {

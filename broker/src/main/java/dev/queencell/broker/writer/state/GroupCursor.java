@@ -52,6 +52,9 @@ public abstract class GroupCursor {
    */
   long readyAs;
 
+  /** The cursor's place among those of its group. */
+  int indexInGroup;
+
   /** The cursor's next segments are being read from PostgreSQL. */
   public boolean fetching;
 

@@ -102,6 +102,18 @@ public record GrowthLimits(QueueDirectory directory, Tenants tenants, MemoryAcco
                     * partitionsMax(queue, plan.count(PlanLimit.MAX_PARTITIONS_PER_QUEUE));
   }
 
+  /** Whether fewer partitions of a queue have work than its plan allows. */
+  public boolean isBelowPartitionCap(Queue queue) {
+    return queue.idle.withWork()
+        < tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE);
+  }
+
+  /** Whether the row of a queue's next partition would count towards no storage quota. */
+  public boolean includesAnotherPartition(Queue queue) {
+    int included = tenants.limits(queue.key.tenant()).includedPartitions();
+    return included == 0 || queue.partitionCount() < included;
+  }
+
   /** How many partitions a queue lacks to reach its plan's cap. */
   public int partitionsLeft(Queue queue) {
     return tenants.limits(queue.key.tenant()).count(PlanLimit.MAX_PARTITIONS_PER_QUEUE)

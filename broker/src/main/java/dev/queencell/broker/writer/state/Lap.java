@@ -249,7 +249,7 @@ public final class Lap {
         ? (ready.inWindow ? windowSize() : group.ready.size()) <= readyMax
             && queue.idle.admitsPage()
         : ready.inWindow
-            && queue.groups.values().stream().mapToInt(one -> one.lap.windowSize()).sum()
+            && queue.filled.subscribers().stream().mapToInt(one -> one.lap.windowSize()).sum()
                 <= Math.min(WINDOW_MAX, readyMax)
             && !queue.charge.isMemoryShort();
   }

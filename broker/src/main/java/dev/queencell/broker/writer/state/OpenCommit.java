@@ -140,7 +140,7 @@ public final class OpenCommit {
 
   /** Marks a cursor as changed: it is written or logged as it stands when the commit closes. */
   void dirty(GroupCursor cursor) {
-    cursor.partition.usedAtSeconds = (int) (nowMicros / 1_000_000);
+    cursor.partition.usedAt(nowMicros);
     cursors.markDirty(cursor);
   }
 

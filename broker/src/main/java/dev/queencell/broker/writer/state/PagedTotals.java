@@ -77,6 +77,10 @@ public interface PagedTotals {
       return new Tally(filled, filled, messages, 0, bytes);
     }
 
+    public Tally withPartitions(long other) {
+      return new Tally(other, filled, messages, segments, bytes, open);
+    }
+
     public Tally withBytes(long other) {
       return new Tally(partitions, filled, messages, segments, other, open);
     }

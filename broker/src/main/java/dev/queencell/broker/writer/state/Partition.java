@@ -196,19 +196,36 @@ public final class Partition {
 
   /** Whether some subscriber stands at the partition's beginning without a cursor. */
   public boolean isUnread() {
-    int without = queue.filled.subscribers;
+    int without = queue.filled.subscribers().size();
     for (var cursor : cursors) {
       without -= cursor.group.subscribes() ? 1 : 0;
     }
     return without > 0;
   }
 
-  /** The same for any group, also one that {@link Group#predates} the partition. */
-  public boolean awaitsFirstPop() {
-    return isUnread()
-        || (queue.groups.size() > queue.filled.subscribers
-            && queue.groups.values().stream()
-                .anyMatch(group -> group.predates(this) && cursor(group) == null));
+  /** The groups that read the partition: those with a cursor here, and all subscribers. */
+  public List<Group> readers() {
+    var readers = new ArrayList<>(queue.filled.subscribers());
+    for (var cursor : cursors) {
+      if (!cursor.group.subscribes()) {
+        readers.add(cursor.group);
+      }
+    }
+    return readers;
+  }
+
+  /**
+   * Whether a group pops the partition by name, beside another reader. Only that group's cursor
+   * then makes retention wait for it.
+   */
+  public boolean isSharedByName() {
+    return (cursors.length > 1 || isUnread())
+        && Stream.of(cursors).anyMatch(cursor -> !cursor.group.subscribes());
+  }
+
+  /** Postpones the partition's cleanup. */
+  public void usedAt(long micros) {
+    usedAtSeconds = (int) Math.min(Integer.MAX_VALUE, micros / 1_000_000);
   }
 
   /** Changes the dead-letter counts of the partition and its queue. */
@@ -230,7 +247,7 @@ public final class Partition {
 
   /** The messages behind the slowest cursor; all stored ones where no group reads. */
   public long pending() {
-    long pending = cursors.length == 0 || awaitsFirstPop() ? nextOffset - firstOffset : 0;
+    long pending = cursors.length == 0 || isUnread() ? nextOffset - firstOffset : 0;
     for (var cursor : cursors) {
       pending = Math.max(pending, cursor.pending());
     }
@@ -243,7 +260,7 @@ public final class Partition {
     if (cursor != null) {
       return cursor.pending();
     }
-    return group.subscribes() || group.predates(this) ? nextOffset - firstOffset : 0;
+    return group.subscribes() ? nextOffset - firstOffset : 0;
   }
 
   /** Whether a group has pending messages here that are not known to be delayed. */
@@ -358,6 +375,7 @@ public final class Partition {
     cursors = grown;
     if (!isPagedOut) {
       queue.charge.addCursors(cursor.group, 1);
+      cursor.group.list(cursor);
     }
     if (isFilled() && cursor.group.subscribes()) {
       FilledPartitions.removeUnread(cursor.group, this);
@@ -384,6 +402,7 @@ public final class Partition {
     cursor.gone = true;
     cursors = Arrays.stream(cursors).filter(c -> !c.equals(cursor)).toArray(GroupCursor[]::new);
     queue.charge.addCursors(cursor.group, -1);
+    cursor.group.unlist(cursor);
   }
 
   public GroupCursor[] cursors() {

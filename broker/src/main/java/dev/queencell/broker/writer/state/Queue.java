@@ -50,7 +50,8 @@ public final class Queue {
   public String task;
   public QueueOptions options;
 
-  public final FilledPartitions filled = new FilledPartitions(this);
+  public final FilledPartitions filled = new FilledPartitions();
+  public final AwaitedPartitions awaitedPartitions = new AwaitedPartitions();
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final IdlePartitions idle;
@@ -58,6 +59,8 @@ public final class Queue {
 
   /** The value of {@link #isCrowded} when retention last scheduled the partitions. */
   public boolean wasCrowded;
+
+  private boolean isShortOfStorage;
 
   /** The serial number of the last discovery pop that the queue served. */
   public long served;
@@ -161,6 +164,18 @@ public final class Queue {
     return options.partitionsMax() > 0 && partitionCount() > options.partitionsMax();
   }
 
+  /** Whether the tenant was last measured above half of its storage quota. */
+  public boolean isShortOfStorage() {
+    return isShortOfStorage;
+  }
+
+  /** Takes a measurement of the tenant's storage; true if the tenant has become short of it. */
+  public boolean measured(boolean isShort) {
+    boolean hasBecomeShort = isShort && !isShortOfStorage;
+    isShortOfStorage = isShort;
+    return hasBecomeShort;
+  }
+
   public boolean isIn(Scope scope) {
     return scope.holds(key.tenant(), key.name(), namespace, task);
   }
@@ -197,15 +212,29 @@ public final class Queue {
   /** The rows of partitions beyond those that the plan includes; only the quota bounds them. */
   public long partitionRowBytes() {
     int free = isFifo() ? FIFO_PARTITIONS_FREE : options.partitionsMax();
-    return free == 0
-        ? 0
-        : Math.max(0, partitionCount() - free)
-            * (PARTITION_ROW_BYTES + (long) groups.size() * CURSOR_ROW_BYTES);
+    int count = partitionCount();
+    if (free == 0 || count <= free) {
+      return 0;
+    }
+    long cursors = 0;
+    for (var group : groups.values()) {
+      cursors +=
+          group.registered
+              ? count
+              : group.cursorCount() + pagedOut.totals().readBy(group).partitions();
+    }
+    return (count - free) * (PARTITION_ROW_BYTES + CURSOR_ROW_BYTES * cursors / count);
   }
 
   private long pending() {
     return pagedOut.backlogAtLeast()
         + partitions.values().stream().mapToLong(Partition::pending).sum();
+  }
+
+  /** Whether a partition in memory has ever had a message; a pop creates one without. */
+  public boolean hasWritten(String partitionName) {
+    var partition = partitions.get(partitionName);
+    return partition != null && partition.nextOffset > 0;
   }
 
   /** All partitions, in memory or paged out. */

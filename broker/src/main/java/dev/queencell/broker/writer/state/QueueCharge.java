@@ -164,7 +164,7 @@ public final class QueueCharge {
 
   /** Counts a group of the queue that has registered. */
   public void registered(Group group) {
-    pinnedCursors -= pinnedCursors == 0 ? 0 : group.cursors().size();
+    pinnedCursors -= group.cursorCount();
     registeredGroups++;
     update();
   }

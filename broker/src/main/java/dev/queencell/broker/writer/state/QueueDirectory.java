@@ -270,6 +270,12 @@ public final class QueueDirectory {
     }
   }
 
+  /** Records the time of the upgrade from which a queue's grace period runs; 0 ends it. */
+  public void upgraded(Queue queue, long atMicros) {
+    queue.options = OptionsJson.upgraded(queue.options, atMicros);
+    write(queue);
+  }
+
   /** Records that a queue has had a message with a delay of its own. */
   public void delaysMessages(Queue queue) {
     if (!queue.options.delaysMessages()) {
@@ -396,6 +402,7 @@ public final class QueueDirectory {
     partition.queue.partitions.put(partition.name, partition);
     partition.queue.partitionsById.put(partition.id, partition);
     partition.queue.charge.count(partition, 1);
+    Stream.of(partition.cursors()).forEach(cursor -> cursor.group.list(cursor));
     partition.queue.filled.follow(partition);
     partitionCount++;
   }
@@ -404,6 +411,7 @@ public final class QueueDirectory {
     for (var cursor : partition.cursors()) {
       cursor.discard();
       cursor.gone = true;
+      cursor.group.unlist(cursor);
     }
     partition.queue.partitions.remove(partition.name);
     partition.queue.partitionsById.remove(partition.id);
@@ -416,7 +424,7 @@ public final class QueueDirectory {
   public void pageOut(Partition partition) {
     var queue = partition.queue;
 
-    queue.groups.values().forEach(group -> group.lap.beforePageOut(partition, partitionId));
+    partition.readers().forEach(group -> group.lap.beforePageOut(partition, partitionId));
     new DueTimes(partition).forgetIfEnded(commit);
     commit.pageOut(partition, queue.pagedOut.add(partition));
     noteDeferred(queue);

@@ -119,6 +119,12 @@ public final class StorageQuota {
         && bytesOf(tenant) - Math.clamp(bytesMax, MARGIN_BYTES_MIN, MARGIN_BYTES_MAX) > bytesMax;
   }
 
+  /** Whether a tenant stores more than a share of its quota. */
+  public boolean isAbove(UUID tenant, double share) {
+    long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
+    return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax * share;
+  }
+
   /** Counts a copy until the next measurement. */
   public void copied(UUID tenant, long bytes) {
     measured.computeIfPresent(tenant, (_, before) -> before + bytes);

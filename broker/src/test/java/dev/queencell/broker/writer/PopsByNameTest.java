@@ -1,0 +1,237 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.writer.calls.GroupCalls;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that a group without a subscription is owed the partitions that it has popped, no more. */
+class PopsByNameTest extends PagingFixture {
+  private static final String SHORT_RETENTION =
+      "'retentionEnabled':true,'completedRetentionSeconds':5,'dedupWindowSeconds':0";
+
+  private void limit(int partitions, long bytes) {
+    var json = "{\"max_partitions_per_queue\":%d,\"max_retained_bytes\":%d}";
+    simulation
+        .engine()
+        .calls()
+        .admit(TENANT, TenantLimits.parse(json.formatted(partitions, bytes)));
+  }
+
+  private List<Long> storedAndPending() {
+    return List.of(queue.view().retained(), queue.view().pending());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared", "ordered"})
+  void aGroupThatPopsByNameMissesNothingAfterItsPartitionWasRemoved(String delivery) {
+    queue.configure(
+        "'delivery':'%s','retentionEnabled':true,'completedRetentionSeconds':5,".formatted(delivery)
+            + "'emptyPartitionSeconds':5,'dedupWindowSeconds':0");
+    queue.pushTo("ann", 0, "before the group");
+    assertEquals(List.of(), popByName("phones", "ann"));
+    IntStream.range(0, 4).forEach(_ -> simulation.pass(Duration.ofSeconds(10)));
+    assertEquals(0, queue.view().partitionCount());
+
+    queue.pushTo("ann", 0, "1", "2", "3");
+    simulation.kill();
+
+    assertEquals(List.of("1", "2", "3"), popByName("phones", "ann"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"span, false", "shared, false", "ordered, false", "span, true", "shared, true"})
+  void aDeviceThatHasPolledOnceIsOwedItsCommandsBesideAnAuditGroup(String delivery, boolean pages) {
+    simulation.restartPagingOutAtOnce(pages);
+    queue.configure("'delivery':'%s',%s".formatted(delivery, SHORT_RETENTION));
+    assertEquals(List.of(), popByName("phones", "ann"));
+    simulation.kill();
+
+    queue.pushTo("ann", 0, "1", "2", "3");
+    queue.pushTo("never polled", 0, "4");
+    drain("audit");
+    skip(Duration.ofMinutes(1));
+
+    assertEquals(List.of(3L, 3L), storedAndPending());
+    assertEquals(3, listedLag("phones"));
+    assertEquals(List.of("1", "2", "3"), popByName("phones", "ann"));
+    skip(Duration.ofMinutes(1));
+    assertEquals(List.of(0L, 0L), storedAndPending());
+  }
+
+  @Test
+  void devicesThatShareASubscribedGroupAreOwedTheirCommandsWithoutEverPolling() {
+    queue.configure(SHORT_RETENTION);
+    pop("phones", true);
+    queue.pushTo("ann", 0, "1");
+    drain("audit");
+    skip(Duration.ofMinutes(1));
+
+    assertEquals(List.of("1"), popByName("phones", "ann"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void eachGroupOwesOnlyItsOwnPartition(boolean pages) {
+    simulation.restartPagingOutAtOnce(pages);
+    queue.configure("'maxSize':4," + SHORT_RETENTION);
+    var regions = List.of("eu", "us");
+    regions.forEach(region -> popByName(region, region));
+
+    for (int round = 0; round < 3; round++) {
+      for (var region : regions) {
+        simulation.pass(Duration.ofSeconds(1));
+        queue.pushTo(region, 0, "1", "2", "3");
+        assertEquals(List.of("1", "2", "3"), popByName(region, region));
+      }
+    }
+
+    skip(Duration.ofMinutes(1));
+    assertEquals(List.of(0L, 0L), storedAndPending());
+    assertEquals(List.of(0L, 0L), regions.stream().map(this::listedLag).toList());
+  }
+
+  @Test
+  void oneLookAtAPartitionKeepsNothingInTheOthers() {
+    queue.configure("'maxSize':%d,%s".formatted(BATCH, SHORT_RETENTION));
+    drain("billing");
+    popByName("curious", "order-7");
+
+    handle(BATCH, 3 * BATCH);
+
+    runRetention();
+    assertEquals(List.of(0L, 0L), storedAndPending());
+  }
+
+  @Test
+  void aReaderOfOnePartitionKeepsOnlyThatOneBesideAGroupThatReadsAll() {
+    queue.configure(SHORT_RETENTION);
+    popByName("vip", "order-7");
+
+    handle(0, BATCH);
+
+    runRetention();
+    assertEquals(List.of(1L, 1L), storedAndPending());
+    assertEquals(List.of("7"), popByName("vip", "order-7"));
+  }
+
+  @Test
+  void aGroupGetsAllOfAPartitionThatAnEarlierPopHasCreatedAndNobodyHadWritten() {
+    queue.configure(SHORT_RETENTION);
+    popByName("first", "ann");
+    simulation.pass(Duration.ofSeconds(1));
+    popByName("second", "bob");
+    simulation.pass(Duration.ofSeconds(1));
+
+    queue.pushTo("ann", 0, "1");
+
+    assertEquals(List.of("1"), popByName("second", "ann"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCrowdedQueueKeepsAnEmptyPartitionForThirtyDaysFromItsLastPop(boolean pages) {
+    simulation.restartPagingOutAtOnce(pages);
+    limit(2, 1 << 30);
+    queue.configure(SHORT_RETENTION);
+    drain("audit");
+    List.of("ann", "bob", "cat", "dan").forEach(device -> popByName("phones", device));
+    skip(Duration.ofDays(20));
+    List.of("ann", "bob", "cat").forEach(device -> popByName("phones", device));
+    simulation.kill();
+
+    skip(Duration.ofDays(20));
+
+    assertEquals(pages ? 3 : 4, queue.view().partitionCount());
+    queue.pushTo("ann", 0, "1");
+    drain("audit");
+    skip(Duration.ofMinutes(1));
+    assertEquals(List.of("1"), popByName("phones", "ann"));
+    skip(Duration.ofDays(31));
+    assertEquals(0, queue.view().partitionCount());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "true, true"})
+  void aMonthOfRandomReplyNamesStaysNearHalfOfTheQuota(boolean isAudited, boolean pages) {
+    long quotaBytes = 100_000;
+    simulation.restartPagingOutAtOnce(pages);
+    simulation.skipInvariants();
+    limit(10, quotaBytes);
+    queue.configure(SHORT_RETENTION);
+    long mostBytes = 0;
+
+    for (int request = 0; request < 31 * 8; request++) {
+      var name = "reply-" + request;
+      popByName("callers", name);
+      queue.pushTo(name, 0, "" + request);
+      assertEquals(List.of("" + request), popByName("callers", name));
+      if (isAudited) {
+        drain("audit");
+      }
+      skip(Duration.ofMinutes(2));
+      skip(Duration.ofHours(3));
+      mostBytes = Math.max(mostBytes, queue.view().retainedBytes());
+    }
+
+    assertEquals(isAudited, mostBytes > quotaBytes / 3, mostBytes + " bytes");
+    assertTrue(mostBytes < quotaBytes * 0.55, mostBytes + " bytes");
+  }
+
+  @Test
+  void aPopRecordsNothingWhereALimitLeavesNoRoom() {
+    limit(2, 10_000);
+    queue.configure("'dedupWindowSeconds':86400");
+    for (int device = 0; device < 20; device++) {
+      assertEquals(List.of(), popByName("phones", "device-" + device));
+      simulation.pass(Duration.ofSeconds(2));
+    }
+    assertEquals(10, queue.view().partitionCount());
+
+    limit(2, 1 << 30);
+    queue.pushToPartitions(2, "1");
+    assertEquals(List.of(), popByName("phones", "ann"));
+    assertEquals(12, queue.view().partitionCount());
+  }
+
+  @Test
+  void aPopCreatesNoQueueAndNoPartitionThatAPushCouldNotName() {
+    popByName("phones", "ann");
+    queue.configure(SHORT_RETENTION);
+    popByName("phones", "..");
+
+    assertEquals(0, queue.view().partitionCount());
+  }
+
+  @Test
+  void theBacklogsOfManySubscribersAreJudgedByAFewCursorsEach() {
+    simulation.skipInvariants();
+    queue.configure(SHORT_RETENTION);
+    range(0, 250).forEach(n -> pop("group-" + n, true));
+    push(0, BATCH);
+    popByName("group-0", "order-0");
+
+    var states =
+        new GroupCalls(simulation.engine().calls())
+            .listBacklogs(TENANT)
+            .flatMap(List::stream)
+            .toList();
+
+    assertEquals(250, states.size());
+    for (var state : states) {
+      long listed = state.cursors().stream().mapToLong(GroupState.Cursor::lag).sum();
+      assertEquals(40, listed);
+      assertEquals(
+          state.name().equals("group-0") ? BATCH - 1 : BATCH, listed + state.pagedOut().lag());
+    }
+  }
+}
