@@ -60,7 +60,9 @@ record PostgresPagedRows(Tx tx) implements PagedRows {
         wanted.sinceMicros(),
         wanted.includesUnready(),
         wanted.scannedMax(),
-        wanted.rowsMax());
+        wanted.rowsMax(),
+        wanted.unfinishedFor(),
+        wanted.placedEpoch());
   }
 
   @Override

@@ -144,8 +144,11 @@ public interface PagedRows {
    *
    * @param sinceMicros a selected partition was last written then or later
    * @param includesUnready also those that were not {@linkplain Rows.PagedRow#isReady ready}
-   * @param scannedMax the search stops after this many partitions, and returns the last one
-   *     whenever it was written, so that the next search can continue from there
+   * @param scannedMax the search stops after this many partitions, and returns the last one in any
+   *     case, so that the next search can continue from there
+   * @param unfinishedFor leaves out the partitions that this group has finished, at the cost of a
+   *     lookup of its cursor in each; 0 for no group
+   * @param placedEpoch that group's cursors of earlier epochs have moved since they were stored
    */
   record Candidates(
       long queueId,
@@ -153,7 +156,9 @@ public interface PagedRows {
       long sinceMicros,
       boolean includesUnready,
       int scannedMax,
-      int rowsMax) {}
+      int rowsMax,
+      long unfinishedFor,
+      long placedEpoch) {}
 
   /** Returns no row only if no further partition is selected. */
   List<Row> candidates(Candidates wanted) throws SQLException;

@@ -104,7 +104,8 @@ WHERE queue_id = ? AND paged_last_due_micros IS NOT NULL AND (paged_last_due_mic
 ORDER BY paged_last_due_micros, name LIMIT ?;
 
 -- name: candidates
--- Merges two ranges of partitions_by_turn, and stops at the first of its two limits.
+-- Merges two ranges of partitions_by_turn, and stops at the first of its two limits. Given a group, it reads the
+-- primary key of cursors backwards for each partition.
 SELECT * FROM (
   SELECT *, row_number() OVER (ORDER BY turn ROWS CURRENT ROW) AS scanned FROM (
     (SELECT *, id + 0 AS turn FROM queen.partitions
@@ -113,7 +114,9 @@ SELECT * FROM (
     (SELECT *, id + 0 AS turn FROM queen.partitions
       WHERE queue_id = ?1 AND paged_epoch IS NOT NULL AND NOT paged_ready AND id + 0 > ?2 AND ?4 ORDER BY turn LIMIT ?5)
     ORDER BY turn LIMIT ?5) merged) numbered
-WHERE paged_written_micros >= ?3 OR scanned = ?5
+WHERE scanned = ?5 OR (paged_written_micros >= ?3 AND (?7::bigint = 0 OR paged_epoch < ?8 OR paged_deferred_rows IS NOT NULL
+  OR next_offset - 1 > coalesce((SELECT committed FROM queen.cursors
+    WHERE partition_id = numbered.id AND group_id = ?7 ORDER BY generation DESC LIMIT 1), -1)))
 ORDER BY turn LIMIT ?6;
 
 -- name: sum

@@ -92,11 +92,21 @@ record MemoryPagedRows(MemoryTables tables) implements PagedRows {
         .filter(
             i ->
                 i + 1 == wanted.scannedMax()
-                    || scanned.get(i).positionIn(PagedRows.Order.LAST_WRITE).micros()
-                        >= wanted.sinceMicros())
+                    || (scanned.get(i).positionIn(PagedRows.Order.LAST_WRITE).micros()
+                            >= wanted.sinceMicros()
+                        && !isFinished(scanned.get(i), wanted)))
         .mapToObj(scanned::get)
         .limit(wanted.rowsMax())
         .toList();
+  }
+
+  private boolean isFinished(PagedRows.Row row, PagedRows.Candidates wanted) {
+    var cursor =
+        tables.cursors.get(new MemoryTables.CursorKey(row.identity().id(), wanted.unfinishedFor()));
+    return wanted.unfinishedFor() != 0
+        && row.epoch() >= wanted.placedEpoch()
+        && row.deferred().rows() == 0
+        && (cursor == null ? -1 : cursor.committed()) >= row.contents().nextOffset() - 1;
   }
 
   @Override

@@ -794,9 +794,37 @@ abstract class StorageContract extends StorageFixture {
     assertEquals(List.of(), candidates(id + 3, true, 9, 9));
   }
 
+  @Test
+  void candidatesCanLeaveOutThePartitionsThatAGroupHasFinished() throws SQLException {
+    var names = List.of("finished", "behind", "unread", "deferred", "moved", "finished too");
+    for (int i = 0; i < names.size(); i++) {
+      var identity = new PartitionRow(id + 2 + i, id, names.get(i), start);
+      var contents = new Contents(0, 2, 1, 8, start, start, false);
+      var deferred = i == 3 ? new DeferredTotals(1, 8, 0) : DeferredTotals.NONE;
+      var row = new PagedRow(identity.id(), contents, i == 4 ? 1 : 2, start, 0, 0, deferred, true);
+      var cursor =
+          new CursorRow(
+              identity.id(), i == 2 ? id + 1 : id, 1, i == 1 ? 0 : 1, 0, 0, 0, 0, 0, 0, 0);
+      write(
+          commit -> commit.partitions.add(identity),
+          commit -> commit.cursor(cursor),
+          commit -> commit.paging.pagedOut.add(row));
+    }
+
+    assertEquals(
+        names.subList(1, 5), names(new PagedRows.Candidates(id, 0, 0, false, 9, 9, id, 2)));
+    assertEquals(
+        names.subList(0, 1), names(new PagedRows.Candidates(id, 0, 0, false, 1, 9, id, 2)));
+  }
+
   private List<String> candidates(long afterId, boolean withUnready, int scannedMax, int rowsMax)
       throws SQLException {
-    var wanted = new PagedRows.Candidates(id, afterId, start + 1, withUnready, scannedMax, rowsMax);
+    var wanted =
+        new PagedRows.Candidates(id, afterId, start + 1, withUnready, scannedMax, rowsMax, 0, 0);
+    return names(wanted);
+  }
+
+  private List<String> names(PagedRows.Candidates wanted) throws SQLException {
     return reader.paged().candidates(wanted).stream().map(row -> row.identity().name()).toList();
   }
 

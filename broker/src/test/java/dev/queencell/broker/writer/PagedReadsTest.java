@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.broker.engine.PushOutcome;
+import dev.queencell.broker.host.PagingSizes;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -51,6 +52,26 @@ class PagedReadsTest extends PagingFixture {
     simulation.kill();
 
     assertReadsByPage(() -> assertEquals(range(0, ORDERS), drain("audit")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "ordered"})
+  void lapsOverAFewPartitionsBesideAGroupThatHasStopped(String delivery) {
+    simulation.restartWith(new PagingSizes(0, 0, false, 1, 1, 2, 16, 8, 300));
+    queue.configure("'delivery':'" + delivery + "'");
+    List.of("stopped", "billing").forEach(this::drain);
+    push(0, 2 * BATCH);
+    var left = IntStream.range(0, 10).mapToObj(n -> 40 * n).toList();
+    range(0, 2 * BATCH).stream()
+        .filter(n -> !left.contains(n))
+        .forEach(n -> popByName("billing", "order-" + n));
+    simulation.kill();
+    simulation.pass(Duration.ofMinutes(1));
+
+    var reads = simulation.engine().calls().term().counters.coldReads;
+    long before = reads.sum();
+    assertEquals(left, drain("billing"));
+    assertTrue(reads.sum() - before < 12, (reads.sum() - before) + " reads");
   }
 
   @Test

@@ -20,11 +20,9 @@ class PopsByNameTest extends PagingFixture {
       "'retentionEnabled':true,'completedRetentionSeconds':5,'dedupWindowSeconds':0";
 
   private void limit(int partitions, long bytes) {
-    var json = "{\"max_partitions_per_queue\":%d,\"max_retained_bytes\":%d}";
-    simulation
-        .engine()
-        .calls()
-        .admit(TENANT, TenantLimits.parse(json.formatted(partitions, bytes)));
+    var json =
+        "{\"max_partitions_per_queue\":%d,\"max_retained_bytes\":%d}".formatted(partitions, bytes);
+    simulation.engine().calls().admit(TENANT, TenantLimits.parse(json));
   }
 
   private List<Long> storedAndPending() {

@@ -34,7 +34,8 @@ public record PageIn(
 
   /** How many partitions one read brings with their cursors. */
   int pageSize(Queue queue) {
-    return Math.clamp(PAGE_CURSORS_MAX / Math.max(1, queue.groups.size()), 1, commit.sizes.page());
+    return Math.clamp(
+        PAGE_CURSORS_MAX / Math.max(1, PagedQueue.cursorsEach(queue)), 1, commit.sizes.page());
   }
 
   /** Ends a read; false when its rows must not be used. */
@@ -81,6 +82,7 @@ public record PageIn(
       Group group, long afterId, PagedGroup.Bounds bounds, Consumer<List<Partition>> then) {
     var queue = group.queue;
     var read = PartitionRead.begin(queue, true);
+    long placedEpoch = queue.pagedOut.lastPlacedEpoch(group);
     var wanted =
         new PagedRows.Candidates(
             queue.id,
@@ -88,8 +90,9 @@ public record PageIn(
             bounds.after().micros(),
             bounds.includesUnready(),
             SCAN_PAGES_MAX * pageSize(queue),
-            pageSize(queue));
-    long placedEpoch = queue.pagedOut.lastPlacedEpoch(group);
+            pageSize(queue),
+            isAheadOfOthers(group) ? group.id : 0,
+            placedEpoch);
     short slotMax = queue.slotMax;
     reader.askInSteps(
         queue.key.tenant(),
@@ -111,6 +114,15 @@ public record PageIn(
             }
           }
         });
+  }
+
+  /**
+   * Whether a group has finished over a third of the partitions with a backlog, as beside a group
+   * that has stopped. A row says only that some group is ready there.
+   */
+  private static boolean isAheadOfOthers(Group group) {
+    var totals = group.queue.pagedOut.totals();
+    return 3 * totals.backlogOf(group).partitions() < 2 * totals.backlog().partitions();
   }
 
   /** Adds up a range of partitions, and reads at most a page of others with their cursors. */
@@ -160,7 +172,7 @@ public record PageIn(
       cursor.reconsider();
     }
 
-    for (var group : partition.queue.groups.values()) {
+    for (var group : partition.queue.filled.subscribers()) {
       if (partition.cursor(group) == null && partition.pendingFor(group) > 0) {
         cursors.addIfNeeded(group, partition);
         group.consumers.touch(partition.name);
