@@ -56,11 +56,12 @@ class FailingMailIT {
         List.of(
             "550 5.1.1 <sender@5.7.1.test> unknown",
             "450 4.1.2 domain not found",
-            "550 Postfach unbekannt")) {
+            "552 5.2.2 mailbox full")) {
       signUp("stranger" + attempts + "@new.test", reply);
       assertEquals(
           0, afterAttempts(++attempts).body().get("consecutive_failures").intValue(), reply);
     }
+    assertEquals(1, afterAttempts(attempts).body().get("dropped").intValue());
     signUp("grüße@new.test", "250 ok");
     assertEquals(0, afterAttempts(++attempts).body().get("consecutive_failures").intValue());
 
@@ -69,7 +70,7 @@ class FailingMailIT {
             "554 5.7.1 access denied",
             "421 shutting down",
             "550 5.7.1 no such user may relay",
-            "550 no such user")) {
+            "550 5.1.1 no such user")) {
       signUp("stranger" + attempts + "@new.test", reply);
       afterAttempts(++attempts);
     }
@@ -116,6 +117,9 @@ class FailingMailIT {
             Map.of(".", "550 5.4.5 over today's quota"),
             Map.of("RCPT", "451 too many messages this hour"),
             Map.of("RCPT", "554 log in first"),
+            Map.of("RCPT", "504 5.5.2 <cell@host>: need fully-qualified address"),
+            Map.of("RCPT", "550 sender verify failed"),
+            Map.of("RCPT", "450 sender verify deferred"),
             Map.of("RCPT", "550 5.1.0 sender address rejected: user unknown"))) {
       assertEquals("retrying", mailStatus());
       retry(replies);

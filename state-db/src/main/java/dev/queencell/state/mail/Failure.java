@@ -40,14 +40,15 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
   private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{16,}");
 
   /**
-   * Replies to RCPT that blame the recipient. The enhanced status code decides (RFC 3463): the
-   * destination's address, its mailbox, or the command's syntax. Without one, the reply codes for a
-   * mailbox or its name do (RFC 5321).
+   * Replies to RCPT whose enhanced status code (RFC 3463) blames the recipient's address or
+   * mailbox. A reply code alone does not, since servers also refuse a greeting, a sender or
+   * relaying at RCPT.
    */
   private static final Pattern BAD_RECIPIENT =
-      Pattern.compile(
-          "(?!421)\\d{3}[ -][45]\\.(1\\.([1-46]|10)|2\\.[12]|5\\.2)\\b"
-              + "|(450|501|550|551|553)\\b(?![ -][45]\\.\\d+\\.\\d)");
+      Pattern.compile("(?!421)\\d{3}[ -][45]\\.(1\\.([1-46]|10)|2\\.[12])\\b");
+
+  /** Those of them that can pass: a temporary code, or a full mailbox. */
+  private static final Pattern PASSING = Pattern.compile("\\d{3}[ -](4\\.|5\\.2\\.2)");
 
   private static final int DETAIL_CHARS_MAX = 300;
 
@@ -65,8 +66,8 @@ record Failure(Cause cause, String detail, boolean ofRecipient) {
             || (error instanceof SMTPAddressFailedException
                 && cause != Cause.LOGIN
                 && BAD_RECIPIENT.matcher(line).lookingAt());
-    return new Failure(
-        ofRecipient && cause == Cause.REFUSED ? Cause.REJECTED : cause, detail, ofRecipient);
+    boolean forGood = ofRecipient && cause == Cause.REFUSED && !PASSING.matcher(line).lookingAt();
+    return new Failure(forGood ? Cause.REJECTED : cause, detail, ofRecipient);
   }
 
   boolean isPermanent() {
