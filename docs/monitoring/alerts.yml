@@ -1,4 +1,5 @@
 # docs/operators/trouble.md says what to do about each alert.
+# A cluster that was restored from a backup has no consumers, so it is muted until it is unblocked.
 groups:
   - name: queencell
     rules:
@@ -7,6 +8,7 @@ groups:
           queencell_group_oldest_age_seconds > 120
           and queencell_group_idle_seconds > 120
           and queencell_group_paused == 0
+          unless on (tenant) queencell_cluster_muted
         for: 3m
         # Tenants of a free plan come and go all day.
         labels: {severity: '{{ if eq $labels.plan "free" }}warning{{ else }}critical{{ end }}'}
@@ -18,6 +20,7 @@ groups:
           queencell_group_oldest_age_seconds > 900
           and queencell_group_idle_seconds <= 120
           and queencell_group_paused == 0
+          unless on (tenant) queencell_cluster_muted
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -27,13 +30,16 @@ groups:
         expr: >-
           queencell_group_backlog_messages{group!="",tenant!="dormant"} > 1000
           and deriv(queencell_group_backlog_messages[10m]) > 0
+          unless on (tenant) queencell_cluster_muted
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "Group {{ $labels.group }} of queue {{ $labels.queue }} falls behind, now by {{ $value }} messages"
 
       - alert: QueenCellPauseForgotten
-        expr: queencell_group_paused == 1 and queencell_group_backlog_messages > 0
+        expr: >-
+          queencell_group_paused == 1 and queencell_group_backlog_messages > 0
+          unless on (tenant) queencell_cluster_muted
         for: 1h
         labels: {severity: warning}
         annotations:
@@ -52,13 +58,16 @@ groups:
             sum by (cell, tenant) (queen_dlq_depth_by_queue) <= sum by (cell, tenant) (queen_dlq_depth_by_queue offset 15m)
             and on (cell, tenant) queen_dlq_depth_by_queue{queue=""} offset 15m
           )
+          unless on (tenant) queencell_cluster_muted
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Queue {{ $labels.queue }} has new dead letters, {{ $value }} in all"
 
       - alert: QueenCellQuotaNear
-        expr: max by (cell, cluster, limit) (queencell_proxy_quota_used_ratio) > 0.8
+        expr: >-
+          max by (cell, cluster, limit) (queencell_proxy_quota_used_ratio) > 0.8
+          unless on (cell, cluster) queencell_cluster_muted
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -96,6 +105,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A tenant that was deleted {{ $value | humanizeDuration }} ago still has rows; vm-cell.sh status shows why"
+
+      # Only a cell that has been backed up has the series. A daily backup gets two hours to finish.
+      - alert: QueenCellBackupLate
+        expr: max by (cell, of_cell) (queencell_backup_age_seconds) > 26 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of cell {{ $labels.of_cell }} is {{ $value | humanizeDuration }} old"
 
       - alert: QueenCellDiskLow
         expr: >

@@ -13,6 +13,38 @@ tests:
             exp_annotations: {summary: "The last 4 attempts to send mail have failed; tools/tenant.sh mail shows the error"}
       - {eval_time: 32m, alertname: QueenCellMailFailing, exp_alerts: []}
 
+  # A nightly backup that is missed, and taken three hours late.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_backup_age_seconds{cell="c",instance="a",of_cell="c"}', values: "0+60x1620 0+60x9"}
+    alert_rule_test:
+      - {eval_time: 25h, alertname: QueenCellBackupLate, exp_alerts: []}
+      - eval_time: 27h
+        alertname: QueenCellBackupLate
+        exp_alerts:
+          - exp_labels: {severity: warning, cell: c, of_cell: c}
+            exp_annotations: {summary: "The last backup of cell c is 1d 3h 0m 0s old"}
+      - {eval_time: 1625m, alertname: QueenCellBackupLate, exp_alerts: []}
+
+  # A restored cluster with dead letters and without consumers, which is unblocked after 20 minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_cluster_muted{cell="c",instance="p",cluster="copy",tenant="t"}', values: "1+0x19 stale"}
+      - {series: 'queencell_group_oldest_age_seconds{cell="c",tenant="t",queue="q",group="g"}', values: "600+60x30"}
+      - {series: 'queencell_group_idle_seconds{cell="c",tenant="t",queue="q",group="g"}', values: "600+60x30"}
+      - {series: 'queencell_group_paused{cell="c",tenant="t",queue="q",group="g"}', values: "0+0x30"}
+      - {series: 'queen_dlq_depth_by_queue{cell="c",tenant="t",queue="q"}', values: "7+0x30"}
+      - {series: 'queencell_proxy_quota_used_ratio{cell="c",cluster="copy",limit="max_queues"}', values: "1+0x30"}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: QueenCellConsumerDead, exp_alerts: []}
+      - {eval_time: 10m, alertname: QueenCellDeadLetters, exp_alerts: []}
+      - {eval_time: 10m, alertname: QueenCellQuotaNear, exp_alerts: []}
+      - eval_time: 25m
+        alertname: QueenCellConsumerDead
+        exp_alerts:
+          - exp_labels: {severity: critical, cell: c, tenant: t, queue: q, group: g}
+            exp_annotations: {summary: "Group g of queue q has due messages and no active consumer"}
+
   # A deletion that is stuck for 14 hours.
   - interval: 1m
     input_series:

@@ -219,6 +219,7 @@ public final class ProxyMain implements AutoCloseable {
     metrics.stateAges(follower::ages);
     metrics.stateMail(follower::mailCount);
     metrics.statePurges(follower::purgeAgeSeconds);
+    metrics.stateBackups(follower::backups);
     metrics.gauge(
         "change_feed_connected",
         "1 while the proxy follows the tenant-state service's change feed",

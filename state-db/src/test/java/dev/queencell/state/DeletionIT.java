@@ -111,6 +111,39 @@ class DeletionIT {
   }
 
   @Test
+  void oneClusterGoesAndItsTenantAndItsBillStay() throws Exception {
+    var kept = tenant("acme", "orders");
+    var copy =
+        client.post("/api/cp/bootstrap", "{\"tenant_slug\": \"acme\", \"cluster_slug\": \"copy\"}");
+    var gone = copy.text("broker_tenant_uuid");
+    queues.put(gone, new ConcurrentSkipListSet<>(List.of("orders")));
+    var minute = Instant.now().truncatedTo(ChronoUnit.MINUTES).toString();
+    var id = copy.text("cluster_id");
+    state.usage(UUID.randomUUID(), List.of(RunningState.row(id, minute, "push", 9)));
+    var path = "/api/cp/clusters/" + id;
+    assertEquals(400, client.delete("/api/cp/clusters/copy").status(), "only an id is exact");
+
+    failures.set(Integer.MAX_VALUE);
+    Await.until("a failure is kept", () -> client.delete(path).body().hasNonNull("last_error"));
+    assertEquals("deleting", client.put(path + "/status", "{\"status\": \"active\"}").code());
+    assertEquals(
+        200, client.put("/api/cp/tenants/acme/status", "{\"status\": \"grace\"}").status());
+    var feed = state.feedStart();
+    failures.set(0);
+    state.execute(
+        "UPDATE queen_proxy.purges SET next_attempt_at = now(), started_at = now() - interval '1 hour'");
+    Await.until("the cluster is gone", () -> client.delete(path).body().get("done").booleanValue());
+
+    assertEquals(List.of(0, 1), List.of(queues.get(gone).size(), queues.get(kept).size()));
+    assertTrue(state.changesAfter(feed).contains("key"), "the edge forgets its keys");
+    assertEquals(1, client.get("/api/cp/tenants/acme").body().get("clusters").size());
+    assertEquals(1, audited("cluster_deleted"));
+    assertEquals(
+        9, client.get("/api/cp/tenants/acme/usage").body().at("/clusters/1/msgs").intValue());
+    assertFalse(client.get("/api/cp/records?of=acme").body().toString().contains("\"deleted\""));
+  }
+
+  @Test
   void aPurgeGoesOnAfterFailuresOfTheBrokerAndARestartOfTheService() throws Exception {
     var acme = tenant("acme", "a", "b", "c");
     delete("acme");
@@ -167,6 +200,8 @@ class DeletionIT {
         UPDATE queen_proxy.clusters
         SET broker_tenant_uuid = '00000000-0000-0000-0000-000000000001'\
         """);
+    var id = client.get("/api/cp/clusters/acme").text("id");
+    assertEquals("system_tenant", client.delete("/api/cp/clusters/" + id).code());
     delete("acme");
     assertEquals("system_tenant", client.post("/api/cp/tenants/acme/purge", "{}").code());
     assertEquals("system_tenant", client.delete("/api/cp/tenants/acme?force=true").code());

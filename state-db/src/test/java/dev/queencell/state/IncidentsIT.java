@@ -53,6 +53,17 @@ class IncidentsIT extends FrontFixture {
   }
 
   @Test
+  void aRestoredClusterIsCheckedOnlyOnceItIsUnblocked() throws Exception {
+    state.execute("UPDATE queen_proxy.clusters SET status = 'push_blocked', muted = true");
+    report(7, true);
+    assertTrue(dueAfter(10_000).isEmpty());
+    var id = state.client().get("/api/cp/clusters/acme").text("id");
+    state.client().put("/api/cp/clusters/" + id + "/status", "{\"status\": \"active\"}");
+    report(7, true);
+    assertEquals("acme", dueAfter(6).orElseThrow().slug());
+  }
+
+  @Test
   void anIncidentIsMailedOnceAndAClusterFiveTimesADayUnlessItsAdminSaysNo() throws Exception {
     report(1, true);
     var check = dueAfter(6).orElseThrow();

@@ -20,6 +20,7 @@ import java.util.StringJoiner;
  * @param pgMode embedded, system or external
  * @param statePg the PostgreSQL server of the tenant-state service
  * @param disk the used and free disk space
+ * @param backupAgeSeconds the time since the last backup began; null if none is known
  * @param console the web console's URL and account
  */
 record CellStatus(
@@ -34,6 +35,7 @@ record CellStatus(
     String pgMode,
     PostgresView statePg,
     Disk disk,
+    Long backupAgeSeconds,
     Console console) {
 
   /**

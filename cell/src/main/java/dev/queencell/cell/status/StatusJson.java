@@ -38,6 +38,7 @@ final class StatusJson {
     status.processes().forEach(one -> ports.put(one.name(), one.port()));
     ports.put("proxyAdmin", status.proxyAdminPort());
     json.set("disk", Json.mapper().valueToTree(status.disk()));
+    json.putObject("backup").put("ageSeconds", status.backupAgeSeconds());
     return json;
   }
 

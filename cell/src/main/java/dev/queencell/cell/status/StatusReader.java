@@ -70,6 +70,9 @@ record StatusReader(CellHome home, Optional<Cgroups> cgroups, Duration responseD
           home.get("PG_MODE"),
           statePg.get(),
           disk,
+          ask("STATEPG", "backup-age.sql", Long.class, home.get("CELL_SLUG")).stream()
+              .findFirst()
+              .orElse(null),
           new CellStatus.Console(
               home.get("PROXY_URL") + "/console",
               home.get("OPERATOR"),

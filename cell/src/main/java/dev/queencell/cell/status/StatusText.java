@@ -13,6 +13,9 @@ import java.util.OptionalLong;
 final class StatusText {
   private static final int CLUSTERS_NAMED_MAX = 20;
 
+  /** The threshold of the alert in docs/monitoring/alerts.yml. */
+  private static final long BACKUP_AGE_SECONDS_MAX = 26 * 3_600;
+
   private static final double GIB = 1L << 30;
   private static final double MIB = 1L << 20;
 
@@ -34,6 +37,7 @@ final class StatusText {
         .forEach(late -> text.append(line("a deleted tenant still has rows: " + late, true)));
     text.append(raisedQuotas(status.disk().raisedQuotas()));
     text.append(retentionAdvice(status.disk().plansWithoutRetention()));
+    text.append(backup(status.backupAgeSeconds()));
     status.clocks().map(Clocks::text).ifPresent(text::append);
     text.append(postgres("pg", status.pgMode(), status.pg()));
     text.append(ages(status.ages("broker")));
@@ -144,6 +148,15 @@ final class StatusText {
             bytes(disk.statepgBytes()),
             bytes(disk.logBytes()),
             bytes(disk.freeBytes()));
+  }
+
+  private static String backup(Long ageSeconds) {
+    if (ageSeconds == null) {
+      return "backup none is recorded; vm-cell.sh backup DIR takes one\n";
+    }
+    var age = "the last one is %s old".formatted(duration(ageSeconds * 1000));
+    return (ageSeconds > BACKUP_AGE_SECONDS_MAX ? "backup *** %s ***%n" : "backup %s%n")
+        .formatted(age);
   }
 
   private static String retentionAdvice(List<String> plans) {

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -70,11 +71,19 @@ class StatusOutputTest {
             List.of("dev", "free"),
             List.of("acme"),
             List.of("cluster old, for 2 h: no route")),
+        27 * 3_600L,
         new CellStatus.Console("http://127.0.0.1:6711/console", "", ""));
   }
 
   private static Caps caps(GroupUse group) {
     return new Caps("cgroup", "no systemd here", 1.5, 2, group);
+  }
+
+  @Test
+  void aBackupThatIsOlderThanADayIsMarked() {
+    var status = cell(caps(GroupUse.read(Optional.empty(), "")));
+    assertTrue(StatusText.of(status).contains("backup *** the last one is 1d03h old ***"));
+    assertEquals(97_200, StatusJson.of(status).at("/backup/ageSeconds").asLong());
   }
 
   @Test

@@ -86,6 +86,7 @@ public final class ChangeFollower implements AutoCloseable {
   private volatile DatabaseAges ages = DatabaseAges.NONE;
   private volatile JsonNode mail = Json.object();
   private volatile long purgeAgeSeconds;
+  private volatile JsonNode backups = Json.object();
   private Cursor loading = FIRST_PAGE;
 
   /** What the last page took. The first guess lets the clients of a restart go first. */
@@ -169,6 +170,11 @@ public final class ChangeFollower implements AutoCloseable {
     return purgeAgeSeconds;
   }
 
+  /** The age of each cell's last backup, and the muted clusters, as the feed last told them. */
+  public JsonNode backups() {
+    return backups;
+  }
+
   /** Stops following; the interrupt cuts the connection of a running poll. */
   @Override
   public void close() {
@@ -237,6 +243,7 @@ public final class ChangeFollower implements AutoCloseable {
     ages = page.ages();
     mail = page.mail();
     purgeAgeSeconds = page.purgeAgeSeconds();
+    backups = page.backups();
     var changed = new Names();
     var endedSessions = new HashSet<String>();
     boolean all = page.reset();

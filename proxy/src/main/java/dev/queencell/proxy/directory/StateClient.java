@@ -70,6 +70,7 @@ public final class StateClient {
    *     does
    * @param ages the ages of snapshots and slots in the service's database
    * @param mail the service's counts of sent and failed mails
+   * @param backups the age of each cell's last backup, and the muted clusters
    */
   record Feed(
       Position position,
@@ -78,7 +79,8 @@ public final class StateClient {
       boolean complete,
       DatabaseAges ages,
       JsonNode mail,
-      long purgeAgeSeconds) {}
+      long purgeAgeSeconds,
+      JsonNode backups) {}
 
   /** The timeout while the change feed responds: the service is then slow, not unavailable. */
   static final long PATIENT_MS = 8_000;
@@ -246,7 +248,8 @@ public final class StateClient {
           page.path("complete").asBoolean(false),
           DatabaseAges.of(page.path("ages")),
           page.path("mail"),
-          page.path("purge_age_seconds").asLong(0));
+          page.path("purge_age_seconds").asLong(0),
+          page.path("backups"));
     } catch (StateUnavailableException e) {
       if (feedResponds.get()) {
         feedLostNanos.set(System.nanoTime());

@@ -1,5 +1,6 @@
 package dev.queencell.proxy.metrics;
 
+import dev.queencell.platform.Json;
 import dev.queencell.platform.SeriesText;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.process.JvmAllocation;
@@ -24,6 +25,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The proxy's Prometheus metrics: requests by the route's authorisation class and status, refusals
@@ -44,6 +46,7 @@ public final class EdgeMetrics implements AutoCloseable {
   private final ConcurrentMap<String, Counter> wouldBlock = new ConcurrentHashMap<>();
   private final ConcurrentMap<String, Counter> targetCalls = new ConcurrentHashMap<>();
   private final List<BiConsumer<SeriesText, Boolean>> ofTenants = new CopyOnWriteArrayList<>();
+  private volatile Supplier<JsonNode> backups = Json::object;
   private final Counter clientsGone =
       Counter.builder("queencell_proxy_clients_gone")
           .description("Requests whose client disconnected before the response")
@@ -120,6 +123,24 @@ public final class EdgeMetrics implements AutoCloseable {
         ageSeconds::getAsLong);
   }
 
+  /** Shows the age of each cell's last backup, and the restored clusters that raise no alert. */
+  public void stateBackups(Supplier<JsonNode> backups) {
+    this.backups = backups;
+  }
+
+  private void addBackups(SeriesText series) {
+    var known = backups.get();
+    series.gauge("queencell_backup_age_seconds", "Time since a cell's last backup began");
+    known
+        .path("age_seconds")
+        .forEachEntry((cell, age) -> series.add(age.asDouble(), List.of("of_cell", cell)));
+    series.gauge("queencell_cluster_muted", "1 for a restored cluster until it is unblocked");
+    known
+        .path("muted_clusters")
+        .forEachEntry(
+            (slug, tenant) -> series.add(1, List.of("cluster", slug, "tenant", tenant.asString())));
+  }
+
   /** Shows the tenant state's counts of mails, which the function gives by name. */
   public void stateMail(ToLongFunction<String> counts) {
     tagged(
@@ -158,6 +179,7 @@ public final class EdgeMetrics implements AutoCloseable {
    */
   public String scrape(String tenants) {
     var page = new StringBuilder(SeriesText.scraped(registry::scrape));
+    addBackups(new SeriesText(page));
     if (!"none".equals(tenants)) {
       ofTenants.forEach(series -> series.accept(new SeriesText(page), "all".equals(tenants)));
     }

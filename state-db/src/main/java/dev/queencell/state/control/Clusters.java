@@ -19,6 +19,8 @@ public final class Clusters {
    *
    * @param cell the slug of the cell that hosts it
    * @param overrides its overrides of the plan's limits; empty when none are set
+   * @param restored the {@code cluster}, {@code backup} and {@code backup_at} that it was filled
+   *     from; null for any other cluster
    */
   public record Cluster(
       UUID id,
@@ -30,7 +32,8 @@ public final class Clusters {
       String status,
       String tenantStatus,
       String cell,
-      ObjectNode overrides)
+      ObjectNode overrides,
+      ObjectNode restored)
       implements ClusterRow {
     /** Throws while the cluster or its tenant is being deleted. */
     public void requireStaying() {
@@ -88,6 +91,11 @@ public final class Clusters {
     var cluster = lock(tx, id);
     if (cluster.status().equals(status)) {
       return cluster;
+    }
+    if (cluster.status().equals("deleting")
+        && !tx.list("purges/of_cluster", ObjectNode.class, id).isEmpty()) {
+      throw Refusal.deleting(
+          "the messages of cluster %s are being deleted".formatted(cluster.slug()));
     }
     tx.change("clusters/set_status", status, id);
     var meta = Json.object().put("from", cluster.status()).put("to", status);

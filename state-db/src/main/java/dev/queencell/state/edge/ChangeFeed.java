@@ -38,6 +38,7 @@ public final class ChangeFeed implements AutoCloseable {
    * @param ages the database's ages, for the proxy's metrics
    * @param mail the counts of sent and failed mails, for the same metrics
    * @param purgeAgeSeconds the age of the oldest unfinished purge, likewise; 0 without one
+   * @param backups the age of each cell's last backup, and the muted clusters, likewise
    */
   public record Page(
       UUID epoch,
@@ -47,7 +48,8 @@ public final class ChangeFeed implements AutoCloseable {
       boolean complete,
       JsonNode ages,
       JsonNode mail,
-      long purgeAgeSeconds) {}
+      long purgeAgeSeconds,
+      JsonNode backups) {}
 
   private record Position(UUID epoch, long firstSeq, long lastSeq) {}
 
@@ -155,16 +157,18 @@ public final class ChangeFeed implements AutoCloseable {
     var ages = primary.ages().json();
     var mail = MailHealth.read(tx).counts();
     long purgeAge = tx.number("purges/age");
+    var backups = tx.one("backups/gauges", ObjectNode.class).orElseThrow();
     var now = tx.one("edge/feed_position", Position.class).orElseThrow();
     var current = sqsPairs.feedEpoch(now.epoch());
     if (!current.equals(epoch) || seq > now.lastSeq() || seq < now.firstSeq() - 1) {
-      return new Page(current, now.lastSeq(), true, List.of(), complete, ages, mail, purgeAge);
+      return new Page(
+          current, now.lastSeq(), true, List.of(), complete, ages, mail, purgeAge, backups);
     }
     if (seq == now.lastSeq()) {
-      return new Page(current, seq, false, List.of(), complete, ages, mail, purgeAge);
+      return new Page(current, seq, false, List.of(), complete, ages, mail, purgeAge, backups);
     }
     var changes = tx.list("edge/changes_after", ObjectNode.class, seq, PAGE_ROWS_MAX);
     long next = changes.isEmpty() ? seq : changes.getLast().get("seq").longValue();
-    return new Page(current, next, false, changes, complete, ages, mail, purgeAge);
+    return new Page(current, next, false, changes, complete, ages, mail, purgeAge, backups);
   }
 }

@@ -18,6 +18,7 @@ import dev.queencell.state.control.Members;
 import dev.queencell.state.control.Refusal;
 import dev.queencell.state.control.SqsPairs;
 import dev.queencell.state.control.TransactionRunner;
+import dev.queencell.state.purge.ClusterDeletion;
 import dev.queencell.state.usage.MonthlyQuotas;
 import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
@@ -51,6 +52,7 @@ record ClusterRoutes(
     routes.post("/api/cp/clusters", json(this::createCluster));
     routes.post("/api/cp/activity", json(this::activity));
     routes.get("/api/cp/clusters/{ref}", json(this::showCluster));
+    routes.delete("/api/cp/clusters/{ref}", json(this::deleteCluster));
     routes.put("/api/cp/clusters/{ref}/status", json(this::setStatus));
     routes.put("/api/cp/clusters/{ref}/plan", json(this::setPlan));
     routes.put("/api/cp/clusters/{ref}/overrides", json(this::setOverrides));
@@ -127,6 +129,11 @@ record ClusterRoutes(
   private Object showCluster(Context ctx) {
     var slug = Field.path(ctx, "ref", "cluster slug").slug();
     return transactions.read(tx -> Clusters.bySlug(tx, slug));
+  }
+
+  private Object deleteCluster(Context ctx) {
+    var id = Field.path(ctx, "ref", "cluster id").uuid();
+    return transactions.write(tx -> ClusterDeletion.begin(tx, id));
   }
 
   private Object setStatus(Context ctx) {

@@ -82,6 +82,7 @@ public final class StateApi {
           routes.beforeMatched(JsonResponses.withEdgeErrorCodes(new DestructiveCalls()));
           new TenantRoutes(transactions, parts.sqsPairs()).addTo(routes);
           new CellRoutes(transactions).addTo(routes);
+          new BackupRoutes(transactions).addTo(routes);
           new ClusterRoutes(transactions, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
           new EdgeRoutes(transactions, database, parts.feed(), parts.quotas(), parts.sqsPairs())
               .addTo(routes);

@@ -23,7 +23,9 @@ import io.javalin.config.RoutesConfig;
 import io.javalin.http.Context;
 import java.time.YearMonth;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -185,9 +187,14 @@ record TenantRoutes(TransactionRunner transactions, SqsPairs sqsPairs) {
     var month = Field.query(ctx, "month").or(YearMonth.now(ZoneOffset.UTC).toString()).month();
     var response = Json.object().put("tenant", tenant.slug()).put("month", month.toString());
     var list = response.putArray("clusters");
-    for (var cluster : clusters(tenant)) {
-      var used = transactions.read(tx -> Reports.month(tx, cluster.id(), month));
-      list.add(used.setAll(tree(cluster).retain("id", "slug", "plan_code")));
+    var billed = new ArrayList<ObjectNode>();
+    clusters(tenant).forEach(one -> billed.add(tree(one).retain("id", "slug", "plan_code")));
+    billed.addAll(
+        transactions.rows(
+            "billing/deleted_of_tenant", tenant.tenantId(), month.atDay(1).toString()));
+    for (var cluster : billed) {
+      var id = UUID.fromString(cluster.get("id").stringValue());
+      list.add(transactions.read(tx -> Reports.month(tx, id, month)).setAll(cluster));
     }
     return response;
   }

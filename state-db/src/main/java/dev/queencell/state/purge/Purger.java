@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the data of deleted tenants at their brokers, with one call per namespace (set of queues)
- * in each periodic round. The broker tracks what is left, so an interrupted round is simply
- * followed by another. Completion is audited.
+ * Deletes the data of deleted tenants and clusters at their brokers, with one call per namespace
+ * (set of queues) in each periodic round. The broker tracks what is left, so an interrupted round
+ * is simply followed by another. Completion is audited.
  *
  * <p>A purge only counts as complete some time after its start, when all requests that the proxy
  * admitted before it saw the deletion have arrived. Thread-safe; several processes share the work.
@@ -32,6 +32,7 @@ public final class Purger {
       int attempts,
       long queuesDeleted,
       long partitionsDeleted,
+      boolean removesCluster,
       boolean settled)
       implements ClusterRow {}
 
@@ -98,6 +99,10 @@ public final class Purger {
   }
 
   private static boolean finish(Mutation tx, Job job) throws SQLException {
+    if (job.removesCluster()) {
+      // A repeated request for the deletion locks the cluster before its purge, too.
+      var _ = tx.one("clusters/lock_by_id", UUID.class, job.id());
+    }
     if (tx.change("purges/finish", job.id()) == 0) {
       return false;
     }
@@ -107,6 +112,9 @@ public final class Purger {
             .put("queues_deleted", job.queuesDeleted())
             .put("partitions_deleted", job.partitionsDeleted());
     tx.auditSystem(Target.of(job), "cluster_purged", meta);
+    if (job.removesCluster()) {
+      ClusterDeletion.finish(tx, job);
+    }
     Leaving.removeIfClosed(tx, job.tenantId());
     return true;
   }

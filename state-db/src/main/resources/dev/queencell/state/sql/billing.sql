@@ -9,6 +9,24 @@ JOIN queen_proxy.plans p ON p.id = c.plan_id
 WHERE c.tenant_id = ?
 ON CONFLICT (id) DO NOTHING;
 
+-- name: remember_cluster
+-- Primary keys. Runs before the rows of one cluster are deleted.
+INSERT INTO queen_proxy.deleted_clusters (id, slug, tenant_id, tenant_slug, tenant_name, plan_code, created_at, billing_contacts)
+SELECT c.id, c.slug, t.id, t.slug, t.name, p.code, c.created_at, ?::text[]
+FROM queen_proxy.clusters c
+JOIN queen_proxy.tenants t ON t.id = c.tenant_id
+JOIN queen_proxy.plans p ON p.id = c.plan_id
+WHERE c.id = ?
+ON CONFLICT (id) DO NOTHING;
+
+-- name: deleted_of_tenant
+-- deleted_clusters_tenant. Takes a tenant and a month, and yields the deleted clusters that existed in that month.
+SELECT id, slug, plan_code
+FROM queen_proxy.deleted_clusters
+WHERE tenant_id = ?1 AND deleted_at >= ?2::date::timestamp AT TIME ZONE 'UTC'
+  AND created_at < (?2::date + interval '1 month') AT TIME ZONE 'UTC'
+ORDER BY deleted_at;
+
 -- name: clusters_of_month
 -- Walks both primary keys upwards from an id, for one page each. The plan at an instant is the one that the next
 -- change (operations_plan) replaced. A month, and each UTC day on which the cluster existed, has the plan of its end.
@@ -90,7 +108,7 @@ FROM (
   UNION
   SELECT NULL, tenant_slug, tenant_name, 'deleted', billing_contacts, closed_by, deleted_at, terms_accepted_at, terms_accepted_by
   FROM queen_proxy.deleted_clusters
-  WHERE (billing_contacts || ARRAY[tenant_slug, closed_by, terms_accepted_by]) && ?1::text[]
+  WHERE tenant_id IS NULL AND (billing_contacts || ARRAY[tenant_slug, closed_by, terms_accepted_by]) && ?1::text[]
 ) AS found
 ORDER BY found.deleted_at DESC, slug
 LIMIT ?3;

@@ -22,7 +22,7 @@ RETURNING id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacit
 -- name: list
 -- clusters_cell
 SELECT id AS cell_id, slug, base_url, standby_urls, capacity_slots AS capacity, region, class,
-       cell_secret IS NOT NULL AS has_secret,
+       cell_secret IS NOT NULL AS has_secret, extract(epoch FROM now() - backed_up_at)::bigint AS backup_age_seconds,
        (SELECT count(*) FROM queen_proxy.clusters c WHERE c.cell_id = cells.id) AS clusters
 FROM queen_proxy.cells
 ORDER BY slug

@@ -19,7 +19,7 @@ FOR UPDATE;
 
 -- name: by_id
 -- Primary keys all the way.
-SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides,
+SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides, c.restored,
        t.id AS tenant_id, t.slug AS tenant_slug, t.status AS tenant_status,
        p.code AS plan_code, l.slug AS cell
 FROM queen_proxy.clusters c
@@ -30,7 +30,7 @@ WHERE c.id = ?;
 
 -- name: by_slug
 -- clusters_slug_key
-SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides,
+SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides, c.restored,
        t.id AS tenant_id, t.slug AS tenant_slug, t.status AS tenant_status,
        p.code AS plan_code, l.slug AS cell
 FROM queen_proxy.clusters c
@@ -41,7 +41,7 @@ WHERE c.slug = ?;
 
 -- name: page
 -- Walks clusters_slug_key upwards from a slug.
-SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides,
+SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides, c.restored,
        t.id AS tenant_id, t.slug AS tenant_slug, t.status AS tenant_status,
        p.code AS plan_code, l.slug AS cell
 FROM queen_proxy.clusters c
@@ -55,7 +55,7 @@ LIMIT ?3;
 
 -- name: whole_of_tenant
 -- clusters_tenant
-SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides,
+SELECT c.id, c.slug, c.status, c.broker_tenant_uuid, coalesce(c.limit_overrides, '{}') AS overrides, c.restored,
        t.id AS tenant_id, t.slug AS tenant_slug, t.status AS tenant_status,
        p.code AS plan_code, l.slug AS cell
 FROM queen_proxy.clusters c
@@ -73,7 +73,7 @@ WHERE tenant_id = ?
 ORDER BY slug;
 
 -- name: set_status
-UPDATE queen_proxy.clusters SET status = ? WHERE id = ?;
+UPDATE queen_proxy.clusters SET status = ?1::text, muted = muted AND ?1::text <> 'active' WHERE id = ?2;
 
 -- name: set_status_reason
 UPDATE queen_proxy.clusters SET status_reason = ?1::text WHERE id = ?2 AND status_reason IS DISTINCT FROM ?1::text;

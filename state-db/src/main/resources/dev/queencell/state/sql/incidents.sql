@@ -1,9 +1,9 @@
 -- name: note_signals
 -- Takes a cell, its broker's list of backlogs, and the threshold in seconds. Reads every cluster of the cell, and writes
 -- the rows whose signals have changed. A backlog that consumers work on counts as 0. An unchanged backlog stays as it is
--- stored, so that loading or unloading a tenant causes no check. A suspended cluster waits until it is served again.
+-- stored, so that loading or unloading a tenant causes no check. A suspended or muted cluster waits until that ends.
 WITH signals AS (
-  SELECT c.id, c.status, c.tenant_id, w.backlog AS former_backlog, w.dead_letters AS former_letters, w.last_skip_micros AS former_skip,
+  SELECT c.id, c.status, c.muted, c.tenant_id, w.backlog AS former_backlog, w.dead_letters AS former_letters, w.last_skip_micros AS former_skip,
          w.check_at, w.checked_at, coalesce(w.incidents <> '[]', false) AS has_incidents,
          CASE WHEN s.unattended OR s."troubledGroups" > 0 OR s."backlogOfAllGroups" = w.backlog
               THEN coalesce(s."backlogOfAllGroups", 0) ELSE 0 END AS backlog,
@@ -24,7 +24,7 @@ SELECT id, backlog, letters, skip,
 FROM signals
 WHERE id IS NOT NULL
   AND (backlog, letters, skip) <> (coalesce(former_backlog, 0), coalesce(former_letters, 0), coalesce(former_skip, 0))
-  AND status IN ('active', 'push_blocked')
+  AND status IN ('active', 'push_blocked') AND NOT muted
   AND (SELECT t.status FROM queen_proxy.tenants t WHERE t.id = tenant_id) IN ('active', 'grace')
 -- The rest follows in the next rounds, so that the statement stays short. Clusters without a pending check come first.
 ORDER BY check_at IS NOT NULL, id

@@ -53,3 +53,7 @@ RETURNING id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, m
 
 -- name: switch
 UPDATE queen_proxy.clusters SET cell_id = (SELECT id FROM queen_proxy.cells WHERE slug = ?) WHERE id = ?;
+
+-- name: is_unfinished
+-- moves_cluster
+SELECT EXISTS (SELECT FROM queen_proxy.moves WHERE cluster_id = ? AND state NOT IN ('releasing', 'discarding', 'done', 'undone'));

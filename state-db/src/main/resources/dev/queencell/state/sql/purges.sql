@@ -14,6 +14,20 @@ INSERT INTO queen_proxy.purges (cluster_id)
 SELECT id FROM queen_proxy.clusters WHERE tenant_id = ?
 ON CONFLICT (cluster_id) DO NOTHING;
 
+-- name: begin_cluster
+INSERT INTO queen_proxy.purges (cluster_id, removes_cluster) VALUES (?, true) ON CONFLICT (cluster_id) DO NOTHING;
+
+-- name: of_cluster
+SELECT last_error FROM queen_proxy.purges WHERE cluster_id = ?;
+
+-- name: live_keys_of_cluster
+-- api_keys_cluster
+SELECT key_hash FROM queen_proxy.api_keys WHERE cluster_id = ? AND revoked_at IS NULL;
+
+-- name: delete_cluster
+-- Keys, roles, queues, buckets and the purge go along.
+DELETE FROM queen_proxy.clusters WHERE id = ?;
+
 -- name: claim
 -- purges_due. Whoever takes one has it for a while; others pass over it.
 UPDATE queen_proxy.purges p
@@ -23,14 +37,14 @@ FROM (
   FROM queen_proxy.purges d
   JOIN queen_proxy.clusters dc ON dc.id = d.cluster_id
   JOIN queen_proxy.tenants dt ON dt.id = dc.tenant_id
-  WHERE d.finished_at IS NULL AND d.next_attempt_at <= now() AND dt.status = 'deleting'
+  WHERE d.finished_at IS NULL AND d.next_attempt_at <= now() AND (d.removes_cluster OR dt.status = 'deleting')
   ORDER BY d.next_attempt_at
   LIMIT 1
   FOR UPDATE OF d SKIP LOCKED
 ) AS due, queen_proxy.clusters c, queen_proxy.cells l
 WHERE p.cluster_id = due.cluster_id AND c.id = p.cluster_id AND l.id = c.cell_id
 RETURNING c.id, c.slug, c.tenant_id, c.broker_tenant_uuid, l.slug AS cell, p.attempts,
-          p.queues_deleted, p.partitions_deleted,
+          p.queues_deleted, p.partitions_deleted, p.removes_cluster,
           extract(epoch FROM now() - p.started_at)::float8 >= ?::float8 AS settled;
 
 -- name: progress

@@ -85,9 +85,9 @@ ORDER BY name
 LIMIT ?;
 
 -- name: announce
--- usage_months_pkey. Changes a row only when the level is the month's highest so far.
+-- usage_months_pkey. Changes a row only when the level is the month's highest so far, and the cluster is not muted.
 INSERT INTO queen_proxy.usage_months AS m (cluster_id, month, storage_announced)
-VALUES (?, date_trunc('month', now() AT TIME ZONE 'UTC')::date, ?)
+SELECT id, date_trunc('month', now() AT TIME ZONE 'UTC')::date, ?2::text FROM queen_proxy.clusters WHERE id = ?1 AND NOT muted
 ON CONFLICT (cluster_id, month) DO UPDATE SET storage_announced = excluded.storage_announced
 WHERE m.storage_announced NOT IN ('blocked', excluded.storage_announced);
 

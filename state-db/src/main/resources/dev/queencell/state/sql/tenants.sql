@@ -51,7 +51,7 @@ LIMIT ?2;
 SELECT EXISTS (
   SELECT 1 FROM queen_proxy.purges p
   JOIN queen_proxy.clusters c ON c.id = p.cluster_id
-  WHERE c.tenant_id = ?
+  WHERE c.tenant_id = ? AND NOT p.removes_cluster
 ) AS found;
 
 -- name: set_status

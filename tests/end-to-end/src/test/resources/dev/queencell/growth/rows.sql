@@ -118,7 +118,8 @@ BEGIN
   INSERT INTO queen_proxy.moves
     (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral, state)
   SELECT n, id, name, id, id, '7', '7', 7, false, CASE n WHEN 7 THEN '7' ELSE 'done' END FROM t;
-  INSERT INTO queen_proxy.deleted_clusters (id, slug, tenant_slug) SELECT id(n, 8), 'gone' || n, 'gone' || n FROM t;
+  INSERT INTO queen_proxy.deleted_clusters (id, slug, tenant_slug, tenant_id)
+  SELECT id(n, 8), 'gone' || n, 'gone' || n, CASE WHEN n % 2 = 1 THEN id END FROM t;
   INSERT INTO queen_proxy.operations (at, tenant_id, actor, action, target)
   SELECT now() - n * interval '1 minute', id(n, 8), 'system', 'tenant_deleted', 'gone' || n FROM t;
   INSERT INTO queen_proxy.links (id, kind, email, mailbox, tenant_id, cluster_id, issued_by, token_hash, expires_at)

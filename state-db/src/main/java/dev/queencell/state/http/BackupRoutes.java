@@ -1,0 +1,65 @@
+package dev.queencell.state.http;
+
+import static dev.queencell.state.http.JsonResponses.json;
+import static dev.queencell.state.http.JsonResponses.ok;
+
+import dev.queencell.platform.Json;
+import dev.queencell.state.control.Cells;
+import dev.queencell.state.control.Restores;
+import dev.queencell.state.control.TransactionRunner;
+import io.javalin.config.RoutesConfig;
+import io.javalin.http.Context;
+import java.time.Instant;
+
+/**
+ * The routes under {@code /api/cp} that record a cell's backup, and that prepare the restore of one
+ * cluster (a tenant's set of queues).
+ */
+record BackupRoutes(TransactionRunner transactions) {
+  private static final long EPOCH_SECONDS_MAX = 99_999_999_999L;
+  private static final int PATH_CHARS_MAX = 4096;
+
+  void addTo(RoutesConfig routes) {
+    routes.put("/api/cp/cells/{slug}/backup", json(this::noteBackup));
+    routes.post("/api/cp/restores", json(this::prepareRestore));
+  }
+
+  private Object noteBackup(Context ctx) {
+    var cell = Field.path(ctx, "slug", "cell").reference();
+    long seconds = seconds(Field.body(ctx).required("backup_at_seconds"));
+    transactions.change(tx -> tx.change("backups/note", seconds, Cells.resolve(tx, cell).slug()));
+    return ok();
+  }
+
+  private Object prepareRestore(Context ctx) {
+    var body = Field.body(ctx);
+    var wanted =
+        new Restores.Wanted(
+            body.required("slug").slug(),
+            body.optional("tenant_slug").slug(),
+            original(body.required("original")),
+            body.required("backup").shortText(PATH_CHARS_MAX),
+            Instant.ofEpochSecond(seconds(body.required("backup_at_seconds"))));
+    return transactions.write(tx -> Restores.prepare(tx, wanted));
+  }
+
+  private static Restores.Original original(Field cluster) {
+    var tenant = cluster.required("tenant");
+    var overrides = LimitOverrides.check(cluster.optional("overrides"));
+    return new Restores.Original(
+        cluster.required("slug").slug(),
+        cluster.required("plan").label(),
+        cluster.required("cell").slug(),
+        overrides == null ? Json.object() : overrides,
+        new Restores.FormerTenant(
+            tenant.required("id").uuid(),
+            tenant.required("slug").slug(),
+            tenant.required("name").label(),
+            seconds(tenant.optional("terms_accepted_at_seconds")),
+            tenant.optional("terms_accepted_by").email()));
+  }
+
+  private static Long seconds(Field field) {
+    return field.number(0, EPOCH_SECONDS_MAX);
+  }
+}

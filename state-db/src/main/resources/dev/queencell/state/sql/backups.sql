@@ -1,0 +1,29 @@
+-- name: note
+-- Takes a time in seconds since the epoch, and a cell. The time never goes back, nor into the future.
+UPDATE queen_proxy.cells SET backed_up_at = greatest(backed_up_at, least(to_timestamp(?::bigint), now())) WHERE slug = ?;
+
+-- name: gauges
+-- Reads all cells, and the beginning of clusters_muted.
+SELECT (SELECT coalesce(jsonb_object_agg(slug, extract(epoch FROM now() - backed_up_at)::bigint), '{}')
+        FROM queen_proxy.cells WHERE backed_up_at IS NOT NULL) AS age_seconds,
+       (SELECT coalesce(jsonb_object_agg(slug, broker_tenant_uuid), '{}')
+        FROM (SELECT slug, broker_tenant_uuid FROM queen_proxy.clusters WHERE muted ORDER BY slug LIMIT 200) AS copies) AS muted_clusters;
+
+-- name: lock_tenant
+SELECT id AS tenant_id, slug, name, status FROM queen_proxy.tenants WHERE id = ? FOR UPDATE;
+
+-- name: insert_tenant
+-- The tenant's former id continues its audit trail. Its new time of creation starts its idle time anew.
+INSERT INTO queen_proxy.tenants (id, slug, name, terms_accepted_at, terms_accepted_by)
+VALUES (?, ?, ?, to_timestamp(?::bigint), ?)
+RETURNING id AS tenant_id, slug, name, status;
+
+-- name: has_returned
+-- Whether a tenant that a backup holds was created after that backup.
+SELECT created_at >= to_timestamp(?::bigint) AND EXISTS (
+  SELECT FROM queen_proxy.operations WHERE tenant_id = t.id AND at = t.created_at AND action = 'tenant_restored')
+FROM queen_proxy.tenants t
+WHERE id = ?;
+
+-- name: mark_copy
+UPDATE queen_proxy.clusters SET status = 'push_blocked', status_reason = ?, restored = ?::jsonb, muted = true WHERE id = ?;
