@@ -11,6 +11,8 @@ import dev.queencell.platform.Json;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.Ports;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -141,6 +143,42 @@ class ConsoleOperatorIT extends ConsoleFixture {
     confirm("Remove permanently");
     sees("The tenant globex is deleted");
     assertFalse(read("/tenants").findValuesAsString("slug").contains("globex"));
+  }
+
+  @Test
+  void aRestoredClusterNamesItsBackupAndIsDeletedWithoutItsTenant() {
+    var made =
+        cell.control("POST", "/bootstrap", Map.of("tenant_slug", "initech", "cell", "bench"));
+    var tenant = Map.of("id", made.get("tenant_id").asString(), "slug", "initech", "name", "x");
+    var original = Map.of("slug", "initech", "plan", "free", "cell", "bench", "tenant", tenant);
+    long backupAt = Instant.now().minus(Duration.ofDays(2)).getEpochSecond();
+    cell.control("PUT", "/cells/bench/backup", Map.of("backup_at_seconds", backupAt));
+    cell.control(
+        "POST",
+        "/restores",
+        Map.of(
+            "slug",
+            "initech-restored",
+            "original",
+            original,
+            "backup",
+            "/srv/backup/night",
+            "backup_at_seconds",
+            backupAt));
+
+    open(OPERATOR, "operations");
+    sees("The last backup of cell bench was taken 2 d");
+    cell.control(
+        "PUT", "/cells/bench/backup", Map.of("backup_at_seconds", Instant.now().getEpochSecond()));
+    follow("Tenants");
+    follow("initech");
+    assertThat(row("initech-restored")).containsText("from the backup /srv/backup/night");
+    look("tenant-restored");
+    pressIn("initech-restored", "Delete cluster");
+    field("Type initech-restored to confirm").fill("initech-restored");
+    confirm("Delete permanently");
+    assertThat(row("initech-restored")).hasCount(0);
+    assertEquals(1, read("/tenants/initech").get("clusters").size());
   }
 
   private void changeTerms() {

@@ -9,12 +9,16 @@ import {
   del,
   get,
   go,
+  here,
   html,
   link,
   post,
   put,
+  refresh,
   route,
   session,
+  usePoll,
+  useRef,
 } from "../kit.js";
 import { EmailField } from "./email-field.js";
 import { showKey } from "./keys.js";
@@ -153,6 +157,35 @@ export function Purge({ path, slug }) {
       <p>After the purge, a second step removes its accounts, clusters and API keys.</p>
       <${Confirm} slug=${slug} />
     <//>`;
+}
+
+export function DeleteCluster({ cluster: { id, slug, tenant_slug } }) {
+  async function remove() {
+    await del(`/api/cp/clusters/${id}`);
+    return `The cluster ${slug} is being deleted.`;
+  }
+  return html`
+    <${Dialog} title="Delete the cluster ${slug}" action="Delete permanently" danger onSubmit=${remove}>
+      <p>Its queues, messages and API keys are deleted. This can't be undone.</p>
+      <p>The tenant ${tenant_slug} keeps its accounts and its other clusters.</p>
+      <${Confirm} slug=${slug} />
+    <//>`;
+}
+
+/** Shows a cluster's deletion until the cluster is gone, and then has the screen read anew. */
+export function ClusterDeletion({ cluster: { id, slug, tenant_slug } }) {
+  const isGone = useRef(false);
+  async function look() {
+    if (isGone.current) return;
+    const { clusters } = await get(route`/api/cp/tenants/${tenant_slug}`);
+    if (clusters.some((cluster) => cluster.id === id)) return;
+    isGone.current = true;
+    await rereadClusters();
+    if (session.cluster === slug) go(here({ cluster: null }));
+    refresh();
+  }
+  usePoll(look, [id]);
+  return html`<${Status} of="deleting" />`;
 }
 
 export function Forget({ path, slug, force }) {

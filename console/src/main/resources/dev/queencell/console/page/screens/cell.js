@@ -29,6 +29,7 @@ import {
   usePoll,
   useRef,
 } from "../kit.js";
+import { backupAge } from "../parts/backups.js";
 import { ProcessTable, useMachine } from "../parts/processes.js";
 import { FlipButton, Switches, loadSwitches } from "../parts/switches.js";
 
@@ -191,6 +192,7 @@ function AtProxy({ cells, query }) {
       Brokers: [cell.base_url, ...cell.standby_urls].join(", "),
       Clusters: cell.capacity == null ? cell.clusters : `${cell.clusters} of ${cell.capacity}`,
       "Active broker": owner,
+      "Last backup": backupAge(cell),
     };
     return html`
       ${cells.length > 1 && html`<${Tabs} label="Cells" tabs=${tabs} />`}

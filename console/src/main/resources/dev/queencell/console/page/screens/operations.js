@@ -13,6 +13,7 @@ import {
   some,
   useLoad,
 } from "../kit.js";
+import { LateBackups } from "../parts/backups.js";
 import { FailingMail } from "../parts/failing-mail.js";
 import { diskText, isDiskLow, useMachine } from "../parts/processes.js";
 import { SilentCells, TenantTable } from "../parts/tenant-table.js";
@@ -80,6 +81,7 @@ export default function Operations() {
     <${Screen} title="Operations" about="Whole cell, all tenants.">
       <${CellLine} />
       <${FailingMail} />
+      <${LateBackups} />
       <${Loaded} from=${useStandings({ troubled: true, rows: TROUBLED_ROWS })}>${troubled}<//>
       <${Loaded} from=${useStandings({ sort: "load", rows: HEAVIEST_ROWS })}>${heaviest}<//>
     <//>`;

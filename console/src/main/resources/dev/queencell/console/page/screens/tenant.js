@@ -25,6 +25,7 @@ import {
 } from "../kit.js";
 import { Accounts } from "../parts/accounts.js";
 import { AuditLog } from "../parts/audit.js";
+import { Origin } from "../parts/backups.js";
 import { Closed } from "../parts/closing.js";
 import { Dormant } from "../parts/cluster-notices.js";
 import { KeyList, MakeKey } from "../parts/keys.js";
@@ -40,7 +41,9 @@ import {
   thisMonth,
 } from "../parts/plan.js";
 import {
+  ClusterDeletion,
   Create,
+  DeleteCluster,
   Forget,
   Override,
   Purge,
@@ -155,16 +158,22 @@ function Clusters({ clusters, plans, cells, chosen }) {
     <a class="button" href=${link("overview", { cluster: cluster.slug })}>Open overview</a>
     <${Opens} dialog=${SetPlan} of=${{ cluster, plans }}>Change plan<//>
     <${Opens} dialog=${SetStatus} of=${{ path: `/api/cp/clusters/${cluster.id}`, of: cluster, blocked: "push_blocked" }}>Tenant cluster status<//>
-    ${cells.length > 1 && html`<${Opens} dialog=${Move} of=${{ cluster, cells }}>Move to another cell<//>`}`;
+    ${cells.length > 1 && html`<${Opens} dialog=${Move} of=${{ cluster, cells }}>Move to another cell<//>`}
+    ${(clusters.length > 1 || cluster.restored) && cluster.broker_tenant_uuid !== DEFAULT_NAMESPACE && html`<${Opens} class="destroys" dialog=${DeleteCluster} of=${{ cluster }}>Delete cluster<//>`}`;
   const columns = [
     {
       title: "Cluster (set of queues)",
-      cell: ({ slug }) =>
-        slug === chosen.slug
-          ? html`<b>${slug}</b>`
-          : html`<a href=${here({ of: slug })}>${slug}</a>`,
+      cell: ({ slug, restored }) => html`
+        ${slug === chosen.slug ? html`<b>${slug}</b>` : html`<a href=${here({ of: slug })}>${slug}</a>`}
+        <${Origin} of=${restored} />`,
     },
-    { title: "Status", cell: (cluster) => html`<${Status} of=${cluster.status} />` },
+    {
+      title: "Status",
+      cell: (cluster) =>
+        cluster.status === "deleting"
+          ? html`<${ClusterDeletion} cluster=${cluster} />`
+          : html`<${Status} of=${cluster.status} />`,
+    },
     { title: "Plan", cell: (cluster) => cluster.plan_code },
     { title: "Cell", cell: (cluster) => cluster.cell },
     { title: "Actions", kind: "buttons wrapping", cell: buttons },
@@ -193,7 +202,7 @@ export default function Tenant({ query }) {
       html`
       <${Opens} dialog=${Create} of=${{ plans, cells, tenant: slug }}>New tenant cluster<//>
       <${Opens} dialog=${SetStatus} of=${{ path, of: tenant, blocked: "grace" }}>Tenant status<//>
-      ${mayDelete && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>Delete<//>`}`;
+      ${mayDelete && html`<${Opens} class="destroys" dialog=${Purge} of=${{ path, slug }}>${clusters.length > 1 ? "Delete tenant" : "Delete"}<//>`}`;
     return html`
       <${Screen} title=${name} about=${html`Tenant ${slug} <${Status} of=${status} />`} actions=${actions}>
         <${Dormant} of=${tenant.dormant} />
