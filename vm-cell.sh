@@ -5,7 +5,7 @@ source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/tools/lib/prelude.
 
 usage() {
   cat <<'END'
-Usage: vm-cell.sh try|up|down|rollback|status|logs|psql [OPTIONS]
+Usage: vm-cell.sh try|up|down|rollback|status|logs|psql|backup [OPTIONS]
 
   try      up (a new cell gets 1 CPU and 4 GiB), create tenants, run one measurement, print the verdict
            and the console's URL; takes the options of up; exit 3 when the verdict is FAIL
@@ -17,6 +17,7 @@ Usage: vm-cell.sh try|up|down|rollback|status|logs|psql [OPTIONS]
   status   caps in force, processes, settings; exit 0 healthy, 3 unhealthy, 4 not running
   logs     [UNIT] one unit's log, or the end of every one
   psql     [pg|statepg] an SQL session on a database of the cell
+  backup   DIR dump the running cell into a new folder of DIR, which --restore and tenant.sh restore read
 
 Options
   --cell-cpus N      CPUs for the whole cell, fractions allowed, 0 = no cap      (up; default 2)
@@ -39,8 +40,8 @@ Options
                      where the broker listens; only on a closed network          (up; default 127.0.0.1)
   --cell NAME        a new cell's name in the tenant state                       (up; default bench)
   --replace-brokers  unregister the cell's other brokers                         (up)
-  --restore DIR      create a cell from a backup (docs/operators/backup.md)      (up)
-  --source-of UUID   with --restore: start only a broker, for tenant.sh restore  (up)
+  --restore DIR      create a cell from a backup, or from the newest one in DIR  (up)
+  --source-of SLUG   with --restore: start only a broker, for tenant.sh restore  (up)
   --without-key      start even if some payloads can't be decrypted              (up)
   --home DIR         where everything of the cell lives     (default $QUEENCELL_HOME, else .cell here)
   --port-base N      first of six ports                     (up; default: the usual ports)
@@ -51,6 +52,7 @@ Options
   --rate N           messages per second                    (try; default 1000)
   --seconds N        length of ramp-up, and of measurement  (try; default 20)
   --purge            delete all tenants, messages, secrets  (down; take a backup first)
+  --keep N           delete this cell's backups in DIR but the newest N (backup; default all stay)
   --json             print JSON                             (status)
   --follow           keep printing                          (logs)
   --version          the release of these scripts; status shows that of the running cell
@@ -64,8 +66,8 @@ try deletes no data, and leaves the cell running; without --warm it skips the wa
 Environment: JAVA_HOME; QUEENCELL_HOME; QUEENCELL_USER, whom the services run as when root starts
 them (default queencell, created if missing); PGSS=1 preloads pg_stat_statements at up;
 QUEENCELL_AOT=0 starts the JVMs without their ahead-of-time caches; QUEENCELL_PATIENCE=N multiplies
-every timeout, for a slow machine; QUEENCELL_INSTALL=0 forbids installing a missing JDK or Maven
-into the cache.
+every timeout, for a slow machine; QUEENCELL_INSTALL=0 forbids installing a missing JDK, Maven
+or pg_dump into the cache.
 
 Example: vm-cell.sh up --cell-cpus 2 --cell-mem 8 --enforce 1
 END
@@ -81,9 +83,10 @@ parse_options() {
     status) names=json ;;
     logs) names=follow words_max=1 ;;
     psql) words_max=1 ;;
+    backup) names=keep= words_max=1 ;;
     -h | --help) COMMAND='' && set -- '' "$@" ;;
-    '') wrong_use "no command; it takes try, up, down, rollback, status, logs or psql" ;;
-    *) wrong_use "no command '$1'; it takes try, up, down, rollback, status, logs or psql" ;;
+    '') wrong_use "no command; it takes try, up, down, rollback, status, logs or psql, or backup with a folder" ;;
+    *) wrong_use "no command '$1'; it takes try, up, down, rollback, status, logs or psql, or backup with a folder" ;;
   esac
   if [[ $COMMAND == try ]]; then names+=' rate= seconds='; fi
   take_options "home= $names" "$words_max" "${@:2}"
@@ -91,6 +94,8 @@ parse_options() {
 
 cmd_status() {
   resolve_home "$OPT_HOME"
+  load_cell_env || true
+  if [[ -n $OPT_JSON ]]; then note_left_scratch_cell >&2; else note_left_scratch_cell; fi
   if ! load_running_cell; then
     if [[ -n $OPT_JSON ]]; then printf '{"home": "%s", "up": false, "processes": []}\n' "$QUEENCELL_HOME"; else say "no cell is up in $QUEENCELL_HOME"; fi
     exit 4

@@ -80,10 +80,14 @@ Usage: tools/tenant.sh [--home DIR] COMMAND … [--json]
                                     move a cluster with all its data; its requests wait during the last
                                     part of the copy, for at most N seconds (default 300, up to 3600);
                                     each earlier pass may take ten times as long
-  restore CLUSTER BACKUP [--as SLUG] [--scratch DIR] [--cell-cpus N] [--cell-mem G] [--without-key]
-          [--secret-file FILE]      fill a new cluster of the same tenant (default CLUSTER-restored) with
-                                    what the backup holds of CLUSTER; a scratch cell in DIR (default: the
-                                    home), with 1 CPU and 2 GiB, reads the backup; FILE is as for cell
+  restore CLUSTER BACKUP [--as SLUG] [--tenant SLUG] [--scratch DIR] [--cell-cpus N] [--cell-mem G]
+          [--without-key] [--secret-file FILE]
+                                    fill a new cluster (default CLUSTER-restored) with what the backup, or
+                                    the newest one in that folder, holds of CLUSTER; a deleted tenant comes
+                                    back, and --tenant names another receiver; a scratch cell in DIR
+                                    (default: the home), with 1 CPU and 2 GiB, reads the backup; FILE is as
+                                    for cell
+  delete-cluster CLUSTER --yes      delete one cluster with its messages and API keys; its tenant stays
   purge SLUG --yes                  refuse a tenant's requests, and delete all its messages
   delete SLUG --yes [--force]       purge a tenant, then delete it; --force skips the purge
 

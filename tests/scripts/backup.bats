@@ -43,20 +43,23 @@ page() {
     bash -euc "${commands/vm-cell.sh up/vm-cell.sh up --no-build --cap none}" 3>&-)
 }
 
-# back_up HEADING FILE: makes the backup under that heading, and sees it refused while FILE is cut short.
+need_programs() { if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi; }
+
+# back_up HEADING FILE: makes the backup under that heading, sets MADE to it, and sees it refused while FILE is cut short.
 back_up() {
-  if [[ $(pg_verifybackup --version) != *') 18.'* ]]; then skip 'needs the programs of PostgreSQL 18'; fi
+  need_programs
   acme configure -d "{\"queue\":\"q$BATS_TEST_NUMBER\",\"options\":{\"dedupWindowSeconds\":3600,\"encryptionEnabled\":true}}"
   push read && push unread
   [[ $(take 1) == read ]]
-  page 'Begin a backup' "$1"
+  page "$1"
+  MADE=$(dirname "$(find "$BACKUP" -name cell.env)")
   push later
 
-  cp "$BACKUP/$2" "$FOLDER/whole" && truncate -s 4000 "$BACKUP/$2"
+  cp "$MADE/$2" "$FOLDER/whole" && truncate -s 4000 "$MADE/$2"
   run page Restore
   exits 1
   has "can't be restored"
-  cp "$FOLDER/whole" "$BACKUP/$2"
+  cp "$FOLDER/whole" "$MADE/$2"
 }
 
 # is_restored: the last `run` has made a cell with the data from the time of the backup.
@@ -76,34 +79,85 @@ is_restored() {
 }
 
 @test "a dump is restored into a new cell" {
-  back_up Dump statepg.dump
+  back_up 'Back up' statepg.dump
   run page Restore
   is_restored
 }
 
+@test "a failed backup leaves nothing, and --keep deletes only this cell's own backups" {
+  need_programs
+  # earlier FOLDER [NAME [OWNER]]
+  earlier() { mkdir -p "$BACKUP/$1" && printf "NAME='%s'\nOWNER='%s'\n" "${2:-$1}" "${3:-first at $CELL_HOME}" >"$BACKUP/$1/backup.env"; }
+  earlier 2001-01-01T000000Z && earlier 2002-01-01T000000Z
+  earlier 2000-01-01T000000Z 2001-01-01T000000Z
+  earlier 2000-02-02T000000Z '' 'first at /another/home'
+  mkdir "$BACKUP/2000-03-03T000000Z"
+  before=$(ls -A "$BACKUP")
+  fake pg_dump <<<"if [[ \$* == *queen_proxy* ]]; then echo 'the connection broke'; exit 1; fi; exec $(command -v pg_dump) \"\$@\""
+  run kit backup "$BACKUP" --keep 1
+  exits 1
+  has 'the connection broke'
+  [[ $(ls -A "$BACKUP") == "$before" ]]
+
+  rm "$FAKES/pg_dump"
+  kit backup "$BACKUP" --keep 2
+  [[ ! -e $BACKUP/2001-01-01T000000Z && $(find "$BACKUP" -mindepth 1 -maxdepth 1 | wc -l) == 5 && -e $BACKUP/2002-01-01T000000Z ]]
+  has_age() { curl -fsS --noproxy '*' "http://127.0.0.1:$(setting QUEENCELL_PORT_PROXY_ADMIN)/metrics/prometheus" | grep '^queencell_backup_age_seconds{of_cell="first"}'; }
+  eventually 30 has_age
+  run own up --restore "$BACKUP"
+  exits 1
+  has 'has backups of several cells'
+}
+
+# bats test_tags=breadth
+@test "a backup waits for a move, and begins again after one that comes between its dumps" {
+  need_programs
+  psql=(psql -XqU queencell -d "$(setting QUEENCELL_STATEPG_JDBC_URL | cut -d : -f 2-)")
+  PGPASSWORD=$(<"$CELL_HOME/secrets/statepg-password") && export PGPASSWORD
+  # The time of its next attempt keeps the service from taking this move up.
+  "${psql[@]}" -c "INSERT INTO queen_proxy.moves (id, cluster_id, slug, tenant_id, broker_tenant_uuid, source, target, max_seconds, drop_ephemeral, next_attempt_at)
+    SELECT 1, id, slug, id, id, 'first', 'first', 1, false, 'infinity' FROM queen_proxy.clusters WHERE slug = 'acme'"
+  fake sleep <<<"if [[ \$1 == 2 ]]; then PGPASSWORD=$PGPASSWORD ${psql[*]} -c \"UPDATE queen_proxy.moves SET state = 'done'\"; fi; exec /bin/sleep \$1"
+  fake pg_dump <<<"if [[ \$* == *queen_proxy* ]]; then ${psql[*]} -c 'UPDATE queen_proxy.moves SET id = 2'; fi; exec $(command -v pg_dump) \"\$@\""
+  run kit backup "$BACKUP"
+  exits 0
+  has 'wait for the move of acme'
+  has 'a move has begun during the backup'
+}
+
+@test "work that takes the serving cell's disk is ended with its children" {
+  mkdir "$FOLDER/disk"
+  # Only the size of the disk is made up: it is full as soon as the work has begun.
+  fake stat <<<"if [[ \$* == *'%a * %S'* && -e '$FOLDER/disk/begun' ]]; then echo 1; else exec $(command -v stat) \"\$@\"; fi"
+  run kit_shell "QUEENCELL_HOME='$CELL_HOME'; guard_disk '$FOLDER/disk' 'go elsewhere' bash -c 'sleep 600 & echo \$! >\"\$0\"; wait' '$FOLDER/disk/begun'"
+  exits 1
+  has 'stopped, because the serving cell needs'
+  eventually 10 gone "$(<"$FOLDER/disk/begun")"
+}
+
 # bats test_tags=breadth
 @test "a base backup is restored into a new cell" {
-  back_up 'Base backup' pg/global/pg_control
+  back_up 'Back up by hand' pg/global/pg_control
   run page Restore
   is_restored
 }
 
 # bats test_tags=breadth
 @test "a dump without the schema or the key is refused, and a restore that was cut off is finished by the next up" {
-  back_up Dump statepg.dump
-  mv "$BACKUP/pg.dump" "$FOLDER/whole" && cp "$BACKUP/statepg.dump" "$BACKUP/pg.dump"
+  back_up 'Back up' statepg.dump
+  mv "$MADE/pg.dump" "$FOLDER/whole" && cp "$MADE/statepg.dump" "$MADE/pg.dump"
   run page Restore
   exits 1
   has 'the schema queen or its rows are missing'
 
-  mv "$FOLDER/whole" "$BACKUP/pg.dump"
+  mv "$FOLDER/whole" "$MADE/pg.dump"
   printf 'QUEEN_ENCRYPTION_KEY=%s\n' "$(openssl rand -hex 32)" >"$OWN_HOME/conf/broker.local.env"
   run own up
   exits 1
   has 'has payloads that no configured key decrypts'
 
   rm "$OWN_HOME/conf/broker.local.env"
-  fake pg_restore <<<"kill -KILL \"\$(<'$OWN_HOME/.lock')\"; exit 1"
+  fake pg_restore <<<"if [[ \$1 == --version ]]; then exec $(command -v pg_restore) --version; fi; kill -KILL \"\$(<'$OWN_HOME/.lock')\"; exit 1"
   run own up
   exits 137
   rm "$FAKES/pg_restore"

@@ -52,16 +52,20 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   api ack -d "$(api pop/queue/jobs | jq '.messages[0] | {transactionId, partitionId, leaseId, status: "dlq"}')"
   api kv/shop/colour -X PUT -d '{"value":"at backup time","forever":true}'
   api timers -d '{"operations":[{"op":"schedule","queue":"reports","timerKey":"often","cron":"* * * * *","payload":"MQ=="}]}'
-  follow "$(commands_of backup.md 'Begin a backup' Dump)"
+  follow "$(commands_of backup.md 'Back up')"
   api resources/queues/orders -X DELETE
   api kv/shop/colour -X PUT -d '{"value":"later","forever":true}'
   # What a run that was killed leaves.
   mkdir -p "$CELL_HOME"/scratch-restore/{secrets,pg/base}
+  run kit status
+  has "a killed restore has left a scratch cell with all tenants' data in $CELL_HOME/scratch-restore"
 
   run follow "$(commands_of backup.md 'Restore one cluster')"
   exits 0
   has 'acme-restored holds the backup of acme'
+  has '1 dead letter'
   lacks 'register the cell'
+  lacks 'restored the cell'
   [[ ! -e $CELL_HOME/scratch-restore ]]
   [[ $(api kv/shop/colour) == *later* && $(api dlq) == *bad* ]]
 
@@ -74,15 +78,38 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
 }
 
 # bats test_tags=breadth
+@test "a deleted tenant comes back with the ages of the backup's time, and its cluster can be deleted" {
+  need_programs
+  CLUSTER=shop KEY=$(tenant create shop --email bob@shop.test | grep -om 1 'qk_[A-Za-z0-9_-]*')
+  push orders one
+  kit backup "$BACKUP"
+  tenant delete shop --yes
+  # No test can wait for a message to grow old, so the backup claims to be an hour later.
+  sed -i "s/^AT_SECONDS=.*/AT_SECONDS=$((EPOCHSECONDS + 3600))/" "$BACKUP"/*/backup.env
+  run tenant restore shop "$BACKUP" --as shop
+  exits 0
+  has '1 queue, 1 message, 0 dead letters'
+  [[ $(api resources/queues) == *unauthorized* ]]
+  KEY=$(tenant key shop | grep -om 1 'qk_[A-Za-z0-9_-]*')
+  (($(date -d "$(api pop/queue/orders | jq -r '.messages[0].createdAt')" +%s) < EPOCHSECONDS - 3600))
+
+  run tenant delete-cluster shop
+  exits 2
+  tenant delete-cluster shop --yes
+  [[ $(tenant show shop --json | jq '.clusters | length') == 0 && $(api resources/queues) != *orders* ]]
+}
+
+# bats test_tags=breadth
 @test "a restore overwrites nothing, and goes on where another was cut off" {
   need_programs
   push kept one
-  follow "$(commands_of backup.md 'Begin a backup' Dump)"
+  follow "$(commands_of backup.md 'Back up by hand')"
   other=$(tenant create acme --cluster other --plan bench | grep -om 1 'qk_[A-Za-z0-9_-]*')
   CLUSTER=other KEY=$other push mine stays
   run tenant restore acme "$BACKUP" --as other
   exits 1
   has 'holds data of the cluster already'
+  lacks 'scratch cell'
   [[ $(CLUSTER=other KEY=$other take mine) == stays ]]
 
   other=$(tenant create acme --cluster again --plan bench | grep -om 1 'qk_[A-Za-z0-9_-]*')
@@ -144,11 +171,7 @@ follow() { (cd "$ROOT" && QUEENCELL_HOME=$CELL_HOME BACKUP=$BACKUP PG=embedded b
   encrypt carried
   push carried read && push carried unread
   [[ $(take carried 1) == read ]]
-  follow "$(
-    commands_of postgresql-upgrade.md 'Shut out the clients'
-    commands_of backup.md 'Begin a backup' Dump
-    commands_of postgresql-upgrade.md 'Restore with the new version'
-  )"
+  follow "$(commands_of postgresql-upgrade.md 'Shut out the clients' 'Dump the databases' 'Restore with the new version')"
   [[ $(sql 'SHOW server_version') == 18.* && $(setting QUEENCELL_LISTEN) == 127.0.0.1 ]]
   [[ $(take carried) == unread ]]
 }

@@ -160,3 +160,18 @@ bare() {
   has "port taken: $PORT for pg"
   lacks 'build the jars'
 }
+
+@test "PostgreSQL's tools are taken in the server's version, and installed only where all are older" {
+  fake pg_dump <<<'echo "pg_dump (PostgreSQL) 95.1"'
+  fake micromamba <<'END'
+mkdir -p "$4/bin" && printf '#!/bin/sh\necho "pg_dump (PostgreSQL) %s.0"\n' "${8#*=}" >"$4/bin/pg_dump" && chmod +x "$4/bin/pg_dump"
+END
+  run kit_shell 'provide_pg_tool pg_dump 96'
+  exits 1
+  has 'install the package postgresql-96'
+  export QUEENCELL_INSTALL=1
+  run kit_shell 'provide_pg_tool pg_dump 96; echo "$PG_TOOL"'
+  has 'Installing the tools of PostgreSQL 96'
+  [[ ${lines[-1]} == "$QUEENCELL_CACHE/postgresql-96/bin/pg_dump" ]]
+  [[ $(kit_shell 'provide_pg_tool pg_dump 96; provide_pg_tool pg_dump 94; echo "$PG_TOOL"') == "$FAKES/pg_dump" ]]
+}

@@ -23,6 +23,7 @@ cmd_down() {
   else
     say "the cell in $QUEENCELL_HOME is down already"
   fi
+  if [[ -n $(left_scratch_cell) ]]; then step 'remove the scratch cell of a killed restore' remove_source "$(scratch_of_restore)"; fi
   # Whoever takes a cell down may restore its databases.
   if ! is_copy; then rm -f -- "$QUEENCELL_HOME"/run/{pg,statepg}.identity; fi
   if [[ -n $OPT_PURGE ]]; then step 'remove the data' purge_home; fi
@@ -46,10 +47,7 @@ stop_unit_noting() {
 
 purge_home() {
   local one
-  # A restore of one cluster that was killed leaves its scratch cell, with all tenants' data.
-  if [[ -d $QUEENCELL_HOME/scratch-restore/secrets ]]; then
-    "$QUEENCELL_ROOT/vm-cell.sh" down --purge --home "$QUEENCELL_HOME/scratch-restore" >/dev/null 9>&-
-  fi
+  remove_source "$(scratch_of_restore)"
   for one in "${PURGED[@]/#/"${QUEENCELL_HOME:?}"/}"; do
     # A mount point is emptied, and stays.
     if ! rm -rf -- "$one" 2>/dev/null && ! is_unused "$one"; then rm -rf -- "$one"; fi

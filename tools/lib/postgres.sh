@@ -170,8 +170,7 @@ find_system_postgres() {
   if [[ $(setting_of "$(settings_before)" PG_MODE) == system ]]; then last=${QUEENCELL_PG_BIN:-}; fi
   for bin in "$last" "${on_path[@]%/postgres}" "${QUEENCELL_POSTGRES_FOLDER:-/usr/lib/postgresql}"/*/bin /usr/pgsql-*/bin; do
     if [[ -z $bin || ! -x $bin/postgres || ! -x $bin/initdb ]]; then continue; fi
-    major=0
-    if [[ $("$bin/postgres" --version 2>/dev/null) =~ \)\ ([0-9]+) ]]; then major=${BASH_REMATCH[1]}; fi
+    major=$(pg_major "$bin/postgres")
     if [[ " $seen " != *" $major "* ]]; then seen+=" $major"; fi
     if [[ $major != "${wanted:-$major}" ]] || ((major <= best)); then continue; fi
     if as_account "$bin/postgres" --version >/dev/null 2>&1; then best=$major QUEENCELL_PG_BIN=$bin; else closed=$bin; fi

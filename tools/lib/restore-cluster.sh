@@ -4,46 +4,94 @@
 
 SOURCE_CPUS_DEFAULT=1
 SOURCE_MEM_DEFAULT=2
-# Indexes and WAL make a restored dump larger than its file.
+# A dump that was made by hand tells nothing of its database's size, and has grown at least so much once it has indexes.
 RESTORED_SIZE_FACTOR=3
 
 # restore_cluster WORD…: for the cell in QUEENCELL_HOME. tenant.sh sets TENANT_COMMAND.
 restore_cluster() {
-  local namespace
-  local -a options=()
-  take_options 'as= scratch= cell-cpus= cell-mem= without-key secret-file= json' 2 "$@"
+  local backup said
+  local -a command
+  take_options 'as= tenant= scratch= cell-cpus= cell-mem= without-key secret-file= json' 2 "$@"
   if ((${#WORDS[@]} != 2)); then wrong_use 'restore takes CLUSTER and the folder of a BACKUP'; fi
-  : "${OPT_AS:=${WORDS[0]}-restored}"
-  tell_state GET "/api/cp/clusters/$(percent_encoded "${WORDS[0]}")" ''
-  if [[ ! $HTTP_BODY =~ \"broker_tenant_uuid\":\"([0-9a-f-]+)\" ]]; then die "can't find the cluster ${WORDS[0]}: $(state_failure)"; fi
-  namespace=${BASH_REMATCH[1]}
+  if [[ ! ${WORDS[0]} =~ ^[0-9A-Za-z-]{1,63}$ ]]; then die "can't find the cluster ${WORDS[0]}: that is no slug"; fi
   if [[ ! -d ${WORDS[1]} ]]; then die "${WORDS[1]} is no folder of a backup"; fi
+  : "${OPT_AS:=${WORDS[0]}-restored}"
+  backup=$(chosen_backup "${WORDS[1]}")
+  command=("${TENANT_COMMAND[@]}" restore "${WORDS[0]}" --backup "$backup" ${OPT_JSON:+--json})
+  add_given command as tenant secret-file
+
+  exec 9>>"$(restore_lock)"
+  flock -n 9 || die 'another cluster is being restored in this cell; wait for that'
+  remove_source "$(scratch_of_restore)"
+  said=$("${command[@]}" 9>&-) || exit
+  if [[ -n $said ]]; then say "$said" && return; fi
 
   SCRATCH_HOME=$(realpath -m -- "${OPT_SCRATCH:-$QUEENCELL_HOME}")/scratch-restore
-  exec 9>>"$QUEENCELL_HOME/conf/restore.unit.lock"
-  flock -n 9 || die 'another cluster is being restored in this cell; wait for that'
-  remove_source
-  trap remove_source EXIT
+  if [[ ! -d ${SCRATCH_HOME%/*} ]]; then die "--scratch names ${SCRATCH_HOME%/*}, which is no folder"; fi
+  printf '%s' "$SCRATCH_HOME" | write_file "$(scratch_mark)" 0644
+  remove_source "$SCRATCH_HOME"
+  trap 'end_guarded; remove_source "$SCRATCH_HOME"' EXIT
   trap 'exit 130' INT TERM HUP
-  start_source "${WORDS[1]}" "$namespace"
-  add_given options as secret-file
-  "${TENANT_COMMAND[@]}" restore "${WORDS[0]}" --backup-broker "$(setting_of "$SCRATCH_HOME" BROKER_URL)" "${options[@]}" ${OPT_JSON:+--json} || exit
+  check_scratch_room "$backup"
+  note "reading $backup in a scratch cell"
+  guard_scratch start_source "$backup" "${WORDS[0],,}" || exit
+  guard_scratch "${command[@]}" --backup-broker "$(setting_of "$SCRATCH_HOME" BROKER_URL)" --description "$SCRATCH_HOME/run/cluster.json" || exit
 }
 
-# start_source BACKUP NAMESPACE
+restore_lock() { printf '%s/conf/restore.unit.lock' "$QUEENCELL_HOME"; }
+
+# Names the home of the last scratch cell, which --scratch may have put anywhere.
+scratch_mark() { printf '%s/conf/restore.unit.scratch' "$QUEENCELL_HOME"; }
+
+scratch_of_restore() {
+  if [[ -r $(scratch_mark) ]] && ! is_displaced; then cat -- "$(scratch_mark)"; else printf '%s/scratch-restore' "$QUEENCELL_HOME"; fi
+}
+
+# left_scratch_cell: the home of a scratch cell that no restore uses; it has all tenants' data, and may still run.
+left_scratch_cell() {
+  if [[ -d $(scratch_of_restore)/secrets ]] && { [[ ! -e $(restore_lock) ]] || flock -n -s "$(restore_lock)" true; }; then scratch_of_restore; fi
+}
+
+# note_left_scratch_cell: for `status`.
+note_left_scratch_cell() {
+  local left
+  left=$(left_scratch_cell)
+  if [[ -z $left ]]; then return 0; fi
+  printf "*** a killed restore has left a scratch cell with all tenants' data in %s; down or the next restore removes it, or: %s ***\n" \
+    "$left" "$(QUEENCELL_HOME=$left cell_command down --purge)"
+}
+
+guard_scratch() { guard_disk "${SCRATCH_HOME%/*}" 'choose another disk with --scratch' "$@"; }
+
+# check_scratch_room BACKUP
+check_scratch_room() {
+  local free kept needed folder=${SCRATCH_HOME%/*}
+  needed=$(backup_fact "$1" DATABASE_BYTES)
+  if [[ $needed =~ ^[0-9]+$ ]]; then
+    needed=$((needed / 1048576))
+  else
+    needed=$(($(size_mb "$1") + $(size_mb "$1"/*.dump) * (RESTORED_SIZE_FACTOR - 1)))
+  fi
+  free=$(free_space_mb "$folder") kept=$(kept_free_mb "$folder") needed=$((needed + DISK_FREE_MIN_MB))
+  if ((free - kept < needed)); then
+    die "the scratch cell needs about $needed MiB, and $free MiB are free in $folder, of which the serving cell needs $kept; choose another disk with --scratch"
+  fi
+}
+
+# start_source BACKUP CLUSTER: with the caller's environment, which an installation of PostgreSQL's tools needs.
 start_source() {
-  local free needed
-  free=$(free_space_mb "${SCRATCH_HOME%/*}") needed=$(($(size_mb "$1") * RESTORED_SIZE_FACTOR + DISK_FREE_MIN_MB))
-  if ((free < needed)); then die "the scratch cell needs about $needed MiB, and $free MiB are free in ${SCRATCH_HOME%/*}; choose another disk with --scratch"; fi
-  PATH=$PATH:$QUEENCELL_PG_BIN QUEENCELL_PG='' QUEENCELL_STATE_PG='' QUEENCELL_WARM_UP_MS=0 QUEENCELL_USER=$QUEENCELL_SERVICE_USER \
-    "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$SCRATCH_HOME" --restore "$1" --source-of "$2" ${OPT_WITHOUT_KEY:+--without-key} \
+  pass_environment "${CALLERS[@]}" "PATH=$PATH:$QUEENCELL_PG_BIN" QUEENCELL_PG= QUEENCELL_STATE_PG= QUEENCELL_WARM_UP_MS=0 "QUEENCELL_USER=$QUEENCELL_SERVICE_USER"
+  exec "${WITH_ENVIRONMENT[@]}" "$QUEENCELL_ROOT/vm-cell.sh" up --no-build --home "$SCRATCH_HOME" --restore "$1" --source-of "$2" ${OPT_WITHOUT_KEY:+--without-key} \
     --cell-cpus "${OPT_CELL_CPUS:-$SOURCE_CPUS_DEFAULT}" --cell-mem "${OPT_CELL_MEM:-$SOURCE_MEM_DEFAULT}" --cap "$QUEENCELL_CAP_WANTED" \
     --port-base "$(free_ports_from $((${QUEENCELL_PORT_BASE:-$QUEENCELL_PORT_STATE} + ${#PORT_NAMES[@]})))" \
-    --listen "$LOOPBACK" --listen-broker "$LOOPBACK" --no-tls >&2 9>&- || exit
+    --listen "$LOOPBACK" --listen-broker "$LOOPBACK" --no-tls >&2
 }
 
+# remove_source HOME: the `up` of a restore that was just killed may still be stopping what it had started.
 remove_source() {
-  if [[ -d $SCRATCH_HOME/secrets ]]; then "$QUEENCELL_ROOT/vm-cell.sh" down --purge --home "$SCRATCH_HOME" >/dev/null 9>&-; fi
+  if [[ ! -d $1/secrets ]]; then return 0; fi
+  flock -w "$((UNIT_READY_DEADLINE_MS / 1000))" "$1/.lock" true || true
+  "$QUEENCELL_ROOT/vm-cell.sh" down --purge --home "$1" >/dev/null 9>&-
 }
 
 # keep_only_keys: of the backup's settings, for `up --source-of`. The others name the live cell's spool and WAL archive.
@@ -57,9 +105,20 @@ keep_only_keys() {
   fi
   rm -f -- "$QUEENCELL_HOME"/conf/*.local.env
   write_file "$(own_settings broker)" 0600 <<<"$keys"
+  # Nothing is worth recovering, so the WAL stays small.
+  printf '%s\n' wal_level=minimal max_wal_senders=0 max_wal_size=64MB min_wal_size=32MB | write_file "$(own_settings pg)" 0600
 }
 
+# detach_cluster: looks the cluster up in the backup, and writes run/cluster.json for RestoreCommand.java.
 detach_cluster() {
-  local said
-  said=$(query_database PG detach-cluster "SET queencell.tenant = '$OPT_SOURCE_OF';" 2>&1) || die "$said"
+  local said given namespace found='<<([0-9a-f-]{36}) ([^>]+)>>'
+  given=$(backup_time "$OPT_RESTORE")
+  given="SET queencell.backup_at = '$given'; SET queencell.cluster = '$OPT_SOURCE_OF';"
+  said=$(query_database STATEPG describe-cluster "$given" 2>&1) || die "$said"
+  if [[ ! $said =~ $found ]]; then die "$OPT_RESTORE has no cluster $OPT_SOURCE_OF; an older backup may have it"; fi
+  namespace=${BASH_REMATCH[1]}
+  base64 --decode <<<"${BASH_REMATCH[2]}" | write_file "$QUEENCELL_HOME/run/cluster.json" 0600
+  said=$(query_database PG detach-cluster "SET queencell.tenant = '$namespace';" 2>&1) || die "$said"
+  said=$(query_database PG rewind-clock "$given" 2>&1) ||
+    note "messages that have expired since the backup won't come back, because its clock can't be set back: ${said%%$'\n'*}"
 }

@@ -1,4 +1,4 @@
-# `vm-cell.sh up --restore DIR`: a new cell from a backup as docs/operators/backup.md makes it. For each of the two
+# `vm-cell.sh up --restore DIR`: a new cell from a backup, made by backup.sh or by hand. For each of the two
 # databases DIR has a dump (NAME.dump) or a base backup (NAME/).
 #
 # Until the data is whole and checked, the home has the folder unfinished-restore/, and no service has run. The
@@ -17,7 +17,7 @@ restored_mark() { printf '%s/run/restored' "$QUEENCELL_HOME"; }
 # resume_restore: makes this call repeat a restore that was cut off or failed.
 resume_restore() {
   local i variable
-  if [[ -n ${OPT_RESTORE:-} ]]; then OPT_RESTORE=$(realpath -m -- "$OPT_RESTORE"); fi
+  if [[ -n ${OPT_RESTORE:-} ]]; then OPT_RESTORE=$(chosen_backup "$OPT_RESTORE"); fi
   if [[ -f $(restored_mark) && ! -d $(unfinished_restore) && ${OPT_RESTORE:-} == "$(<"$(restored_mark)")" ]]; then OPT_RESTORE=''; fi
   if [[ ! -d $(unfinished_restore) ]]; then return 0; fi
   refuse_shared_folders
@@ -42,7 +42,6 @@ check_restore() {
   fi
   for name in pg statepg; do
     if [[ ! -r $OPT_RESTORE/$name.dump && ! -r $OPT_RESTORE/$name/backup_manifest ]]; then die "$OPT_RESTORE has neither $name.dump nor a whole base backup in $name/"; fi
-    if ! command -v "$(restore_program "$name")" >/dev/null; then die "$(restore_program "$name") is missing; docs/operators/backup.md says where to get it"; fi
   done
   for name in cell.env secrets/{pg,statepg}-password; do
     if [[ ! -r $OPT_RESTORE/$name ]]; then die "can't read $OPT_RESTORE/$name, which belongs to a backup"; fi
@@ -56,8 +55,6 @@ check_restore() {
     note "the backup's cell shared an external tenant state, and this one gets a private copy; to share it again, run down, and up --state-pg URL"
   fi
 }
-
-restore_program() { if [[ -e $OPT_RESTORE/$1.dump ]]; then printf pg_restore; else printf pg_verifybackup; fi; }
 
 mark_unfinished_restore() {
   local name variable folder
@@ -86,9 +83,10 @@ restore_files() {
   check_settings
   for name in pg statepg; do
     if [[ -e $OPT_RESTORE/$name.dump ]]; then continue; fi
+    provide_pg_tool pg_verifybackup "$(<"$OPT_RESTORE/$name/PG_VERSION")"
     file=$QUEENCELL_HOME/$name
     rmdir -- "$file/lost+found" 2>/dev/null || true
-    { mkdir -p -- "$file" && cp -RL -- "$OPT_RESTORE/$name/." "$file/" && pg_verifybackup --ignore=lost+found "$file"; } >"$log" 2>&1 ||
+    { mkdir -p -- "$file" && cp -RL -- "$OPT_RESTORE/$name/." "$file/" && "$PG_TOOL" --ignore=lost+found "$file"; } >"$log" 2>&1 ||
       die_with_log "the base backup in $OPT_RESTORE/$name can't be restored" "$log" less
     chmod -R u+w,go= -- "$file/"
     if ((EUID == 0)); then chown -R -- "$ACCOUNT_UID:$ACCOUNT_GID" "$file/"; fi
@@ -118,9 +116,10 @@ restore_conf() {
 # restore_dumps: into servers that run, before a service has made its schema.
 restore_dumps() {
   local name log=$QUEENCELL_HOME/log/restore.log
-  tell_progress size_text "$QUEENCELL_HOME"
   for name in pg statepg; do
     if [[ ! -e $OPT_RESTORE/$name.dump ]]; then continue; fi
+    provide_pg_tool pg_restore "$(data_major)"
+    tell_progress size_text "$QUEENCELL_HOME"
     restore_dump "$name" >"$log" 2>&1 9>&- ||
       die_with_log "$OPT_RESTORE/$name.dump can't be restored" "$log" less
     STEP_NOTE+="${STEP_NOTE:+ }$name.dump"
@@ -131,12 +130,13 @@ restore_dumps() {
 # default compression.
 restore_dump() (
   local tables
-  local -a restore=(pg_restore --no-owner --no-privileges) into=(--single-transaction --username "$PG_ROLE" --dbname "$(libpq_url "${1^^}")")
+  local -a restore=("$PG_TOOL" --no-owner --no-privileges) into=(--single-transaction --username "$PG_ROLE" --dbname "$(libpq_url "${1^^}")")
   PGPASSWORD=$(secret_text "$(secret_file "$1-password")")
   export PGPASSWORD
   tables=$("${restore[@]}" --section pre-data --file - <"$OPT_RESTORE/$1.dump") || exit
   if [[ $QUEENCELL_PG_MODE == embedded && $tables == *' SET COMPRESSION lz4;'* ]]; then
-    psql --no-psqlrc --quiet --set ON_ERROR_STOP=1 "${into[@]}" --file - <<<"${tables// SET COMPRESSION lz4;/ SET COMPRESSION default;}" || exit
+    provide_pg_tool psql "$(data_major)"
+    "$PG_TOOL" --no-psqlrc --quiet --set ON_ERROR_STOP=1 "${into[@]}" --file - <<<"${tables// SET COMPRESSION lz4;/ SET COMPRESSION default;}" || exit
     restore+=(--section data --section post-data)
   fi
   "${restore[@]}" "${into[@]}" <"$OPT_RESTORE/$1.dump"
@@ -158,7 +158,7 @@ check_restored() {
     "$LACKS_KEY") die "$said; set their encryption key in the new home's conf/broker.local.env, or accept their loss with --without-key" ;;
     *) die "$said" ;;
   esac
-  STEP_NOTE="$tenants tenants, ${said##*$'\n'}"
+  if [[ -z ${OPT_SOURCE_OF:-} ]]; then STEP_NOTE="$tenants tenants, ${said##*$'\n'}"; fi
 }
 
 # end_restore: from here on the data stays, whatever becomes of this `up`.
@@ -167,6 +167,7 @@ end_restore() {
   cp -p -- "$QUEENCELL_HOME/cell.env" "$(unfinished_up)/"
   sync -f -- "$QUEENCELL_HOME"/{.,pg/,statepg/}
   remove_mark "$(unfinished_restore)"
+  if [[ -n ${OPT_SOURCE_OF:-} ]]; then return 0; fi
   say "restored the cell $QUEENCELL_CELL_SLUG from $OPT_RESTORE: $(caps_asked), --enforce $QUEENCELL_ENFORCE, proxy at $QUEENCELL_PROXY_URL"
 }
 

@@ -18,28 +18,44 @@ provide_toolchain() {
 
 # install_missing java|javac: java asks for a runtime, javac for a compiler and Maven.
 install_missing() {
-  local cache conda='' jdk='' maven='' wanted
-  case ${QUEENCELL_INSTALL:-1} in
-    0) return 0 ;;
-    1) conda=$(command -v micromamba || command -v mamba || command -v conda) || true ;;
-    download) ;;
-    *) wrong_use "QUEENCELL_INSTALL is '$QUEENCELL_INSTALL'; it takes 1 (install a missing JDK or Maven), download (the same without conda) or 0" ;;
-  esac
+  local conda jdk='' maven=''
+  if [[ ${QUEENCELL_INSTALL:-} == 0 ]]; then return 0; fi
+  check_install_setting
+  conda=$(conda_client)
   if ! (find_jdk "$1") 2>/dev/null; then jdk="JDK $JDK_RELEASE_MIN (a download of up to 180 MB)"; fi
   if [[ $1 == javac && -z $(maven_path) ]]; then maven='Maven (10 MB)'; fi
   if [[ -n $jdk$maven ]]; then
-    cache=$(tool_cache) wanted=$jdk${jdk:+${maven:+ and }}$maven
-    say "Installing $wanted into $cache${conda:+, with ${conda##*/} from conda-forge}. QUEENCELL_INSTALL=0 forbids this."
-    if ! mkdir -p -- "$cache/toolchain" 2>/dev/null || [[ ! -w $cache/toolchain ]]; then die "can't write in $cache; name another folder in QUEENCELL_CACHE"; fi
-    exec 8<"$cache/toolchain"
-    flock -n 8 || step 'wait for another installation' flock 8
+    begin_installation "$jdk${jdk:+${maven:+ and }}$maven" "$conda"
     if [[ -n $jdk ]]; then step 'install the JDK' install_tool "jdk-$JDK_RELEASE_MIN" javac "$conda"; fi
     # Only with a JDK does an installed Maven tell its version.
     if [[ $1 == javac && -z $(maven_path) ]]; then step 'install Maven' install_tool maven mvn "$conda"; fi
-    rm -rf -- "$cache/toolchain/downloads"
-    exec 8<&-
+    end_installation
   fi
   sync_trust_store "$1"
+}
+
+check_install_setting() {
+  if [[ ${QUEENCELL_INSTALL:-1} != @(0|1|download) ]]; then
+    wrong_use "QUEENCELL_INSTALL is '$QUEENCELL_INSTALL'; it takes 1 (install a missing JDK or Maven), download (the same without conda) or 0"
+  fi
+}
+
+# conda_client: nothing if there is none, or if QUEENCELL_INSTALL rules it out.
+conda_client() { if [[ ${QUEENCELL_INSTALL:-1} == 1 ]]; then command -v micromamba || command -v mamba || command -v conda || true; fi; }
+
+# begin_installation WHAT [CONDA-CLIENT]: announces it, and locks the cache until end_installation.
+begin_installation() {
+  local cache
+  cache=$(tool_cache)
+  say "Installing $1 into $cache${2:+, with ${2##*/} from conda-forge}. QUEENCELL_INSTALL=0 forbids this."
+  if ! mkdir -p -- "$cache/toolchain" 2>/dev/null || [[ ! -w $cache/toolchain ]]; then die "can't write in $cache; name another folder in QUEENCELL_CACHE"; fi
+  exec 8<"$cache/toolchain"
+  flock -n 8 || step 'wait for another installation' flock 8
+}
+
+end_installation() {
+  rm -rf -- "$(tool_cache)/toolchain/downloads"
+  exec 8<&-
 }
 
 # install_tool TOOL PROGRAM [CONDA-CLIENT]: the functions below fill TOOL_FOLDER, and write to TOOL_LOG.
@@ -56,6 +72,7 @@ install_tool() {
   case $2:${3:+conda} in
     javac:conda) inside=/lib/jvm && conda_create "$3" "openjdk=$JDK_RELEASE_MIN" ;;
     mvn:conda) conda_create "$3" --no-deps 'maven=3' ;;
+    pg_dump:conda) conda_create "$3" "${1/-/=}" ;;
     javac:) download_jdk ;;
     mvn:) download_maven ;;
   esac

@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /** Tests who gets a cluster that is restored from a backup, and the record of a cell's backups. */
 class RestoresIT extends ControlPlaneFixture {
-  private static final long BACKUP_AT_SECONDS = Instant.now().getEpochSecond() - 3_600;
+  private final long backupAtSeconds = Instant.now().getEpochSecond() - 3_600;
 
   private ObjectNode request;
   private String tenantId;
@@ -22,7 +22,7 @@ class RestoresIT extends ControlPlaneFixture {
   void backUpAcme() {
     tenantId = bootstrap("acme").text("tenant_id");
     request = Json.object().put("slug", "copy").put("backup", "/srv/backup/night");
-    var original = request.put("backup_at_seconds", BACKUP_AT_SECONDS).putObject("original");
+    var original = request.put("backup_at_seconds", backupAtSeconds).putObject("original");
     original.put("slug", "acme").put("plan", "pro").put("cell", "bench");
     original.putObject("overrides").put("max_queues", 3);
     original.putObject("tenant").put("id", tenantId).put("slug", "acme").put("name", "Acme");
@@ -93,7 +93,7 @@ class RestoresIT extends ControlPlaneFixture {
   @Test
   void aCellHasABackupsAgeFromItsFirstBackupOnAndAnOlderOneChangesNothing() {
     assertTrue(gauges().get("age_seconds").isEmpty());
-    for (long seconds : new long[] {BACKUP_AT_SECONDS, 1}) {
+    for (long seconds : new long[] {backupAtSeconds, 1}) {
       client.put("/api/cp/cells/bench/backup", "{\"backup_at_seconds\": %d}".formatted(seconds));
     }
     assertEquals(1, gauges().at("/age_seconds/bench").longValue() / 3_600);

@@ -418,6 +418,24 @@ final class Commands {
             : "there is no tenant '%s': already deleted, or never created".formatted(slug));
   }
 
+  @Command(name = "delete-cluster")
+  void deleteCluster(
+      @Parameters(paramLabel = "CLUSTER") String slug, @Option(names = "--yes") boolean sure)
+      throws InterruptedException {
+    requireSure(slug, sure);
+    var cluster = plane.findCluster(slug);
+    if (cluster.isPresent()) {
+      var _ = Removal.deleteCluster(plane, text(cluster.get(), "id"));
+    }
+    print(
+        Json.object().put("existed", cluster.isPresent()),
+        cluster
+            .map(
+                one ->
+                    "%s is deleted; the tenant %s stays".formatted(slug, text(one, "tenant_slug")))
+            .orElse("there is no cluster '%s': already deleted, or never created".formatted(slug)));
+  }
+
   private void requireSure(String slug, boolean sure) {
     if (!sure) {
       throw wrongUse("this removes every message of '%s'; confirm with --yes".formatted(slug));

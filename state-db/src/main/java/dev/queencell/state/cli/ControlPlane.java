@@ -7,6 +7,7 @@ import java.net.URLEncoder;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Optional;
 import picocli.CommandLine.Option;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -31,6 +32,18 @@ final class ControlPlane {
 
   JsonNode get(String path) {
     return call("GET", path, null);
+  }
+
+  /** The cluster of a slug, if there is one. */
+  Optional<JsonNode> findCluster(String slug) {
+    try {
+      return Optional.of(get("/clusters/" + part(slug)));
+    } catch (CommandException e) {
+      if (e.code().equals("cluster_unknown")) {
+        return Optional.empty();
+      }
+      throw e;
+    }
   }
 
   JsonNode post(String path, JsonNode body) {

@@ -4,12 +4,13 @@ import dev.queencell.platform.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Removes a tenant from the command line: blocks its requests, deletes its data at the broker and,
- * with {@link #delete}, deletes its records. Each step is idempotent, so an interrupted or finished
- * command can be run again.
+ * Removes a tenant or a cluster from the command line: blocks its requests, deletes its data at the
+ * broker and, with {@link #delete}, deletes its records. Each step is idempotent, so an interrupted
+ * or finished command can be run again.
  */
 final class Removal {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -26,16 +27,25 @@ final class Removal {
   /** Blocks the tenant's requests and waits until its data is deleted at the broker. */
   JsonNode purge() throws InterruptedException {
     plane.put(path + "/status", Json.object().put("status", "deleting"));
+    return await(() -> plane.post(path + "/purge", Json.object()));
+  }
+
+  /** Deletes one cluster of a tenant, and waits until it is gone. */
+  static JsonNode deleteCluster(ControlPlane plane, String id) throws InterruptedException {
+    return await(() -> plane.delete("/clusters/" + id, null));
+  }
+
+  private static JsonNode await(Supplier<JsonNode> progress) throws InterruptedException {
     var deadline = Instant.now().plus(DEADLINE);
     while (true) {
-      var purge = plane.post(path + "/purge", Json.object());
+      var purge = progress.get();
       if (purge.get("done").asBoolean()) {
         return purge;
       }
       if (Instant.now().isAfter(deadline)) {
         throw new CommandException(
             "the purge has not finished, and continues in the background; last error: "
-                + purge.at("/clusters/0/last_error").asString("none"));
+                + purge.findPath("last_error").asString("none"));
       }
       TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL.toMillis());
     }

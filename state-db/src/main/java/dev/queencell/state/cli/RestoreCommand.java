@@ -5,18 +5,25 @@ import static dev.queencell.state.cli.ControlPlane.part;
 import dev.queencell.platform.Json;
 import dev.queencell.state.control.Cells;
 import dev.queencell.state.move.RestoreCopy;
+import dev.queencell.state.move.RestoreCopy.Content;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
 import java.util.UUID;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Restores a cluster (a tenant's set of queues) from a backup into a new cluster of the same
- * tenant. {@code tools/tenant.sh} first starts a broker on the backup. The new cluster's pushes are
- * blocked, which also makes its recurring message schedules skip their runs.
+ * Restores a cluster (a tenant's set of queues) from a backup into a new cluster. {@code
+ * tools/tenant.sh} runs the command twice: first to check the new name, which prints nothing if
+ * there is work to do, and again once it has started a broker on the backup. The new cluster's
+ * pushes are blocked, which also makes its recurring message schedules skip their runs.
  */
 @Command(name = "restore")
 final class RestoreCommand implements Runnable {
@@ -28,72 +35,160 @@ final class RestoreCommand implements Runnable {
   @Option(names = "--as", required = true)
   private String newSlug;
 
-  @Option(names = "--backup-broker", required = true)
-  private String brokerUrl;
+  @Option(names = "--tenant")
+  private String receiver;
+
+  @Option(names = "--backup", required = true)
+  private String backup;
+
+  /** Null for the first run. */
+  @ArgGroup(exclusive = false)
+  private Source source;
 
   @Option(names = "--secret-file")
   private String secretFile;
 
+  /** The scratch cell that runs on the backup. */
+  private static final class Source {
+    @Option(names = "--backup-broker", required = true)
+    private String brokerUrl;
+
+    /** The JSON that {@code tools/lib/sql/describe-cluster.sql} has read from the backup. */
+    @Option(names = "--description", required = true)
+    private Path description;
+  }
+
   @Override
   public void run() {
-    var original = commands.plane.get("/clusters/" + part(slug));
-    var copy = new RestoreCopy(brokerUrl, namespace(original));
     try {
-      if (!copy.isInBackup()) {
-        throw new CommandException("the backup holds nothing of the cluster " + slug);
+      var taken = commands.plane.findCluster(newSlug);
+      if (taken.isPresent() && isRestoredAlready(taken.get())) {
+        report(
+            "%s was restored before, and stays as it is; --as names another cluster"
+                .formatted(newSlug));
+      } else if (source != null) {
+        restore(Json.readObject(Files.readAllBytes(source.description)));
       }
-      var made = create(original);
-      boolean filled = copy.fill(cell(made), namespace(made), () -> takeOver(original, made));
-      var text =
-          filled
-              ? "%s holds the backup of %s".formatted(newSlug, slug)
-              : "%s was restored before, and stays as it is; --as names another cluster"
-                  .formatted(newSlug);
-      commands.print(
-          commands.plane.get("/clusters/" + part(newSlug)),
-          """
-          %1$s
-          an API key for it:               tools/tenant.sh key %2$s
-          allow its pushes and schedules:  tools/tenant.sh unblock %2$s\
-          """
-              .formatted(text, newSlug));
     } catch (IOException e) {
       throw new CommandException(
           "%s is not restored into %s: %s".formatted(slug, newSlug, e.getMessage()));
     }
   }
 
-  /** Creates the new cluster, or finds the one of an earlier run. */
-  private JsonNode create(JsonNode original) {
-    var body = Json.object().put("slug", newSlug);
-    body.set("tenant_slug", original.get("tenant_slug"));
-    body.set("plan", original.get("plan_code"));
-    body.set("cell", original.get("cell"));
-    commands.plane.post("/clusters", body);
-    var made = commands.plane.get("/clusters/" + part(newSlug));
-    boolean hasMoved =
-        !commands.plane.get(path(made, "/move")).get("state").asString().equals("none");
-    if (hasMoved || made.get("id").equals(original.get("id"))) {
-      throw new CommandException("%s is no new cluster; choose another --as".formatted(newSlug));
+  /** False for a cluster that may be filled: an empty one of the receiver, or a cut-off copy. */
+  private boolean isRestoredAlready(JsonNode taken) throws IOException {
+    boolean isCopy = taken.at("/restored/cluster").asString("").equalsIgnoreCase(slug);
+    if (!isCopy && !isSibling(taken)) {
+      throw nameTaken("is no new cluster of the tenant");
     }
-    return made;
+    boolean hasMoved =
+        !commands.plane.get(path(taken, "/move")).get("state").asString().equals("none");
+    var content = hasMoved ? Content.COPY : RestoreCopy.contentOf(cell(taken), namespace(taken));
+    if (content == Content.NOTHING) {
+      return false;
+    }
+    if (isCopy && taken.at("/restored/backup").asString().equals(backup)) {
+      return true;
+    }
+    throw nameTaken(
+        isCopy
+            ? "holds the backup " + taken.at("/restored/backup").asString()
+            : "holds data of the cluster already");
   }
 
-  /** Gives the new cluster the limits and members that the original has now, and blocks it. */
-  private void takeOver(JsonNode original, JsonNode made) {
-    var plane = commands.plane;
-    plane.put(
-        path(made, "/status"),
-        Json.object().put("status", "push_blocked").put("reason", "restored from a backup"));
-    plane.put(path(made, "/overrides"), original.get("overrides"));
-    for (var member : plane.get(path(original, "/members")).get("members")) {
-      var role = Json.object().put("email", member.get("email").asString());
-      try {
-        plane.put(path(made, "/members"), role.set("role", member.get("role")));
-      } catch (CommandException e) {
-        commands.progress.printf("%s has no role there: %s%n", role.get("email"), e.getMessage());
-      }
+  /** Whether a cluster is another one of the tenant that gets the copy. */
+  private boolean isSibling(JsonNode cluster) {
+    var tenant =
+        Optional.ofNullable(receiver)
+            .or(() -> commands.plane.findCluster(slug).map(one -> text(one, "tenant_slug")));
+    return !newSlug.equalsIgnoreCase(slug)
+        && tenant.filter(text(cluster, "tenant_slug")::equalsIgnoreCase).isPresent();
+  }
+
+  private CommandException nameTaken(String why) {
+    return new CommandException(
+        "the name %s is taken: it %s; choose another with --as".formatted(newSlug, why));
+  }
+
+  private void restore(ObjectNode described) throws IOException {
+    var copy = new RestoreCopy(source.brokerUrl, namespace(described));
+    if (!copy.isInBackup()) {
+      throw new CommandException(
+          "the backup holds nothing of the cluster %s, which was on the cell %s"
+              .formatted(slug, described.at("/original/cell").asString()));
     }
+    var request = described.deepCopy().retain("original", "backup_at_seconds");
+    request.put("slug", newSlug).put("tenant_slug", receiver).put("backup", backup);
+    var prepared = commands.plane.post("/restores", request);
+    var made = prepared.get("cluster");
+    boolean hasReturned = prepared.get("tenant_returned").asBoolean();
+    if (prepared.hasNonNull("model")) {
+      var members = commands.plane.get(path(prepared.get("model"), "/members")).get("members");
+      members.forEach(member -> grant(made, member, false));
+    } else if (hasReturned) {
+      described.get("members").forEach(member -> grant(made, member, true));
+    }
+    copy.fill(cell(made), namespace(made));
+    var text =
+        "%s holds the backup of %s from %s: %s\nits messages have the age that they had then"
+            .formatted(newSlug, slug, made.at("/restored/backup_at").asString(), counts(made));
+    report(hasReturned ? text + describeReturn(made) : text);
+  }
+
+  private void grant(JsonNode cluster, JsonNode member, boolean needsAccount) {
+    var email = text(member, "email");
+    try {
+      if (needsAccount) {
+        var account = Json.object().put("tenant_slug", text(cluster, "tenant_slug"));
+        commands.plane.post("/users", account.put("email", email));
+      }
+      var role = Json.object().put("email", email).put("role", text(member, "role"));
+      commands.plane.put(path(cluster, "/members"), role);
+    } catch (CommandException e) {
+      commands.progress.printf("%s has no role there: %s%n", email, e.getMessage());
+    }
+  }
+
+  private String counts(JsonNode cluster) {
+    var queues = commands.plane.get(path(cluster, "/queues")).get("queues");
+    return String.join(
+        ", ",
+        counted(queues.size(), "queue"),
+        counted(sum(queues, "/messages/total"), "message"),
+        counted(sum(queues, "/messages/deadLetter"), "dead letter"));
+  }
+
+  private static long sum(JsonNode rows, String pointer) {
+    return rows.valueStream().mapToLong(row -> row.at(pointer).asLong()).sum();
+  }
+
+  private static String counted(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
+  }
+
+  private String describeReturn(JsonNode cluster) {
+    return """
+
+    the deleted tenant %s is back, without its API keys and passwords
+    a password link for a member:    tools/tenant.sh link %s EMAIL\
+    """
+        .formatted(text(cluster, "tenant_slug"), newSlug);
+  }
+
+  private void report(String text) {
+    commands.print(
+        commands.plane.get("/clusters/" + part(newSlug)),
+        """
+        %1$s
+        an API key for it:               tools/tenant.sh key %2$s
+        allow its pushes and schedules:  tools/tenant.sh unblock %2$s
+        remove it:                       tools/tenant.sh delete-cluster %2$s --yes\
+        """
+            .formatted(text, newSlug));
+  }
+
+  private static String text(JsonNode node, String name) {
+    return node.get(name).asString();
   }
 
   private Cells.Cell cell(JsonNode cluster) {

@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Copies a cluster (a tenant's set of queues) from a broker that runs on a backup into a new
@@ -14,6 +15,15 @@ import java.util.UUID;
  * cluster that holds data. A failed call is an {@link IOException}.
  */
 public final class RestoreCopy {
+  /** What a cluster holds that a restore is to fill. */
+  public enum Content {
+    /** Nothing, or a copy that was cut off. */
+    NOTHING,
+    /** A whole copy, from a backup or from another cell. */
+    COPY,
+    OWN_DATA
+  }
+
   /** Nobody waits for the new cluster, so the copy may take as long as any move. */
   private static final int SECONDS_MAX = 3_600;
 
@@ -40,30 +50,32 @@ public final class RestoreCopy {
     }
   }
 
-  /**
-   * Fills a cluster that has never moved.
-   *
-   * @param prepare runs while the cluster is empty and blocked
-   * @return false if an earlier copy has filled the cluster; that one is finished instead
-   */
-  public boolean fill(Cells.Cell cell, UUID newTenant, Runnable prepare) throws IOException {
+  /** Inspects a cluster that has never moved. A copy that lacks only its last step is finished. */
+  public static Content contentOf(Cells.Cell cell, UUID tenant) throws IOException {
+    JsonNode found;
+    try (var target = new MoveCalls(cell, tenant, 1, SECONDS_MAX)) {
+      found = target.take("inspect");
+    }
+    long earlierId = found.path("lastMove").asLong();
+    try (var earlier = new MoveCalls(cell, tenant, earlierId, SECONDS_MAX)) {
+      if (earlierId != 0 && admits(earlier)) {
+        return Content.COPY;
+      }
+    }
+    return found.path("holdsData").asBoolean() ? Content.OWN_DATA : Content.NOTHING;
+  }
+
+  /** Fills a cluster that holds nothing. */
+  public void fill(Cells.Cell cell, UUID newTenant) throws IOException {
     try (var source = new MoveCalls(backup, tenant, id, SECONDS_MAX);
         var target = new MoveCalls(cell, newTenant, id, SECONDS_MAX)) {
-      long earlierId = target.take("inspect").path("lastMove").asLong();
-      try (var earlier = new MoveCalls(cell, newTenant, earlierId, SECONDS_MAX)) {
-        if (earlierId != 0 && admits(earlier)) {
-          return false;
-        }
-      }
       target.take("expect", source.describe(0));
-      prepare.run();
       var after = source.copyAhead(target, null).get("after").asString();
       source.take("close");
       source.copyRest(target, after);
       if (!admits(target)) {
         throw new IOException("the database of cell %s has lost the copy".formatted(cell.slug()));
       }
-      return true;
     }
   }
 

@@ -1,0 +1,37 @@
+# Finds PostgreSQL's tools, which the embedded server lacks, or installs them into the cache as toolchain.sh installs a JDK.
+
+# pg_major PROGRAM: its major version; 0 if it does not run.
+pg_major() {
+  if [[ $("$1" --version 2>/dev/null </dev/null) =~ \)\ ([0-9]+) ]]; then printf '%s' "${BASH_REMATCH[1]}"; else printf 0; fi
+}
+
+# find_pg_tool PROGRAM MAJOR: sets PG_TOOL to the program of a server's major version, else of the next newer one. A newer
+# one works too, but its dumps may not load into that server again.
+find_pg_tool() {
+  local one major best=0
+  local -a on_path
+  mapfile -t on_path < <(type -aP "$1" || true)
+  for one in "${on_path[@]}" {"${QUEENCELL_PG_BIN:-/nonexistent}","${QUEENCELL_POSTGRES_FOLDER:-/usr/lib/postgresql}"/*/bin,/usr/pgsql-*/bin,"$(tool_cache)"/postgresql-*/bin}/"$1"; do
+    if [[ ! -x $one ]]; then continue; fi
+    major=$(pg_major "$one")
+    if ((major >= $2 && (best == 0 || major < best))); then best=$major PG_TOOL=$one; fi
+    if ((best == $2)); then break; fi
+  done
+  ((best > 0))
+}
+
+# provide_pg_tool PROGRAM MAJOR: like find_pg_tool, but installs a missing one, or says how to.
+provide_pg_tool() {
+  local conda step=$SAY_STEP
+  if find_pg_tool "$@"; then return 0; fi
+  conda=$(conda_client)
+  if [[ -z $conda ]]; then
+    die "$1 of PostgreSQL $2 or newer is missing; install the package postgresql-$2 or postgresql$2, from PostgreSQL's own repository if the system lacks it
+  with micromamba, mamba or conda on the PATH, this command installs it into $(tool_cache) without root, unless QUEENCELL_INSTALL is 0 or download"
+  fi
+  begin_installation "the tools of PostgreSQL $2 (a download of 50 MB)" "$conda"
+  step "install PostgreSQL's tools" install_tool "postgresql-$2" pg_dump "$conda"
+  end_installation
+  SAY_STEP=$step STEP_NOTE=''
+  find_pg_tool "$@" || die "the installed $1 does not run" "$(quoted "$(tool_cache)/postgresql-$2/bin/$1" --version)"
+}
