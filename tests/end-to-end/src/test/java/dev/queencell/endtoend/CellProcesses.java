@@ -61,6 +61,7 @@ final class CellProcesses implements AutoCloseable {
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private Map<String, String> proxySettings;
   private final Map<String, String> stateSettings;
+  private final Map<String, String> brokerSettings;
   JavaProcess state;
   JavaProcess broker;
   JavaProcess proxy;
@@ -85,7 +86,17 @@ final class CellProcesses implements AutoCloseable {
 
   /** The same with settings of the tenant-state service too. */
   CellProcesses(Path folder, Map<String, String> proxySettings, Map<String, String> stateSettings) {
+    this(folder, proxySettings, stateSettings, Map.of());
+  }
+
+  /** The same with settings that the broker keeps through its restarts. */
+  CellProcesses(
+      Path folder,
+      Map<String, String> proxySettings,
+      Map<String, String> stateSettings,
+      Map<String, String> brokerSettings) {
     this.stateSettings = stateSettings;
+    this.brokerSettings = brokerSettings;
     spool = folder.resolve("spool");
     this.proxySettings = proxySettings;
     startState();
@@ -147,6 +158,7 @@ final class CellProcesses implements AutoCloseable {
                 .env("PORT", Integer.toString(port))
                 .on(messages, database)
                 .withTenants()
+                .env(brokerSettings)
                 .env(settings)
                 .start());
     started.awaitReady();

@@ -48,6 +48,8 @@ final class ConsoleCell implements AutoCloseable {
             Map.of(
                 "QUEEN_PROXY_OPERATOR_ENABLED",
                 "true",
+                "QUEENCELL_PROXY_TARGETS",
+                "trusted",
                 "QUEEN_PROXY_METER_FLUSH_MS",
                 "1000",
                 "QUEEN_PROXY_RECONCILE_MS",
@@ -66,7 +68,8 @@ final class ConsoleCell implements AutoCloseable {
                 "QUEENCELL_SQS_SECRET",
                 "sqs-secret-of-a-test-that-nobody-else-uses",
                 "QUEEN_PROXY_JWT_SECRET",
-                "session-secret-of-a-test-that-nobody-else-uses"));
+                "session-secret-of-a-test-that-nobody-else-uses"),
+            Map.of("QUEEN_ENCRYPTION_KEY", "5e".repeat(32)));
     proxy = processes.client(processes.proxyUrl());
     control("PUT", "/operators/first", Map.of("email", OPERATOR, "password", PASSWORD));
     control("POST", "/tenants", Map.of("slug", "acme"));

@@ -5,11 +5,13 @@ import { Empty, Field, curl, get, html, link, sum, useLoad, usePoll } from "../k
 import { keepsOrder } from "./delivery.js";
 import { withBackoff } from "./libraries.js";
 import { severity, standingOf } from "./standing.js";
+import { troubleOf } from "./target-standing.js";
 
 export const loadQueues = async () => (await get("/api/v1/resources/queues")).queues;
 
-function standingOfQueue({ paused, messages }, [worst]) {
+function standingOfQueue({ paused, messages, target }, [worst]) {
   if (paused?.pops || paused?.pushes) return { tone: "warn", word: "Paused" };
+  if (target && target.state !== "healthy") return troubleOf(target);
   if (worst && severity(worst.standing) > 1) return worst.standing;
   if (messages.deadLetter > 0) return { tone: "warn", word: "Dead letters" };
   if (worst) return worst.standing;
@@ -22,8 +24,19 @@ function stuck({ messages, groups }) {
   return messages.deadLetter + sum(held, (group) => (keepsOrder(group) ? group.totalLag : 1));
 }
 
+/** The list of queues has only a target's host and state. */
+async function withWholeTargets(queues) {
+  if (!queues.some(({ target }) => target)) return queues;
+  const { targets } = await get("/api/v1/resources/targets");
+  const byQueue = new Map(targets.map((target) => [target.queue, target]));
+  return queues.map((queue) => ({ ...queue, target: byQueue.get(queue.name) }));
+}
+
 async function loadCluster() {
-  const [queues, groups] = await Promise.all([loadQueues(), get("/api/v1/consumer-groups")]);
+  const [queues, groups] = await Promise.all([
+    loadQueues().then(withWholeTargets),
+    get("/api/v1/consumer-groups"),
+  ]);
   const worse = (a, b) => severity(b.standing) - severity(a.standing);
   const byName = new Map(queues.map((queue) => [queue.name, queue]));
   for (const group of groups) group.standing = standingOf(group, byName.get(group.queueName));

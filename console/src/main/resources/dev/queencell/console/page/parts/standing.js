@@ -3,6 +3,7 @@
 import { Badge, Strip, duration, html, link, relative, session, some } from "../kit.js";
 import { isWorkQueue, keepsOrder } from "./delivery.js";
 import { Interventions, callerText } from "./interventions.js";
+import { standingOfTarget } from "./target-standing.js";
 
 export const QUEUE_MODE = "__QUEUE_MODE__";
 export const groupName = (name) => (name === QUEUE_MODE ? "(default group)" : name);
@@ -173,6 +174,14 @@ const atAlarm = (row) => ({ ...row, ...row.alarmAt });
 export function standingOf(row, queue) {
   if (!queue) return WITHOUT_QUEUE;
   const group = atAlarm(row);
+  const ofWorkers = standingOfWorkers(group, queue);
+  return isOfTarget(group, queue) ? standingOfTarget(queue.target, group, ofWorkers) : ofWorkers;
+}
+
+/** A target reads as consumers without a group do. */
+export const isOfTarget = (group, queue) => Boolean(queue.target) && group.name === QUEUE_MODE;
+
+function standingOfWorkers(group, queue) {
   if (!group.alarm && group.longestJob?.seconds >= LONG_JOB_SECONDS) return longJob(group);
   const byReason = BY_REASON[group.reason] ?? consuming;
   const isJob = isWorkQueue(group) && ["leased", "retrying", "delayed"].includes(group.reason);
@@ -196,7 +205,7 @@ function LastError({ error: { message, partition, offset }, head }) {
 
 export function Why({ group: row }) {
   const group = atAlarm(row);
-  const { why, advice, showsHead, isStuck } = group.standing;
+  const { why, advice, error, showsHead, isStuck } = group.standing;
   const { partition, offset } = group.head ?? {};
   const place = { queue: group.queueName, partition };
   const head = session.may("consume")
@@ -204,7 +213,7 @@ export function Why({ group: row }) {
     : html`<a href=${link("messages", place)}>Show the partition</a>`;
   return html`
     <p>${why}</p>
-    ${group.lastError && html`<${LastError} error=${group.lastError} head=${group.head} />`}
+    ${error ? html`<pre class="error-text" aria-label="Last error">${error}</pre>` : group.lastError && html`<${LastError} error=${group.lastError} head=${group.head} />`}
     <p class="quiet">${advice} ${showsHead && head}</p>
     ${isStuck && html`<div class="actions interventions"><${Interventions} group=${group} head=${group.head} /></div>`}`;
 }

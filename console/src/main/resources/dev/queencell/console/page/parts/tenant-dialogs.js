@@ -120,7 +120,8 @@ export const SetPlan = ({ cluster, plans }) => html`
 /** The values of an override that are no numbers; an empty field removes the override. */
 const WORDS = { "": undefined, unlimited: null, on: true, off: false };
 
-export function Override({ cluster, plan, name }) {
+/** The form begins with the value `proposed`, or else with the current override. */
+export function Override({ cluster, plan, name, proposed }) {
   const title = termTitle(name);
   const unit = LIMITS[name]?.[2];
   async function save({ value }) {
@@ -129,7 +130,7 @@ export function Override({ cluster, plan, name }) {
     overrides[name] = value in WORDS ? WORDS[value] : Number(value);
     await put(`/api/cp/clusters/${cluster.id}/overrides`, overrides);
   }
-  const now = cluster.overrides[name];
+  const now = proposed ?? cluster.overrides[name];
   const value = Object.keys(WORDS).find((word) => WORDS[word] === now) ?? now;
   const field = FEATURES[name]
     ? { options: [["", `plan default: ${planText(plan, name)}`], "on", "off"] }

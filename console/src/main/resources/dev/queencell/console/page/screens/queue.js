@@ -26,7 +26,8 @@ import { PushButton } from "../parts/push.js";
 import { Delete, Pause, Purge, Resume } from "../parts/queue-actions.js";
 import { Settings } from "../parts/queue-settings.js";
 import { SqsFacts } from "../parts/sqs.js";
-import { Standing, groupLink, pauserText } from "../parts/standing.js";
+import { Standing, groupLink, isOfTarget, pauserText } from "../parts/standing.js";
+import { TargetTab } from "../parts/target.js";
 import { Traffic } from "../parts/traffic.js";
 import { DeadLettersOf } from "./dead-letters.js";
 import { GroupTable, NoGroups } from "./groups.js";
@@ -36,13 +37,16 @@ const STANDINGS_MAX = 4;
 const PARTITIONS_LOADED_MAX = 2_000;
 
 function Now({ queue }) {
-  const standing = (group) => html`
-    <${Standing} key=${group.name} group=${group}
-      actions=${html`<a class="button" href=${groupLink(group)}>Open group</a>`} />`;
+  const open = (group) =>
+    isOfTarget(group, queue)
+      ? html`<a class="button" href=${link("queue", { queue: queue.name, tab: "target" })}>Open target</a>`
+      : html`<a class="button" href=${groupLink(group)}>Open group</a>`;
+  const standing = (group) =>
+    html`<${Standing} key=${group.name} group=${group} actions=${open(group)} />`;
   return html`
     <div class="stack">
       ${queue.groups.slice(0, STANDINGS_MAX).map(standing)}
-      ${queue.groups.length === 0 && html`<${NoGroups} queue=${queue.name} />`}
+      ${queue.groups.length === 0 && !queue.target && html`<${NoGroups} queue=${queue.name} />`}
     </div>
     <${Traffic} queue=${queue.name} queues=${[queue]} groups=${queue.groups} />`;
 }
@@ -99,14 +103,21 @@ const TABS = [
   { title: "Groups", tab: "groups", view: Groups },
   { title: "Messages", tab: "messages", view: MessageList },
   { title: "Dead letters", tab: "dead-letters", view: DeadLettersOf },
+  {
+    title: "Target",
+    tab: "target",
+    view: TargetTab,
+    shown: (queue, features) => queue.target || (features.targets && !queue.sqs),
+  },
   { title: "Settings", tab: "settings", view: Settings },
 ];
 
-function Found({ queue, queues, query }) {
+function Found({ queue, queues, query, features }) {
   const of = { queue: queue.name };
   const paused = ["pushes", "pops"].filter((half) => queue.paused?.[half]).join(" and ");
-  const chosen = TABS.find(({ tab }) => tab === query.tab) ?? TABS[0];
-  const tabs = TABS.map(({ title, tab }) => ({
+  const offered = TABS.filter(({ shown }) => !shown || shown(queue, features));
+  const chosen = offered.find(({ tab }) => tab === query.tab) ?? TABS[0];
+  const tabs = offered.map(({ title, tab }) => ({
     title,
     href: link("queue", { ...of, tab }),
     current: tab === chosen.tab,
@@ -114,6 +125,7 @@ function Found({ queue, queues, query }) {
   const about = [
     ...(queue.sqs ? ["SQS queue"] : []),
     ...(isWorkQueue(queue) ? [`${queue.delivery} delivery`] : []),
+    ...(queue.target ? [`calls ${queue.target.host}`] : []),
     some(queue.partitions, "partition"),
     some(queue.groups.length, "group"),
     some(queue.messages.total, "stored message"),
@@ -135,15 +147,15 @@ function Found({ queue, queues, query }) {
       ${paused && html`<${Strip} tone="warn" title="This queue's ${paused} are paused">${pauserText(queue.pauser)}<//>`}
       <${SqsFacts} queue=${queue} queues=${queues} />
       <${Tabs} label="Queue" tabs=${tabs} />
-      <${chosen.view} queue=${queue} query=${query} />
+      <${chosen.view} queue=${queue} query=${query} features=${features} />
     <//>`;
 }
 
-export default function Queue({ query }) {
+export default function Queue({ query, features }) {
   function show({ queues }) {
     const queue = queues.find(({ name }) => name === query.queue);
     return queue
-      ? html`<${Found} key=${queue.id} queue=${queue} queues=${queues} query=${query} />`
+      ? html`<${Found} key=${queue.id} queue=${queue} queues=${queues} query=${query} features=${features} />`
       : html`<${Empty} title="Queue not found">It was deleted, or nothing was pushed to it.<//>`;
   }
   return html`<${Loaded} from=${useCluster()}>${show}<//>`;

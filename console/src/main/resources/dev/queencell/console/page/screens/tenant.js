@@ -51,6 +51,7 @@ import {
   SetStatus,
   Status,
 } from "../parts/tenant-dialogs.js";
+import { TenantTargets } from "../parts/tenant-targets.js";
 
 /** The broker's namespace without a tenant, which can't be purged. */
 const DEFAULT_NAMESPACE = "00000000-0000-0000-0000-000000000001";
@@ -124,7 +125,7 @@ function Invoice({ cluster, query: { month = thisMonth() } }) {
     <//>`;
 }
 
-const TABS = { Limits, Keys, Members, Accounts, Invoice, Log: null };
+const TABS = { Limits, Keys, Targets: TenantTargets, Members, Accounts, Invoice, Log: null };
 const TAB_TITLES = { Keys: "API keys", Log: "Audit log" };
 
 /** Reads how far the purge is; a look never begins one. */

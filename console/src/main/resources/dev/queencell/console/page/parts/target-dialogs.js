@@ -1,0 +1,116 @@
+// Setting, changing and removing a queue's target. The browser makes the secret: no response has it.
+import { Copy, Dialog, Field, del, html, put, route, useState } from "../kit.js";
+import { isWorkQueue } from "./delivery.js";
+import { QUEUE_MODE } from "./standing.js";
+
+/** @typedef {import("./target-standing.js").Target} Target */
+/** @typedef {{ name: string, delivery?: string, groups: { name: string }[], target?: Target }} Queue */
+
+const SECRET_BYTES = 32;
+
+const STARTS = [
+  ["new", "Messages that are pushed from now on"],
+  ["all", "All stored messages, also those that groups have completed"],
+];
+
+/** @param {string} queue */
+export const targetPath = (queue) => route`/api/v1/resources/queues/${queue}/target`;
+
+const newSecret = () =>
+  `whsec_${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(SECRET_BYTES))))}`;
+
+/** @param {{ hint: string }} properties */
+function SecretField({ hint }) {
+  const [made] = useState(newSecret);
+  const [secret, setSecret] = useState(made);
+  return html`
+    <${Field} label="Signing secret" name="secret" required value=${made} hint=${hint}
+      onInput=${(/** @type {{ target: HTMLInputElement }} */ event) => setSecret(event.target.value)} />
+    <div class="actions"><${Copy} text=${secret}>Copy the secret<//></div>`;
+}
+
+/**
+ * Reads lines of the form "Name: value".
+ * @param {string} text
+ */
+function parseHeaders(text) {
+  const lines = text.split("\n").filter((line) => line.trim());
+  return Object.fromEntries(
+    lines.map((line) => {
+      const colon = line.indexOf(":");
+      if (colon < 1) throw new Error("Write each header on a line of its own, as Name: value.");
+      return [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+    }),
+  );
+}
+
+/** @param {string} url */
+const hostOf = (url) => (URL.canParse(url) ? new URL(url).hostname : null);
+
+/**
+ * The API keeps what a change omits, so the form omits what it can't show and nobody has typed.
+ * @param {Record<string, string>} values
+ * @param {Target | undefined} target
+ */
+const bodyOf = ({ url, secret, headers, dropsHeaders, timeout, concurrency, from }, target) => ({
+  url: url === target?.url ? undefined : url,
+  secrets: secret ? [secret.trim()] : undefined,
+  headers: headers.trim() || dropsHeaders ? parseHeaders(headers) : undefined,
+  timeoutSeconds: Number(timeout),
+  concurrency: Number(concurrency),
+  from,
+});
+
+/** @param {{ queue: Queue }} properties */
+export function SetTarget({ queue: { name, delivery, groups, target } }) {
+  const [{ url }, setValues] = useState({ url: target?.url ?? "" });
+  // One host's secret and headers never go to another.
+  const keeps = target && [null, hostOf(target.url)].includes(hostOf(url));
+  const keptHeaders = keeps ? target.headerNames.join(", ") : "";
+  const needsStart =
+    !target && groups.length > 0 && groups.every((group) => group.name !== QUEUE_MODE);
+  /** @param {Record<string, string>} values */
+  async function save(values) {
+    const { host } = await put(targetPath(name), bodyOf(values, target));
+    return `The messages of ${name} go to ${host}.`;
+  }
+  return html`
+    <${Dialog} title="Target of ${name}" action="Save" onSubmit=${save} onInput=${setValues}>
+      <${Field} label="URL" name="url" type="url" required maxlength="2048" value=${target?.url}
+        placeholder="https://shop.example.com/jobs/mail"
+        hint=${target?.hasQuery && "The URL's query is hidden. It is kept unless you change the URL."} />
+      ${!keeps && html`<${SecretField} hint="Give it to the endpoint as QUEEN_TARGET_SECRET before you save. It is not shown again." />`}
+      <${Field} label="Headers" name="headers" rows="2" placeholder="Authorization: Bearer …"
+        hint=${keptHeaders ? `Leave it empty to keep ${keptHeaders}.` : "Optional: up to 8, one on each line. Their values are not shown again."} />
+      ${keptHeaders && html`<${Field} type="checkbox" name="dropsHeaders" label="Remove the current headers" />`}
+      <div class="fields">
+        <${Field} label="Time limit, seconds" name="timeout" type="number" min="1" max="900" required value=${target?.timeoutSeconds ?? 120} />
+        <${Field} label="Concurrent calls" name="concurrency" type="number" min="1" max="1000" required value=${target?.concurrency ?? 10} />
+      </div>
+      ${needsStart && html`<${Field} label="Deliver" name="from" options=${STARTS} />`}
+      ${!isWorkQueue({ delivery }) && html`<p class="quiet">The queue's delivery mode becomes shared. To keep each partition in order, first choose ordered under Settings.</p>`}
+    <//>`;
+}
+
+/** @param {{ queue: Queue }} properties */
+export function ReplaceSecret({ queue: { name } }) {
+  /** @param {Record<string, string>} values */
+  async function save({ secret }) {
+    await put(targetPath(name), { secrets: [secret.trim()] });
+    return "Calls are signed with the new secret. Remove the old one from the endpoint.";
+  }
+  return html`
+    <${Dialog} title="New secret for ${name}" action="Sign with this secret" onSubmit=${save}>
+      <p>First let the endpoint accept both secrets: add the new one to <code>QUEEN_TARGET_SECRET</code>, after a comma.</p>
+      <${SecretField} hint="It is not shown again." />
+    <//>`;
+}
+
+/** @param {{ queue: Queue }} properties */
+export function RemoveTarget({ queue: { name } }) {
+  const remove = () => del(targetPath(name)).then(() => `Removed the target of ${name}.`);
+  return html`
+    <${Dialog} title="Remove the target of ${name}" action="Remove target" danger onSubmit=${remove}>
+      <p>The cell stops calling it, and forgets its secret and headers. The messages stay in the queue, for a worker or a new target.</p>
+    <//>`;
+}

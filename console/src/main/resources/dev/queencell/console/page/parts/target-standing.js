@@ -1,0 +1,119 @@
+// The state of a queue's target in a sentence, and what to do about its last error.
+import { duration, relative, some } from "../kit.js";
+
+/**
+ * @typedef {object} Target
+ * @property {string} queue
+ * @property {string} url without its query
+ * @property {boolean} hasQuery
+ * @property {string} host
+ * @property {number} secretCount
+ * @property {string[]} headerNames
+ * @property {number} timeoutSeconds
+ * @property {number} concurrency
+ * @property {"healthy" | "failing" | "stopped"} state
+ * @property {string} since
+ * @property {string | null} stoppedBecause
+ * @property {{ at: string, kind: string, message: string } | null} lastError
+ * @property {string | null} nextAttemptAt
+ */
+
+/** @typedef {{ tone?: string, word: string, why: string, advice?: string, error?: string }} Standing */
+
+/** @type {Record<string, string>} */
+const ADVICE = {
+  unsent:
+    "The call did not reach the endpoint. Check the URL, that the server is running, and its certificate.",
+  no_consent:
+    "The endpoint must agree to be called: check that it has the target's secret, and that it returns the header queen-challenge, as the libraries' receivers do.",
+  busy: "The endpoint asked for fewer calls. Lower the target's concurrency, or raise the endpoint's rate limit.",
+  gone: "Correct the URL, or the endpoint that responded with 410.",
+  gateway:
+    "The server in front of your application could not reach it. Check that the application is running, and your host's time limit.",
+  timeout:
+    "The endpoint did not respond in time. Make the handler faster, or raise the target's time limit.",
+  failed:
+    "The endpoint refused or failed a message. A 401 usually means another secret, a 404 or a redirect another URL; for a 500, read your application's log.",
+  unreadable:
+    "The cell can't decrypt this target. Set its URL and its secret again, or ask the operator for the former encryption key.",
+};
+
+/** @type {Record<string, string>} */
+const STOPPED = {
+  gone: "it responded with 410",
+  unreachable: "it was unreachable for three days",
+  restored: "the cluster was restored from a backup",
+};
+
+/** @param {Target} target */
+export const adviceOn = ({ lastError }) => (lastError ? ADVICE[lastError.kind] : "");
+
+/** @param {Target} target */
+const nextAttempt = ({ nextAttemptAt }) =>
+  nextAttemptAt ? ` The next attempt is ${relative(nextAttemptAt)}.` : "";
+
+/**
+ * The state of a target that is stopped, failing or resting; null while it takes calls.
+ * @param {Target} target
+ * @returns {Standing | null}
+ */
+export function troubleOf(target) {
+  const { host, state, since, stoppedBecause, lastError, nextAttemptAt } = target;
+  const cause = { advice: adviceOn(target), error: lastError?.message };
+  if (state === "stopped") {
+    const isRestored = stoppedBecause === "restored";
+    return {
+      tone: "bad",
+      word: "Target stopped",
+      why: `Calls of ${host} stopped ${relative(since)}, because ${STOPPED[stoppedBecause ?? ""]}. The messages stay in the queue.`,
+      error: isRestored ? undefined : cause.error,
+      advice: `${isRestored ? "Check that the endpoint should get these messages again." : cause.advice} Then resume the target.`,
+    };
+  }
+  if (state === "failing") {
+    const why = `Calls of ${host} began to fail ${relative(since)}.${nextAttempt(target)}`;
+    return { tone: "bad", word: "Target failing", why, ...cause };
+  }
+  const why = `Calls of ${host} are paused for a moment.${nextAttempt(target)}`;
+  return nextAttemptAt ? { tone: "warn", word: "Target resting", why, ...cause } : null;
+}
+
+/**
+ * The standing of the group that a target reads.
+ * @param {Target} target
+ * @param {{ reason: string, totalLag: number, maxTimeLag: number }} group
+ * @param {Standing} ofWorkers the standing that the group would have if workers read it
+ * @returns {Standing}
+ */
+export function standingOfTarget(target, group, ofWorkers) {
+  if (group.reason === "paused") return ofWorkers;
+  const trouble = troubleOf(target);
+  if (trouble) return trouble;
+  if (group.reason === "no_consumer") return uncalled(target, group);
+  if (ofWorkers.word === "Failing") return { ...ofWorkers, advice: adviceOn(target) };
+  if (ofWorkers.word === "Lagging") {
+    const advice = `Make the endpoint faster, or raise the target's concurrency of ${target.concurrency}. The plan also limits concurrent calls.`;
+    return { ...ofWorkers, advice };
+  }
+  return ofWorkers;
+}
+
+/**
+ * Messages are due, and none was popped lately. A challenge that fails pops nothing either.
+ * @param {Target} target
+ * @param {{ totalLag: number, maxTimeLag: number }} group
+ * @returns {Standing}
+ */
+function uncalled(target, { totalLag, maxTimeLag }) {
+  const { host, lastError } = target;
+  const isCause = lastError && Date.now() - Date.parse(lastError.at) <= maxTimeLag * 1000;
+  return {
+    tone: "warn",
+    word: "Awaiting target",
+    why: `${some(totalLag, "message")} for ${host}; the oldest has waited ${duration(maxTimeLag)}.`,
+    error: isCause ? lastError.message : undefined,
+    advice: isCause
+      ? adviceOn(target)
+      : "If no call follows within a few minutes, ask the operator whether targets are switched on for this cluster.",
+  };
+}
