@@ -358,6 +358,10 @@ public final class QueenClient implements Sender {
     return new Timers(new Documents(this::request), warnings);
   }
 
+  public Targets targets() {
+    return new Targets(new Documents(this::request));
+  }
+
   public OffsetReads offsets() {
     return new OffsetReads(new Documents(this::request));
   }

@@ -25,6 +25,8 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
+import org.springframework.http.HttpEntity;
 import org.springframework.util.ClassUtils;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -36,6 +38,7 @@ import tools.jackson.databind.json.JsonMapper;
 @EnableConfigurationProperties(QueenProperties.class)
 public class QueenAutoConfiguration {
   private static final String HEALTH_ENABLED = "management.health.queen.enabled";
+  private static final String TARGET_SECRET = "queen.target-secret";
 
   @Bean
   @ConditionalOnMissingBean
@@ -139,6 +142,17 @@ public class QueenAutoConfiguration {
               Codec.of(
                   mapper::writeValueAsBytes,
                   json -> mapper.readValue(json, mapper.constructType(type)));
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(HttpEntity.class)
+  @ConditionalOnProperty(TARGET_SECRET)
+  static class Receiving {
+    @Bean
+    @ConditionalOnMissingBean
+    QueenReceiver queenReceiver(Environment environment, PayloadCodecs codecs) {
+      return new QueenReceiver(environment.getRequiredProperty(TARGET_SECRET), codecs);
     }
   }
 
