@@ -81,7 +81,7 @@ api() { curl -fsS -H "Authorization: Bearer $QUEEN_KEY" "$QUEEN_URL/$1" "${@:2}"
   version=$(sed -n 's:^  <version>\(.*\)</version>:\1:p' "$ROOT/pom.xml")
   for module in client client/spring-boot-starter; do
     artifact=${module/\//-}
-    for file in "$version/$artifact-$version".{jar,pom} maven-metadata.xml; do
+    for file in "$version/$artifact-$version"{.jar,-sources.jar,.pom} maven-metadata.xml; do
       curl -fsSO "$repository/$artifact/$file"
       [[ $(sha1sum <"${file#*/}") == "$(curl -fsS "$repository/$artifact/$file.sha1")  -" ]]
     done

@@ -70,6 +70,7 @@ import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.broker.writer.calls.SqsCalls;
 import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.console.ConsolePage;
+import dev.queencell.console.LibraryArchive;
 import dev.queencell.http.selector.AsyncExchange;
 import dev.queencell.http.selector.AsyncRoutes;
 import dev.queencell.http.server.HttpServer;
@@ -335,7 +336,8 @@ public final class BrokerApi implements AutoCloseable {
             ctx ->
                 Json.object()
                     .put("atBroker", true)
-                    .putPOJO("levels", access.levelsOf(ctx.header("Authorization"))));
+                    .putPOJO("levels", access.levelsOf(ctx.header("Authorization"))),
+            LibraryArchive.EMPTY);
     routes.before(
         ctx -> {
           if (ConsolePage.owns(ctx.req().getRequestURI())) {

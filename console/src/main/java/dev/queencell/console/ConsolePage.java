@@ -37,12 +37,14 @@ public final class ConsolePage {
   private final Map<String, PageFile> files = new ConcurrentHashMap<>();
 
   private final Function<Context, ObjectNode> visitor;
+  private final Libraries libraries;
 
   /**
    * @param visitor builds the response of {@code /console/visitor}, which {@code kit/session.js}
    *     reads
    */
-  public ConsolePage(Function<Context, ObjectNode> visitor) {
+  public ConsolePage(Function<Context, ObjectNode> visitor, LibraryArchive archive) {
+    this.libraries = new Libraries(archive);
     this.visitor = visitor;
   }
 
@@ -70,8 +72,7 @@ public final class ConsolePage {
       ctx.header("Cache-Control", "no-store");
       HttpServer.json(ctx, 200, Json.bytes(visitor.apply(ctx)));
     } else if (path.startsWith(LIBRARIES)) {
-      var name = path.substring(LIBRARIES.length());
-      files.computeIfAbsent(path, _ -> LibraryPackages.file(name)).send(ctx);
+      libraries.file(path.substring(LIBRARIES.length())).send(ctx);
     } else {
       files.computeIfAbsent(resource(path), PageFile::read).send(ctx);
     }

@@ -2,12 +2,10 @@ package dev.queencell.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.queencell.platform.Json;
 import dev.queencell.platform.Resources;
 import dev.queencell.platform.token.Sha256;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.util.Base64;
@@ -44,42 +42,26 @@ final class LibraryPackages {
   private static final LocalDateTime FILE_TIME = LocalDateTime.of(2000, 1, 1, 0, 0);
 
   private static final String PYPROJECT = source("python/pyproject.toml");
-  private static final String VERSION = project("version");
-  private static final String RELEASE = project("name") + "-" + VERSION;
-  private static final String WHEEL = RELEASE + "-py3-none-any.whl";
-  private static final String TARBALL = RELEASE + ".tgz";
+  private static final String NAME = project("name");
+
+  static final String VERSION = project("version");
+  static final String WHEEL = wheelName(VERSION);
+  static final String TARBALL = tarballName(VERSION);
 
   private LibraryPackages() {}
 
-  /**
-   * A package, {@code index.json} with the packages' file names, or a file of the {@link
-   * MavenRepository}; 404 for any other name.
-   */
-  static PageFile file(String name) {
-    try {
-      if (name.equals(WHEEL)) {
-        return PageFile.archive("application/zip", wheel());
-      }
-      if (name.equals(TARBALL)) {
-        return PageFile.archive("application/gzip", tarball());
-      }
-      if (name.startsWith(MavenRepository.FOLDER)) {
-        return MavenRepository.file(name, VERSION);
-      }
-      if (name.equals("index.json")) {
-        var index = Json.object().put("python", WHEEL).put("typescript", TARBALL);
-        return PageFile.text("application/json", Json.bytes(index));
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    throw PageFile.missing();
+  static String wheelName(String version) {
+    return NAME + "-" + version + "-py3-none-any.whl";
+  }
+
+  static String tarballName(String version) {
+    return NAME + "-" + version + ".tgz";
   }
 
   /** The binary distribution format of PEP 427. */
-  private static byte[] wheel() throws IOException {
+  static byte[] wheel() throws IOException {
     var files = sources("python/queencell/", PYTHON_FILES, "queencell/");
-    var info = RELEASE + ".dist-info/";
+    var info = NAME + "-" + VERSION + ".dist-info/";
     files.put(info + "METADATA", metadata());
     files.put(
         info + "WHEEL",
@@ -124,7 +106,7 @@ final class LibraryPackages {
             project("dependencies").replace("\", \"", "\nRequires-Dist: "));
   }
 
-  private static byte[] tarball() throws IOException {
+  static byte[] tarball() throws IOException {
     var packed = new ByteArrayOutputStream();
     try (var tar = new TarArchiveOutputStream(new GZIPOutputStream(packed))) {
       for (var file : sources("typescript/", NPM_FILES, "package/").entrySet()) {

@@ -7,76 +7,63 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Serves the Java client and its Spring Boot starter for download, in the layout of a Maven
- * repository. The proxy's build copies their jars and poms into its own jar. The broker's jar has
- * none, because the client's tests depend on the broker.
+ * The Java client and its Spring Boot starter, in the layout of a Maven repository. The proxy's
+ * build copies their jars and poms into its own jar. The broker's jar has none, because the
+ * client's tests depend on the broker.
  */
 final class MavenRepository {
   static final String FOLDER = "maven/dev/queencell/";
+  static final String CHECKSUM = ".sha1";
 
   private static final List<String> ARTIFACTS = List.of("client", "client-spring-boot-starter");
-  private static final String CHECKSUM = ".sha1";
 
   private MavenRepository() {}
 
-  /** A jar, a pom, an artifact's {@code maven-metadata.xml}, or the checksum of one; else 404. */
-  static PageFile file(String name, String version) throws IOException {
-    if (name.endsWith(CHECKSUM)) {
-      var bytes = bytes(name.substring(0, name.length() - CHECKSUM.length()), version);
-      return PageFile.text("text/plain", sha1(bytes).getBytes(UTF_8));
-    }
-    var bytes = bytes(name, version);
-    return name.endsWith(".jar")
-        ? PageFile.archive("application/java-archive", bytes)
-        : PageFile.text("application/xml", bytes);
+  /** The jars, source jars and poms of a version. */
+  static Stream<String> namesOf(String version) {
+    return ARTIFACTS.stream()
+        .map(artifact -> FOLDER + artifact + "/" + version + "/" + artifact + "-" + version)
+        .flatMap(stem -> Stream.of(stem + ".jar", stem + "-sources.jar", stem + ".pom"));
   }
 
-  private static byte[] bytes(String name, String version) throws IOException {
-    for (var artifact : ARTIFACTS) {
-      var folder = artifact + "/" + version + "/";
-      var stem = folder + artifact + "-" + version;
-      if (name.equals(FOLDER + stem + ".jar")) {
-        return resource(stem + ".jar");
-      }
-      if (name.equals(FOLDER + stem + ".pom")) {
-        return resource(folder + ".flattened-pom.xml");
-      }
-      if (name.equals(FOLDER + artifact + "/maven-metadata.xml")) {
-        return metadata(artifact, version).getBytes(UTF_8);
-      }
-    }
-    throw PageFile.missing();
-  }
-
-  private static byte[] resource(String path) throws IOException {
+  /** The content of one of those names, if this build has it. */
+  static Optional<byte[]> built(String name) throws IOException {
+    var path = name.substring(FOLDER.length()).replaceFirst("[^/]+\\.pom$", ".flattened-pom.xml");
     try (var in = MavenRepository.class.getResourceAsStream("libraries/maven/" + path)) {
-      if (in == null) {
-        throw PageFile.missing();
-      }
-      return in.readAllBytes();
+      return in == null ? Optional.empty() : Optional.of(in.readAllBytes());
     }
   }
 
-  private static String metadata(String artifact, String version) {
+  /** The artifact whose {@code maven-metadata.xml} has this name. */
+  static Optional<String> artifactOfMetadata(String name) {
+    return ARTIFACTS.stream()
+        .filter(artifact -> name.equals(FOLDER + artifact + "/maven-metadata.xml"))
+        .findFirst();
+  }
+
+  static byte[] metadata(String artifact, String release, List<String> versions) {
     return """
     <metadata>
       <groupId>dev.queencell</groupId>
-      <artifactId>%1$s</artifactId>
+      <artifactId>%s</artifactId>
       <versioning>
-        <release>%2$s</release>
+        <release>%s</release>
         <versions>
-          <version>%2$s</version>
+          <version>%s</version>
         </versions>
       </versioning>
     </metadata>
     """
-        .formatted(artifact, version);
+        .formatted(artifact, release, String.join("</version>\n      <version>", versions))
+        .getBytes(UTF_8);
   }
 
   /** Maven's default checksum. It only detects a damaged download. */
-  private static String sha1(byte[] bytes) {
+  static String sha1(byte[] bytes) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(bytes));
     } catch (NoSuchAlgorithmException e) {

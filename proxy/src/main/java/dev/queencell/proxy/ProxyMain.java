@@ -15,6 +15,7 @@ import dev.queencell.platform.process.FatalErrorHandler;
 import dev.queencell.platform.process.LogBound;
 import dev.queencell.proxy.directory.ChangeFollower;
 import dev.queencell.proxy.directory.Directory;
+import dev.queencell.proxy.directory.LibraryUpload;
 import dev.queencell.proxy.directory.QuotaUse;
 import dev.queencell.proxy.directory.Snapshot;
 import dev.queencell.proxy.directory.StateClient;
@@ -130,6 +131,7 @@ public final class ProxyMain implements AutoCloseable {
     var follower =
         opened(new ChangeFollower(new StateClient(opened(new HttpCalls()), state), directory));
     var usedKeys = opened(new UsedKeys(state));
+    opened(new LibraryUpload(new StateClient(calls, config.state(), config.edgeToken())));
     var brokers = new AsyncClient(config.links());
     var owners = opened(new Owners(calls, gone -> brokers.breakOff(gone.host(), gone.port())));
     var inventory = new BrokerInventory(calls, owners, policy.tenantHeader());

@@ -12,6 +12,7 @@ import dev.queencell.http.tls.Tls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Interrupts;
 import dev.queencell.platform.Json;
+import dev.queencell.proxy.directory.KeptLibraries;
 import dev.queencell.proxy.limit.Visitors;
 import dev.queencell.proxy.route.RouteClassifier;
 import io.javalin.http.Context;
@@ -24,6 +25,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import tools.jackson.databind.node.ObjectNode;
 
 /**
  * The proxy's public HTTP server, which tenants connect to. It serves health checks, sign-in and
@@ -42,13 +44,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
 
   private static final Set<String> PROBES = Set.of("/healthz", "/live", "/ready");
 
-  private final ConsolePage console =
-      new ConsolePage(
-          ctx ->
-              Json.object()
-                  .put(
-                      "hasSession",
-                      SessionCookie.token(HttpServer.headers(ctx).all("Cookie")).isPresent()));
+  private final ConsolePage console;
   private final Edge edge;
   private final AsyncRoutes<ConnectionExchange> sqs;
   private final StateForwarder stateForwarder;
@@ -73,6 +69,7 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
     this.edge = edge;
     this.sqs = sqs;
     this.knowsTenants = knowsTenants;
+    this.console = new ConsolePage(EdgeApi::visitor, new KeptLibraries(edge.state));
     this.stateForwarder =
         new StateForwarder(
             edge.state,
@@ -88,6 +85,11 @@ public final class EdgeApi implements AsyncRoutes<ConnectionExchange>, AutoClose
             routes -> routes.before(this::serveOwn),
             new HttpServer.Async(this, null, edge.brokers),
             NamedPaths::whole);
+  }
+
+  private static ObjectNode visitor(Context ctx) {
+    var session = SessionCookie.token(HttpServer.headers(ctx).all("Cookie"));
+    return Json.object().put("hasSession", session.isPresent());
   }
 
   public int port() {

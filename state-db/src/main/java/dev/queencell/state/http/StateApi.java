@@ -86,6 +86,7 @@ public final class StateApi {
           new ClusterRoutes(transactions, parts.quotas(), broker, parts.sqsPairs()).addTo(routes);
           new EdgeRoutes(transactions, database, parts.feed(), parts.quotas(), parts.sqsPairs())
               .addTo(routes);
+          new LibraryRoutes(transactions).addTo(routes);
           var front = new FrontRoutes(parts.sessions(), access.cookieDomain());
           front.addTo(routes);
           new SecurityRoutes(transactions, parts.sessions(), front).addTo(routes);

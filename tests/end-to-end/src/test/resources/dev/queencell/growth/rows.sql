@@ -56,6 +56,7 @@ INSERT INTO queen.tenant_reclaims (tenant) VALUES (id(7));
 INSERT INTO queen.queue_reclaims VALUES (30001);
 INSERT INTO queen.group_reclaims VALUES (30001, 7);
 INSERT INTO queen.segments VALUES (7, 1000, 1, 0, 7, 1000, ''), (7, 1001, 1, 0, 6, 1000001, '');
+INSERT INTO queen_proxy.library_files VALUES ('7', '');
 INSERT INTO queen_proxy.plans (id, code, cell_class, max_retained_bytes, monthly_msgs_quota) VALUES (id(7), '7', 'shared', 7, 7);
 UPDATE queen_proxy.plans SET max_idle_days = 7;
 INSERT INTO queen_proxy.cells (id, slug, base_url, capacity_slots) VALUES (id(7), '7', '7', 10000);

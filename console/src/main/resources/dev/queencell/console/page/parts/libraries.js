@@ -11,7 +11,6 @@ export const MAVEN_REPOSITORY = `${location.origin}${FOLDER}/maven`;
 export const useLibraries = () => useLoad(() => get(`${FOLDER}/index.json`));
 
 /**
- * The user keeps the downloaded file, because an upgraded cell serves only its own version.
  * @param {string} installer
  * @param {string} file
  */
