@@ -68,6 +68,28 @@ class FamiliesAgainstBrokerIT {
   }
 
   @Test
+  void aTargetIsSetAtEveryDeploymentAndRemovedOnce() {
+    var targets = client.targets();
+    assertEquals(Optional.empty(), targets.get("mail/out"));
+    var target =
+        QueueTarget.of("http://127.0.0.1:9/jobs?key=k", "whsec_" + "A".repeat(44))
+            .headers(Map.of("Authorization", "Bearer x"))
+            .timeoutSeconds(30)
+            .concurrency(5)
+            .from("all");
+    var first = targets.set("mail/out", target);
+    var url = "http://127.0.0.1:9/jobs";
+    assertEquals(
+        new Targets.Status(
+            url, List.of("Authorization"), 30, 5, "healthy", first.since(), null, null, null),
+        first);
+    assertEquals(first, targets.set("mail/out", target));
+    assertEquals(Optional.of(first), targets.get("mail/out"));
+    assertTrue(targets.remove("mail/out"));
+    assertFalse(targets.remove("mail/out"));
+  }
+
+  @Test
   void keysAreWrittenByVersionReadInPagesAndCounted() {
     var kv = client.kv();
     var put = KvOperation.putIfAbsent("n", "a/1", json(VALUES.getFirst())).forever();

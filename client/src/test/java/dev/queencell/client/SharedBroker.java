@@ -17,6 +17,7 @@ final class SharedBroker {
         // The port names the spool's folder, which a broker of another module's tests must not
         // share.
         .env("PORT", Integer.toString(Ports.free()))
+        .env("QUEEN_ENCRYPTION_KEY", "ab".repeat(32))
         .on(database)
         .withTenants()
         .start();
