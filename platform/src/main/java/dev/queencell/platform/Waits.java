@@ -4,6 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks the deadlines of many pending operations on one thread, four times a second. A timer for
@@ -12,6 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  * check. Thread-safe.
  */
 public final class Waits implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Waits.class);
   private static final long CHECK_INTERVAL_MS = 250;
 
   /**
@@ -45,7 +48,17 @@ public final class Waits implements AutoCloseable {
         waiting.add(wait);
       }
       long now = System.nanoTime();
-      waiting.removeIf(wait -> wait.check(now));
+      waiting.removeIf(wait -> isOver(wait, now));
+    }
+  }
+
+  /** A check that throws is dropped, so that the other deadlines are still checked. */
+  private static boolean isOver(Wait wait, long nanoTime) {
+    try {
+      return wait.check(nanoTime);
+    } catch (RuntimeException e) {
+      LOG.error("the check of a deadline failed", e);
+      return true;
     }
   }
 
