@@ -64,11 +64,17 @@ public final class BrokerMain implements AutoCloseable {
       Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(broker::stop));
       broker.awaitReady();
       System.out.printf("ready on http://%s:%d%n", config.api().bindAddr(), broker.port());
+      broker.engine.onNewerSchema(BrokerMain::exit);
       broker.warmUp();
     } catch (IllegalStateException e) {
-      System.err.println("queencell-broker: " + e.getMessage());
-      System.exit(1);
+      exit(e);
     }
+  }
+
+  @SuppressWarnings({"SystemOut", "SystemExitOutsideMain"}) // Only main passes it on.
+  private static void exit(IllegalStateException reason) {
+    System.err.println("queencell-broker: " + reason.getMessage());
+    System.exit(1);
   }
 
   /**

@@ -16,6 +16,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -58,6 +59,31 @@ class BrokerProcessIT {
         var neighbours = at(standbyUrl).as(NEIGHBOUR).get("pop/queue/q?batch=9").body();
         assertTrue(neighbours.contains("\"data\":\"theirs\""), neighbours);
         assertFalse(neighbours.contains("kept"), neighbours);
+      }
+    }
+  }
+
+  @Test
+  void aStandbyEndsInsteadOfTakingOverADatabaseThatALaterReleaseHasMigrated() throws Exception {
+    try (var owner = start(Ports.free());
+        var connection = DATABASE.connect();
+        var statement = connection.createStatement()) {
+      owner.awaitReady();
+      try (var standby = start(Ports.free())) {
+        standby.awaitReady();
+        statement.execute(
+            """
+            INSERT INTO queen.flyway_schema_history
+              (installed_rank, version, description, type, script, installed_by, execution_time, success)
+            VALUES (999, '999', 'later', 'SQL', 'V999__later.sql', current_user, 1, true)
+            """);
+
+        owner.terminate();
+
+        standby.awaitLine(Pattern.compile(".*lacks migration V999 .*"), Duration.ofSeconds(60));
+        assertEquals(1, standby.exitCode(Duration.ofSeconds(60)));
+      } finally {
+        statement.execute("DELETE FROM queen.flyway_schema_history WHERE installed_rank = 999");
       }
     }
   }

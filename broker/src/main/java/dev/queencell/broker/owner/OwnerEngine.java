@@ -9,9 +9,11 @@ import dev.queencell.broker.writer.Terms;
 import dev.queencell.broker.writer.WriterCalls;
 import dev.queencell.broker.writer.calls.EngineCalls;
 import dev.queencell.platform.Interrupts;
+import dev.queencell.platform.sql.NewerSchemaException;
 import dev.queencell.platform.sql.PrimaryStatus;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 /**
  * The broker's queue engine on its PostgreSQL database. It passes requests to the current writer
@@ -54,6 +56,11 @@ public final class OwnerEngine extends EngineCalls {
   /** Throws {@link IllegalStateException} once the database was found to be a later release's. */
   public void requireKnownSchema() {
     loop.requireKnownSchema();
+  }
+
+  /** Runs an action, on another thread, once the database is found to be a later release's. */
+  public void onNewerSchema(Consumer<NewerSchemaException> action) {
+    loop.onNewerSchema(action);
   }
 
   /** The number of push and pop requests since the start. */

@@ -19,16 +19,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Leader election and recovery loop: makes this broker the single owner of the database when there
  * is none, and starts over after every failure. Each attempt takes the owner row (a new epoch),
- * terminates the previous epoch's sessions, has one commit confirmed by the synchronous standby,
- * loads the state, resolves commits with an unknown outcome, and serves until something fails.
- * While another broker is the owner, this one waits as a standby. Runs on one thread; a second one
- * renews the ownership meanwhile.
+ * checks the schema, terminates the previous epoch's sessions, has one commit confirmed by the
+ * synchronous standby, loads the state, resolves commits with an unknown outcome, and serves until
+ * something fails. While another broker is the owner, this one waits as a standby. Runs on one
+ * thread; a second one renews the ownership meanwhile.
  */
 final class OwnerLoop implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(OwnerLoop.class);
@@ -55,7 +56,7 @@ final class OwnerLoop implements Runnable {
   private final EngineConfig config;
   private final UUID holder = UUID.randomUUID();
   private final CountDownLatch closing = new CountDownLatch(1);
-  private volatile NewerSchemaException newerSchema;
+  private final CompletableFuture<NewerSchemaException> newerSchema = new CompletableFuture<>();
   private int predecessorPolls;
   private volatile Term serving;
 
@@ -77,7 +78,7 @@ final class OwnerLoop implements Runnable {
         try {
           contend();
         } catch (NewerSchemaException e) {
-          newerSchema = e;
+          newerSchema.complete(e);
           return;
         } catch (SQLException | RuntimeException e) {
           terms.become(Role.LOADING, null, null);
@@ -97,9 +98,13 @@ final class OwnerLoop implements Runnable {
   }
 
   void requireKnownSchema() {
-    if (newerSchema != null) {
-      throw newerSchema;
+    if (newerSchema.isDone()) {
+      throw newerSchema.join();
     }
+  }
+
+  void onNewerSchema(Consumer<NewerSchemaException> action) {
+    var _ = newerSchema.thenAcceptAsync(action);
   }
 
   /** Whether the next renewal, or a standby's next poll of the owner row, reaches the database. */
@@ -131,6 +136,7 @@ final class OwnerLoop implements Runnable {
         database.primary().inspect(control);
         var epoch = OwnerRow.take(control, holder, config.ownUrl(), OWNER_TERM_MS);
         if (epoch.isPresent()) {
+          releaseIfMigrated(control);
           own(control, epoch.get());
           return;
         }
@@ -146,6 +152,19 @@ final class OwnerLoop implements Runnable {
         terms.become(predecessor ? Role.LOADING : Role.STANDBY, null, owner);
         isClosing(predecessor ? PREDECESSOR_POLL_MS : STANDBY_POLL_MS);
       }
+    }
+  }
+
+  /**
+   * Gives up an ownership that was just taken, if a later release has migrated the database. That
+   * may happen at any time while this broker waits as a standby.
+   */
+  private static void releaseIfMigrated(Connection control) throws SQLException {
+    try {
+      Database.requireKnownSchema(control);
+    } catch (NewerSchemaException e) {
+      OwnerRow.release(control);
+      throw e;
     }
   }
 

@@ -24,6 +24,7 @@ public final class Database {
   public static final int SOCKET_TIMEOUT_SECONDS = 60;
 
   private static final String SCHEMA = "queen";
+  private static final Statements SQL = Statements.beside(Database.class);
   private static final String MIGRATIONS = "db/queen";
 
   /** The journal's statements differ by their combination of parts; all of them stay prepared. */
@@ -124,6 +125,16 @@ public final class Database {
         throw new NewerSchemaException(last.getVersion().getVersion(), last.getDescription());
       }
       throw e;
+    }
+  }
+
+  /** Throws {@link NewerSchemaException} if a later release has migrated since {@link #migrate}. */
+  public static void requireKnownSchema(Connection session) throws SQLException {
+    record Applied(String version, String description) {}
+    Tx.Row<Applied> applied = row -> new Applied(row.getString(1), row.getString(2));
+    var last = new Tx(session, SQL).one("last_migration", applied).orElseThrow();
+    if (!SchemaHistory.has(MIGRATIONS, last.version())) {
+      throw new NewerSchemaException(last.version(), last.description());
     }
   }
 

@@ -43,6 +43,16 @@ public final class SchemaHistory {
     }
   }
 
+  /** Whether a folder of the class path has the migration with this number. */
+  public static boolean has(String folder, String version) {
+    try {
+      return fileNames(folder + "/").stream()
+          .anyMatch(name -> name.startsWith("V" + version + "__"));
+    } catch (IOException | URISyntaxException e) {
+      throw new IllegalStateException("can't list the migrations in " + folder, e);
+    }
+  }
+
   private static List<String> fileNames(String folder) throws IOException, URISyntaxException {
     var url = SchemaHistory.class.getResource("/" + folder);
     if (url.openConnection() instanceof JarURLConnection jar) {
