@@ -50,6 +50,27 @@ public final class TenantShares {
     this.refusal = refusal;
   }
 
+  /** How much of the budget the other tenants hold, which decides what a tenant's pop may take. */
+  public enum Pressure {
+    /** Some is left. A pop may return all that was read for it, since that is charged already. */
+    NONE(Long.MAX_VALUE),
+    /** All of it. A slow reader must not keep a whole segment's messages on top of that. */
+    EXHAUSTED(PART_BYTES_MIN),
+    /** Half as much again. A pop gets one message, if that is small enough to need no share. */
+    OVERDRAWN(SMALL_BYTES);
+
+    private final long popBytesMax;
+
+    Pressure(long popBytesMax) {
+      this.popBytesMax = popBytesMax;
+    }
+
+    /** The size at which a pop's response ends, however much was read for it. */
+    public long popBytesMax() {
+      return popBytesMax;
+    }
+  }
+
   /** One request's memory reservation, held until {@link #close()}. */
   public final class Share implements AutoCloseable {
     private final UUID tenant;
@@ -173,6 +194,23 @@ public final class TenantShares {
       return Math.max(available / PARTS, Math.min(available, PART_BYTES_MIN));
     }
     return budget.held(tenant) == 0 && budget.free() > -budget.capacity() / 2 ? SMALL_BYTES : 0;
+  }
+
+  /**
+   * The {@link #allowance} of a pop. It is never 0 for a tenant that holds nothing, so the caller
+   * must observe the {@link #pressure} too.
+   */
+  public synchronized long popAllowance(UUID tenant) {
+    long allowance = allowance(tenant);
+    return allowance == 0 && budget.held(tenant) == 0 ? SMALL_BYTES : allowance;
+  }
+
+  public synchronized Pressure pressure(UUID tenant) {
+    long left = budget.free() + budget.held(tenant);
+    if (left > 0) {
+      return Pressure.NONE;
+    }
+    return left > -budget.capacity() / 2 ? Pressure.EXHAUSTED : Pressure.OVERDRAWN;
   }
 
   private synchronized void add(UUID tenant, long bytes) {

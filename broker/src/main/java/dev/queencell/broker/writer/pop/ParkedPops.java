@@ -241,6 +241,10 @@ public final class ParkedPops {
           if (responses.allowance(tenant) > 0) {
             pops.forEach(this::markForMatch);
             pops.clear();
+          } else if (responses.popAllowance(tenant) > 0) {
+            // Another try for a large message would only read its segment again.
+            pops.stream().filter(pop -> !pop.metLargeMessage).forEach(this::markForMatch);
+            pops.removeIf(pop -> !pop.metLargeMessage);
           }
         });
     withoutCapacity.values().removeIf(Set::isEmpty);

@@ -7,6 +7,8 @@ import dev.queencell.broker.engine.PopResult;
 import dev.queencell.broker.engine.PopResult.Claim;
 import dev.queencell.broker.engine.PopResult.Run;
 import dev.queencell.broker.rule.Visibility;
+import dev.queencell.broker.share.TenantShares;
+import dev.queencell.broker.share.TenantShares.Pressure;
 import dev.queencell.broker.store.Frames;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.store.Timeline;
@@ -76,6 +78,8 @@ public final class PopClaims {
   /** The allowance, or more for segments that were read for the pop and are charged already. */
   private long bytesMax;
 
+  private final Pressure pressure;
+
   private boolean lacksCapacity;
 
   /** No further partition is claimed in this round. */
@@ -95,7 +99,7 @@ public final class PopClaims {
       Offers source,
       PopCommand pop,
       UUID leaseId,
-      long allowance,
+      TenantShares responses,
       OpenCommit commit,
       long nanoTime) {
     this.source = source;
@@ -104,12 +108,14 @@ public final class PopClaims {
     this.nowMicros = commit.nowMicros();
     this.timeline = commit.timeline();
     this.nanoTime = nanoTime;
+    this.pressure = responses.pressure(pop.tenant);
+    int batch = pressure == Pressure.OVERDRAWN ? 1 : pop.request.batch();
     this.wanted =
         pop.request.terms().isForTarget()
-            ? Math.min(pop.request.batch(), TargetGroup.places(pop.group.queue, nowMicros))
-            : pop.request.batch();
+            ? Math.min(batch, TargetGroup.places(pop.group.queue, nowMicros))
+            : batch;
     this.patient = pop.reads.mayGoOn();
-    this.allowance = Math.min(RESPONSE_BYTES_MAX, allowance);
+    this.allowance = Math.min(RESPONSE_BYTES_MAX, responses.popAllowance(pop.tenant));
     this.bytesMax = this.allowance;
   }
 
@@ -174,9 +180,9 @@ public final class PopClaims {
       return;
     }
     if (!cursor.fetched.isEmpty()) {
+      long ceiling = Math.min(RESPONSE_BYTES_MAX, pressure.popBytesMax());
       bytesMax =
-          Math.max(
-              bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, RESPONSE_BYTES_MAX));
+          Math.max(bytesMax, Math.clamp(bytes + Segment.bytesOf(cursor.fetched), 1, ceiling));
     }
     source.collect(cursor, this);
     if (cursor.fetching) {
@@ -254,14 +260,16 @@ public final class PopClaims {
   }
 
   /**
-   * Ends the collecting. False when there is no offer, or the pop waits for its reads; the cursors
-   * are then ready for others.
+   * Ends the collecting. False when there is no offer, or the pop waits for its reads or for
+   * memory; the cursors are then ready for others.
    */
   boolean settle() {
     if (!reading.isEmpty()) {
       pop.reads.addRound(reading, widths, nowMicros);
     }
-    if (offers.isEmpty() || (patient && !reading.isEmpty())) {
+    pop.metLargeMessage = pressure == Pressure.OVERDRAWN && bytes > pressure.popBytesMax();
+    lacksCapacity |= pop.metLargeMessage;
+    if (offers.isEmpty() || pop.metLargeMessage || (patient && !reading.isEmpty())) {
       offers.reversed().forEach(offer -> offer.cursor().lineUp(true));
       return false;
     }

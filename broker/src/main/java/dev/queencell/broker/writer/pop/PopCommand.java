@@ -68,6 +68,10 @@ public final class PopCommand extends Command implements PopTicket {
   public Group group;
 
   Alarms.Alarm<Runnable> alarm;
+
+  /** The pop's next message was too large for an overdrawn budget of responses. */
+  boolean metLargeMessage;
+
   final PopReads reads = new PopReads();
 
   private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);

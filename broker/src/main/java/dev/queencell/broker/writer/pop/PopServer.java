@@ -30,7 +30,7 @@ public record PopServer(
   PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.leaseId();
     var leaseId = pop.request.autoAck() ? null : chosen == null ? commit.mint() : chosen;
-    return new PopClaims(offers, pop, leaseId, responses.allowance(pop.tenant), commit, nanoTime);
+    return new PopClaims(offers, pop, leaseId, responses, commit, nanoTime);
   }
 
   /** Serves the pop with its offers. False when there are none, or the pop waits for its reads. */

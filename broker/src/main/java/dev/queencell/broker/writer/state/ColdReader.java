@@ -118,7 +118,7 @@ public final class ColdReader {
   private List<Optional<List<Segment>>> readShort(
       Storage.Reader stored, UUID tenant, List<ScatteredRead> reads) throws SQLException {
     return ScatteredRead.together(
-        stored.segments(), reads, Math.min(BATCH_BYTES_MAX, shares.responses.allowance(tenant)));
+        stored.segments(), reads, Math.min(BATCH_BYTES_MAX, shares.responses.popAllowance(tenant)));
   }
 
   /** Whether some messages are probably small enough to be read with those of other partitions. */
@@ -227,7 +227,7 @@ public final class ColdReader {
     share.resize(Segment.bytesOf(cursor.fetched));
     SqlFunction<StoredSegments, Optional<List<Segment>>> alone =
         reader -> {
-          long bytesMax = shares.responses.allowance(cursor.tenant());
+          long bytesMax = shares.responses.popAllowance(cursor.tenant());
           if (bytesMax == 0) {
             return Optional.empty();
           }
