@@ -8,12 +8,15 @@ import dev.queencell.proxy.TenantState.Tenant;
 import dev.queencell.testsupport.Await;
 import dev.queencell.testsupport.JavaProcess;
 import dev.queencell.testsupport.SharedService;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -85,6 +88,55 @@ class FullCellIT extends EdgeFixture {
           burst(large);
           return waitedMs(tenant) > 0;
         });
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {30_000, 300_000})
+  void aPushWhoseClientHasClosedDuringALongWaitIsDropped(int payloadBytes) {
+    state.useBroker(bench.broker.port());
+    tenant = state.tenant("bench");
+    var other = state.tenant("bench");
+
+    // On a busy machine, the window may be free again before the push comes.
+    Await.until(
+        "a push is dropped",
+        () -> {
+          bench.broker.reset();
+          push(other, ONE);
+          return isDroppedBehindOthers(pushOf(payloadBytes));
+        });
+  }
+
+  /** Sends a push behind large ones, which the broker holds, and closes the sending side. */
+  private boolean isDroppedBehindOthers(String body) {
+    int count = 6 * CPUS;
+    var arrived = new AtomicInteger();
+    var over = new CountDownLatch(1);
+    bench.broker.respondWith(
+        (ctx, _) -> {
+          arrived.incrementAndGet();
+          over.await();
+          RecordingBroker.json(ctx, 201, "[]");
+        });
+    var ahead = atOnce(count, _ -> () -> push(tenant, pushOf(1_000_000)));
+    Await.until("the window is full", () -> arrived.get() > CPUS);
+    try (var socket = call("POST", "/api/v1/push").body(body).open()) {
+      socket.shutdownOutput();
+      Await.until("the others are sent", () -> arrived.get() >= count);
+      over.countDown();
+      boolean isUnanswered = socket.getInputStream().read() == -1;
+      ahead.forEach(push -> assertEquals(201, push.join().status()));
+      assertEquals(isUnanswered ? count : count + 1, arrived.get());
+      return isUnanswered;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } finally {
+      over.countDown();
+    }
+  }
+
+  private static String pushOf(int payloadBytes) {
+    return "{\"items\":[{\"queue\":\"q\",\"payload\":\"%s\"}]}".formatted("x".repeat(payloadBytes));
   }
 
   /** The broker responds after the last call, so each keeps its place for as long as it may. */

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
@@ -230,5 +231,13 @@ public abstract class ConnectionExchange implements AsyncExchange {
   public final void sendNothing() {
     responseStatus(HttpStatus.NO_CONTENT_204);
     write(null, true, null, () -> {});
+  }
+
+  /**
+   * Reads the connection in the selector's next turn, and reports there whether the client has
+   * closed its side. A close shows only once the request's body has been read.
+   */
+  public final void probeClient(Consumer<Boolean> hasEnded) {
+    selector().later(() -> hasEnded.accept(connection.probeClient()));
   }
 }

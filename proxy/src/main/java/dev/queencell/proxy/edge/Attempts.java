@@ -115,9 +115,9 @@ final class Attempts {
   }
 
   /**
-   * Whether the request is dropped if its client disconnects while the broker is unavailable, so
-   * that the client's own retry causes no duplicate. An acknowledgement is kept: it is harmless,
-   * and saves other consumers the wait for the lease's expiry.
+   * Whether the request is dropped if its client disconnects while it waits in the proxy, so that
+   * the client's own retry causes no duplicate. An acknowledgement is kept: it is harmless, and
+   * saves other consumers the wait for the lease's expiry.
    */
   boolean endsWithClient() {
     return !uploads() && !exchange.route.is(Operation.ACK);

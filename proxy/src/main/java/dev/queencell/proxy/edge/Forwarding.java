@@ -128,7 +128,7 @@ final class Forwarding implements ResponseReceiver {
   private void attempt() {
     if (state instanceof AwaitsBroker) {
       attempts.followCluster();
-      // From here on a push is carried out even if its client disconnects.
+      // Once it is sent, a push is carried out even if its client disconnects.
       watch.close();
     }
     if (edge.outageQueue.isGone(attempts.cell())) {
@@ -136,7 +136,7 @@ final class Forwarding implements ResponseReceiver {
     } else if (attempts.mayDouble()) {
       giveUp(Trouble.IN_DOUBT, Refusals.brokerBrokeOff());
     } else if (exchange.place.tryEnter(step(), bodyBytes())) {
-      send();
+      sendUnlessAbandoned();
     } else {
       awaitPlace();
     }
@@ -158,8 +158,20 @@ final class Forwarding implements ResponseReceiver {
     attempts.noteDelay();
     exchange.place.await(
         exchange.leftMs(),
-        () -> onSelector(this::send),
+        () -> onSelector(this::sendUnlessAbandoned),
         () -> onSelector(() -> giveUp(Trouble.REFUSED, Refusals.overloaded())));
+  }
+
+  /**
+   * Drops a request whose client has closed during a long wait for the window. Otherwise a full
+   * cell would spend its time on such requests, while their clients' retries wait and time out too.
+   */
+  private void sendUnlessAbandoned() {
+    if (exchange.place.hasWaitedLong() && attempts.endsWithClient()) {
+      exchange.http.probeClient(hasEnded -> guarded(hasEnded ? () -> cancel(null) : this::send));
+    } else {
+      send();
+    }
   }
 
   private void send() {
