@@ -23,6 +23,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -208,26 +210,51 @@ class FamiliesIT extends EdgeFixture {
   }
 
   @Test
-  void aFullStorageRefusesReplaysAndTheMessagesOfACycleButNotItsState() {
+  void aFullStorageAllowsReplaysAnUnchangedScheduleAndTheStateOfACycle() {
+    deadLetter();
+    deadLetter();
     var partition = deadLetter();
     var query = done(post("/streams/v1/queries", QUERY)).get("query_id");
-    var letter = done(get(tenant, "/api/v1/dlq?queue=orders")).at("/messages/0");
+    var letters = done(get(tenant, "/api/v1/dlq?queue=orders")).get("messages");
     var cycle = "{'query_id':%s,'partition_id':%s,".formatted(query, partition);
+    done(batch("timers", YEARLY));
     override("{'max_retained_bytes':1}");
     Await.until("the storage is full", () -> pushTo("orders", "p").status() == 403);
 
-    var retry =
-        "messages/%s/%s/retry"
-            .formatted(partition.asString(), letter.get("transactionId").asString());
+    var address = partition.asString() + "/" + letters.at("/0/transactionId").asString();
+    done(post("messages/" + address + "/retry", "{}"));
+    done(post("dlq/" + letters.at("/1/id").asString() + "/replay", "{}"));
+    done(post("dlq/replay", "{'queue':'orders'}"));
+    Await.until(
+        "no dead letter is left",
+        () -> done(get(tenant, "/api/v1/dlq?queue=orders")).get("messages").isEmpty());
+    done(batch("timers", YEARLY));
     for (var refused :
         List.of(
-            post(retry, "{}"),
-            post("dlq/" + letter.get("id").asString() + "/replay", "{}"),
-            post("dlq/replay", "{'queue':'orders'}"),
+            batch("timers", YEARLY.replace("MQ==", "MTIz")),
+            batch("timers", YEARLY.replace("0 0 1 1", "0 0 2 1")),
+            batch("timers", YEARLY.replace("'k'", "'other'")),
             post("/streams/v1/cycle", cycle + "'push_items':[{'queue':'f','data':1}]}"))) {
       assertRefused(403, "storage_quota_exceeded", refused);
     }
     done(post("/streams/v1/cycle", cycle + "'state_ops':[{'type':'upsert','key':'k','value':1}]}"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"max_retained_bytes", "monthly_msgs_quota"})
+  void aWorkerStoresItsResultWithItsAcknowledgementBeyondAQuota(String quota) {
+    override("{'%s':1}".formatted(quota));
+    done(push(tenant, ONE));
+    Await.until("the quota is used up", () -> pushTo("other", "p").status() == 403);
+    var job = done(get(tenant, "/api/v1/pop/queue/orders")).at("/messages/0");
+    var ack =
+        "{'type':'ack','status':'completed','partitionId':%s,'transactionId':%s,'leaseId':%s}"
+            .formatted(job.get("partitionId"), job.get("transactionId"), job.get("leaseId"));
+
+    assertEquals(403, riders(PUT, "").status());
+    done(post("transaction", "{'operations':[" + ack + "],'kv':[" + PUT + "]}"));
+
+    assertTrue(post("kv", "[" + GET + "]").text().contains("mine"));
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.queencell.broker.deadletters;
 
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.deadletters.DeadLetters.DeadLetter;
+import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
@@ -158,8 +159,7 @@ public record DeadLetterRoutes(
       throw new HttpProblem(500, "dlq lookup failed: " + e.getMessage(), null);
     }
     return newest
-        .flatMap(
-            id -> deadLetters.replay(tenant, id, null, null, request.exchange.caps().onlyStorage()))
+        .flatMap(id -> deadLetters.replay(tenant, id, null, null, QueueCaps.NONE))
         .orElseGet(() -> notFound(address(request), NO_ROW_AT_ADDRESS));
   }
 

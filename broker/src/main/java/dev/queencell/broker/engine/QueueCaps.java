@@ -3,6 +3,7 @@ package dev.queencell.broker.engine;
 import dev.queencell.api.plan.PlanHeaders;
 import dev.queencell.api.plan.PlanLimit;
 import dev.queencell.platform.HttpProblem;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 
 /**
@@ -34,9 +35,20 @@ public final class QueueCaps {
   /** False in shadow mode, where a request over a cap is only reported. */
   public final boolean isEnforced;
 
-  private volatile PlanLimit exceeded;
+  /** Shared with the copy that {@link #withoutStorage} makes. */
+  private final AtomicReference<PlanLimit> exceeded;
 
   private QueueCaps(int queuesMax, int partitionsMax, long retainedBytesMax, boolean isEnforced) {
+    this(queuesMax, partitionsMax, retainedBytesMax, isEnforced, new AtomicReference<>());
+  }
+
+  private QueueCaps(
+      int queuesMax,
+      int partitionsMax,
+      long retainedBytesMax,
+      boolean isEnforced,
+      AtomicReference<PlanLimit> exceeded) {
+    this.exceeded = exceeded;
     this.queuesMax = queuesMax;
     this.partitionsMax = partitionsMax;
     this.retainedBytesMax = retainedBytesMax;
@@ -64,9 +76,9 @@ public final class QueueCaps {
         : caps;
   }
 
-  /** The same storage quota without caps on queues and partitions. */
-  public QueueCaps onlyStorage() {
-    return new QueueCaps(PlanHeaders.NO_LIMIT, PlanHeaders.NO_LIMIT, retainedBytesMax, true);
+  /** The same caps on queues and partitions, without the storage quota. */
+  public QueueCaps withoutStorage() {
+    return new QueueCaps(queuesMax, partitionsMax, TenantLimits.UNLIMITED, isEnforced, exceeded);
   }
 
   /** Whether queues and partitions are without a cap. */
@@ -88,11 +100,11 @@ public final class QueueCaps {
     if (isEnforced) {
       throw new HttpProblem(403, text, "quota_exceeded").limitedBy(cap.column());
     }
-    exceeded = cap;
+    exceeded.set(cap);
   }
 
   /** The cap that would have refused the request outside shadow mode; null for none. */
   public PlanLimit exceeded() {
-    return exceeded;
+    return exceeded.get();
   }
 }

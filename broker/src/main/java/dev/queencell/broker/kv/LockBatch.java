@@ -65,7 +65,7 @@ final class LockBatch implements TransactionParticipant {
   }
 
   @Override
-  public boolean needsQuota() {
+  public boolean needsQuota(ParticipantContext context) {
     return operations.stream().anyMatch(one -> one.op().equals("acquire"));
   }
 

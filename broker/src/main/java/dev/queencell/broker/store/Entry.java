@@ -46,6 +46,11 @@ public record Entry(
         row.getBytes("value"));
   }
 
+  /** The stored size of the value, also when it was not read. */
+  public int valueBytes() {
+    return bytes - Slice.utf8(key.key() + attributes).length();
+  }
+
   public Entry withoutValue() {
     return new Entry(
         key, version, createdAtMicros, updatedAtMicros, dueAtMicros, bytes, attributes, null);

@@ -71,7 +71,7 @@ final class Cycle implements TransactionParticipant {
   }
 
   @Override
-  public boolean needsQuota() {
+  public boolean needsQuota(ParticipantContext context) {
     return !body.pushes().isEmpty();
   }
 

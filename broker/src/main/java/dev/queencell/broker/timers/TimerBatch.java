@@ -90,6 +90,33 @@ public final class TimerBatch implements TransactionParticipant {
     return schedules();
   }
 
+  /** Applications set their schedules at every start, also while their storage is full. */
+  @Override
+  public boolean needsQuota(ParticipantContext context) {
+    return operations.stream().anyMatch(one -> one instanceof Put put && !repeats(context, put));
+  }
+
+  /** Whether a schedule is set as it is. Its payload is not in memory, so only sizes compare. */
+  private static boolean repeats(ParticipantContext context, Put put) {
+    var entry = context.entry(put.key());
+    var timer = entry == null ? null : PendingTimer.of(entry);
+    if (timer == null || timer.schedule() == null) {
+      return false;
+    }
+    var headers = put.headers();
+    int payloadBytes = put.payload().length;
+    if (timer.sealed()) {
+      headers = headers == null ? null : Slice.of(context.sealed(headers));
+      payloadBytes = context.sealed(Slice.of(put.payload())).length;
+    }
+    int formerHeaderBytes = timer.headers() == null ? 0 : Slice.utf8(timer.headers()).length();
+    return timer.schedule().rule().equals(put.rule())
+        && timer.partition().equals(put.partition())
+        && timer.txn().equals(put.txn())
+        && payloadBytes <= entry.valueBytes()
+        && (headers == null || headers.length() <= formerHeaderBytes);
+  }
+
   @Override
   public List<EntryKey> keys() {
     var own = operations.stream().map(TimerOperation::key);

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.CommandKind;
 import dev.queencell.broker.engine.Destination;
 import dev.queencell.broker.engine.PushItem;
@@ -146,10 +147,13 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
       abandon();
       return;
     }
-    requireStorage(parts.appends.quota());
+    if (!parts.entries.knows(entryKeys, this)) {
+      return;
+    }
     var context = new ParticipantContext(parts, this);
+    boolean needsMargin = requireStorage(context, parts.appends.quota());
     var step =
-        parts.capCheck.admit(this, caps, destinations) && parts.entries.knows(entryKeys, this)
+        parts.capCheck.admit(this, caps, destinations)
             ? prepareParticipants(context)
             : Step.READING;
     if (step == Step.READY) {
@@ -167,6 +171,9 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
     if (step == Step.REFUSED) {
       finish(refusal);
     } else if (step == Step.READY) {
+      if (needsMargin) {
+        useMargin(parts.appends.quota());
+      }
       participants.forEach(participant -> participant.apply(context));
       var results = new Result[items.length];
       Set<Queue> touched = new HashSet<>();
@@ -177,13 +184,38 @@ public final class TransactionCommand extends WriterCommand<Outcome> implements 
     }
   }
 
-  private void requireStorage(StorageQuota quota) {
-    if (pushes().findAny().isPresent()
-        || participants.stream().anyMatch(TransactionParticipant::needsQuota)) {
-      quota.require(tenant, caps);
-    } else if (participants.stream().anyMatch(TransactionParticipant::grows)) {
-      quota.requireForStreamState(tenant, caps);
+  /**
+   * Refuses a transaction that adds to a full tenant's storage, unless it may complete a message.
+   *
+   * @return true when the transaction fits only into the quota's margin
+   */
+  private boolean requireStorage(ParticipantContext context, StorageQuota quota) {
+    if (pushes().findAny().isEmpty()
+        && participants.stream().noneMatch(participant -> participant.needsQuota(context))) {
+      if (participants.stream().anyMatch(TransactionParticipant::grows)) {
+        quota.requireForStreamState(tenant, caps);
+      }
+      return false;
     }
+    if (quota.refuses(tenant, caps)
+        && operations.stream().anyMatch(TransactionCommand::completes)
+        && quota.marginAdmits(tenant, caps, bytes)) {
+      return true;
+    }
+    quota.require(tenant, caps);
+    return false;
+  }
+
+  private static boolean completes(Operation operation) {
+    return operation instanceof Ack(_, var ack) && ack.status() == AckStatus.COMPLETED;
+  }
+
+  /** The margin is for workers: a transaction that completes no leased message is refused. */
+  private void useMargin(StorageQuota quota) {
+    if (batches.keySet().stream().noneMatch(AckBatch::completesLeased)) {
+      quota.require(tenant, caps);
+    }
+    quota.copied(tenant, bytes);
   }
 
   private Stream<PushItem> pushes() {

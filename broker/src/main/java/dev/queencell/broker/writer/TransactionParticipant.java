@@ -63,8 +63,8 @@ public interface TransactionParticipant {
     return false;
   }
 
-  /** Whether a full storage quota refuses the participant. */
-  default boolean needsQuota() {
+  /** Whether a full storage quota refuses the participant, whose entries are known by now. */
+  default boolean needsQuota(ParticipantContext context) {
     return grows();
   }
 

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import static dev.queencell.broker.engine.AckStatus.COMPLETED;
 import static dev.queencell.broker.engine.AckStatus.DLQ;
+import static dev.queencell.broker.engine.AckStatus.FAILED;
 import static dev.queencell.broker.writer.SimulatedQueue.texts;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -12,6 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.api.plan.PlanHeaders;
+import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
 import dev.queencell.broker.engine.EngineResults;
 import dev.queencell.broker.engine.GroupCommands.CursorKey;
@@ -22,10 +24,12 @@ import dev.queencell.broker.engine.PushItem;
 import dev.queencell.broker.engine.QueueCaps;
 import dev.queencell.broker.engine.Received;
 import dev.queencell.broker.engine.TenantLimits;
+import dev.queencell.broker.engine.Transactions;
 import dev.queencell.broker.store.Slice;
 import dev.queencell.broker.writer.admin.Inventories;
 import dev.queencell.broker.writer.calls.GroupCalls;
 import dev.queencell.broker.writer.calls.QueueCalls;
+import dev.queencell.broker.writer.calls.TransactionCalls;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.platform.Json;
 import java.time.Duration;
@@ -107,6 +111,49 @@ class StorageQuotaTest {
     assertNull(push("accepted"));
 
     assertEquals(List.of("crosses the quota", "direct", "accepted"), texts(queue.pop(9)));
+  }
+
+  /** Acknowledges a message and pushes a result, in one transaction through a proxy. */
+  private Transactions.Outcome commit(AckItem ack, int resultBytes) {
+    var result = new PushItem("results", "p", null, null, Slice.utf8("x".repeat(resultBytes)));
+    var operations =
+        List.<Transactions.Operation>of(
+            new Transactions.Ack(PopRequest.QUEUE_MODE, ack), new Transactions.Push(result, null));
+    var request = new Transactions.Request(queue.tenant(), operations, List.of(), CAPS);
+    return new TransactionCalls(simulation.engine().calls()).execute(request, List.of());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void aTransactionThatCompletesALeasedMessageMayUseHalfOfTheMargin(String delivery) {
+    queue.configure("'delivery':'%s'".formatted(delivery)).push("a", "b");
+    store(QUOTA + GIB / 2 - 150_000);
+    assertNotNull(push("refused"));
+    var first = SimulatedQueue.item(pop().getFirst(), COMPLETED);
+    assertNull(commit(first, 100_000).reason());
+
+    var second = SimulatedQueue.item(pop().getFirst(), COMPLETED);
+
+    assertThrows(HttpProblem.class, () -> commit(second, 100_000));
+    assertEquals(Transactions.Reason.ACK_REJECTED, commit(first, 1).reason());
+    assertNull(commit(second, 1).reason());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"span", "shared"})
+  void neitherAFailureNorAnExpiredLeaseOpensTheMargin(String delivery) {
+    queue.configure("'delivery':'%s','leaseTime':10".formatted(delivery)).push("a");
+    store(QUOTA);
+    var message = pop().getFirst();
+    assertThrows(HttpProblem.class, () -> commit(SimulatedQueue.item(message, FAILED), 1));
+    simulation.pass(Duration.ofSeconds(11));
+
+    var own = SimulatedQueue.item(message, COMPLETED);
+    var late =
+        new AckItem(own.transactionId(), own.partitionId(), COMPLETED, null, null, false, -1);
+
+    assertThrows(HttpProblem.class, () -> commit(late, 1));
+    assertEquals(List.of("a"), texts(pop()));
   }
 
   @Test

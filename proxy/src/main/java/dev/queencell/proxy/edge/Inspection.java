@@ -6,6 +6,7 @@ import dev.queencell.api.route.Operation;
 import dev.queencell.platform.HttpProblem;
 import dev.queencell.proxy.body.Messages;
 import dev.queencell.proxy.body.PushScan;
+import dev.queencell.proxy.directory.ClusterStatus;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -132,7 +133,7 @@ record Inspection(ProxyExchange exchange) {
     var found = scan(body, shape);
     var messages = found == null ? null : checked(found, shape);
     HttpProblem block = Gatekeeper.pushBlock(exchange.cluster());
-    if (block != null && !passesBlock(found, shape)) {
+    if (block != null && !passesBlock(found, shape) && !passesMonth(found, shape, body)) {
       hintAtCancelling();
       throw block;
     }
@@ -153,6 +154,22 @@ record Inspection(ProxyExchange exchange) {
     if (found.messages().count() > 0) {
       exchange.limits.admit(messages);
     }
+  }
+
+  /**
+   * A used-up month stops new messages, but not a worker that acknowledges its job and stores the
+   * result: the refusal would fail the job until it is a dead letter.
+   */
+  private boolean passesMonth(PushScan.Found found, PushScan.Shape shape, byte[] body) {
+    if (exchange.cluster().status() == ClusterStatus.PUSH_BLOCKED
+        || shape != PushScan.Shape.TRANSACTION
+        || found == null
+        || found.messages().count() > 0
+        || found.state().hasTimers()) {
+      return false;
+    }
+    var request = Members.of(body, "operations", "type");
+    return request.size("operations") > 0 && request.all("operations", Inspection::acknowledges);
   }
 
   private static boolean passesBlock(PushScan.Found found, PushScan.Shape shape) {

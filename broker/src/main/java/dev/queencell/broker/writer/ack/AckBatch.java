@@ -3,6 +3,7 @@ package dev.queencell.broker.writer.ack;
 import dev.queencell.api.grant.Grants;
 import dev.queencell.broker.engine.AckItem;
 import dev.queencell.broker.engine.AckOutcome;
+import dev.queencell.broker.engine.AckStatus;
 import dev.queencell.broker.engine.PartitionId;
 import dev.queencell.broker.engine.TransactionKey;
 import dev.queencell.broker.rule.AckRules.Verdict;
@@ -12,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 
 /**
  * The acknowledgements of one request that name the same partition and consumer group. {@link
@@ -99,6 +101,12 @@ public final class AckBatch {
     this.items = items;
     this.keys = new TransactionKey[items.size()];
     Arrays.setAll(keys, i -> TransactionKey.of(items.get(i).transactionId()));
+  }
+
+  /** Whether a batch that is {@link Step#READY} completes a message that is leased now. */
+  public boolean completesLeased() {
+    return IntStream.range(0, items.size())
+        .anyMatch(i -> items.get(i).status() == AckStatus.COMPLETED && acks.isLeased(i));
   }
 
   Step refused(String error) {

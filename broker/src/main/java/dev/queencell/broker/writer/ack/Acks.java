@@ -10,8 +10,11 @@ public sealed interface Acks permits SpanAcks, MessageAcks {
   /** Decides and changes nothing; called anew after each read, against what is true by then. */
   AckBatch.Step prepare(WriterCommand<?> waiter);
 
-  /** What becomes of an item; after a {@link #prepare} that was ready, like the next two. */
+  /** What becomes of an item; after a {@link #prepare} that was ready, like the next three. */
   Verdict verdict(int index);
+
+  /** Whether an item's message is under a lease that has not expired. */
+  boolean isLeased(int index);
 
   /** The size of the messages that become dead letters. */
   long deadLetterBytes();

@@ -396,6 +396,11 @@ final class MessageAcks implements Acks {
   }
 
   @Override
+  public boolean isLeased(int index) {
+    return messages[index] != null && messages[index].isHeld(commit.nowMicros());
+  }
+
+  @Override
   public AckOutcome[] apply() {
 
     var filed = new boolean[messages.length];

@@ -357,6 +357,15 @@ final class SpanAcks implements Acks {
         : decision.verdict(offsets[index], statuses[index]);
   }
 
+  @Override
+  public boolean isLeased(int index) {
+    var lease = cursor.lease;
+    return lease != null
+        && lease.isLive(leases.nanoTime())
+        && offsets[index] > cursor.committed
+        && offsets[index] <= lease.end;
+  }
+
   /** The error that was sent for a message, else the first error of the call; or null. */
   private String error(long offset) {
     String first = null;

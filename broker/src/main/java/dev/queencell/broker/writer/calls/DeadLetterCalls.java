@@ -51,10 +51,11 @@ public record DeadLetterCalls(Term term) {
 
   /**
    * Appends a letter's message and removes its row: both or neither. The reason is {@code
-   * PARTICIPANT} when the row is gone with its queue.
+   * PARTICIPANT} when the row is gone with its queue. The storage quota does not apply, since the
+   * message takes the letter's place.
    */
   public Transactions.Outcome replay(UUID tenant, Transactions.Push push, Row row, QueueCaps caps) {
-    var request = new Transactions.Request(tenant, List.of(push), List.of(), caps);
+    var request = new Transactions.Request(tenant, List.of(push), List.of(), caps.withoutStorage());
     var removal =
         new TransactionParticipant() {
 

@@ -53,7 +53,6 @@ public final class ReplayCommand extends WriterCommand<Step> {
       job = job.ended(ReplayJob.State.FAILED, "the queue was deleted");
     } else if (letters.isEmpty()) {
       if (job.isRunning()) {
-        appends.quota().require(tenant, caps);
         if (!capCheck.admit(this, caps, List.of(firstDestination(source, destination)))) {
           return;
         }

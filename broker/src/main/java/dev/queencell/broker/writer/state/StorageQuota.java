@@ -20,7 +20,8 @@ import java.util.function.ToLongFunction;
  *
  * <p>A tenant is <em>full</em> once it reaches its quota, until it is down to nine tenths of it, so
  * that refusals don't flap. Consuming goes on meanwhile, so messages may still become dead letters
- * until the tenant exceeds its quota by a margin: the quota once more, within bounds.
+ * until the tenant exceeds its quota by a margin: the quota once more, within bounds. Workers may
+ * use the first half of that margin to store the results of the jobs that they complete.
  */
 public final class StorageQuota {
   private static final long MARGIN_BYTES_MIN = 8L << 20;
@@ -55,12 +56,27 @@ public final class StorageQuota {
    * @throws HttpProblem 403 with what takes up the storage
    */
   public void require(UUID tenant, QueueCaps caps) {
-    if (isFull(tenant, caps.retainedBytesMax)) {
+    if (refuses(tenant, caps)) {
       throw refusal(tenant);
     }
   }
 
-  /** The same for the state of a stream, which must grow for its query to go on consuming. */
+  /** Whether {@link #require} refuses. */
+  public boolean refuses(UUID tenant, QueueCaps caps) {
+    return isFull(tenant, caps.retainedBytesMax);
+  }
+
+  /** Whether a full tenant may store so many bytes more, with the completion of a message. */
+  public boolean marginAdmits(UUID tenant, QueueCaps caps, long bytes) {
+    long bytesMax = caps.retainedBytesMax;
+    return bytesOf(tenant) + bytes - marginBytes(bytesMax) / 2 <= bytesMax;
+  }
+
+  private static long marginBytes(long bytesMax) {
+    return Math.clamp(bytesMax, MARGIN_BYTES_MIN, MARGIN_BYTES_MAX);
+  }
+
+  /** Like {@link #require}, for the state of a stream, which must grow for its query to consume. */
   public void requireForStreamState(UUID tenant, QueueCaps caps) {
     long bytesMax = caps.retainedBytesMax;
     if (bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - MARGIN_BYTES_MAX > bytesMax) {
@@ -115,8 +131,7 @@ public final class StorageQuota {
   /** Whether a tenant stores so much that no more of its messages may become dead letters. */
   public boolean isFarOver(UUID tenant) {
     long bytesMax = tenants.limits(tenant).get(PlanLimit.MAX_RETAINED_BYTES);
-    return bytesMax != TenantLimits.UNLIMITED
-        && bytesOf(tenant) - Math.clamp(bytesMax, MARGIN_BYTES_MIN, MARGIN_BYTES_MAX) > bytesMax;
+    return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) - marginBytes(bytesMax) > bytesMax;
   }
 
   /** Whether a tenant stores more than a share of its quota. */
@@ -125,7 +140,7 @@ public final class StorageQuota {
     return bytesMax != TenantLimits.UNLIMITED && bytesOf(tenant) > bytesMax * share;
   }
 
-  /** Counts a copy until the next measurement. */
+  /** Counts a copy, or a result in the margin, until the next measurement. */
   public void copied(UUID tenant, long bytes) {
     measured.computeIfPresent(tenant, (_, before) -> before + bytes);
   }
