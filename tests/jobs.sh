@@ -206,10 +206,15 @@ STARTS_JVMS='load (cells|quick-java)'
 mapfile -t SLOW_SCRIPT_TESTS < <(grep -rlxE --include='*.bats' "$STARTS_JVMS" tests | sort)
 mapfile -t QUICK_SCRIPT_TESTS < <(grep -rLxE --include='*.bats' "$STARTS_JVMS" tests | sort)
 
+# start_bats_job NAME PROGRAM [FILE]: the program takes the options of bats.
+start_bats_job() {
+  local -a tags=()
+  if ((!TEST_BREADTH)); then tags=(--filter-tags '!breadth'); fi
+  start_job "$1" "$2" --tap --timing "${tags[@]}" "${@:3}"
+}
+
 # start_script_jobs FILE…: a job for each .bats file.
 start_script_jobs() {
   local file
-  local -a tags=()
-  if ((!TEST_BREADTH)); then tags=(--filter-tags '!breadth'); fi
-  for file in "$@"; do start_job "${file##*/}" bats --tap --timing "${tags[@]}" "$file"; done
+  for file in "$@"; do start_bats_job "${file##*/}" bats "$file"; done
 }

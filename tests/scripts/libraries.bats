@@ -155,10 +155,7 @@ tutorial_worker() {
   if node --no-experimental-require-module -e ''; then node --no-experimental-require-module unit-test.cjs; fi
 }
 @test "the TypeScript library loads as plain ES modules" { node --experimental-vm-modules es-modules.mjs; }
-@test "the calls of the TypeScript library" {
-  read -r QUEEN_KEY WORKER_KEY < <(python cell.py produce,consume)
-  QUEEN_KEY=$QUEEN_KEY WORKER_KEY=$WORKER_KEY timeout 900 node typescript-calls.mjs
-}
+@test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
 
 @test "the receivers answer signed calls in FastAPI, Django and Hono" { call_receivers SignedCalls; }
 

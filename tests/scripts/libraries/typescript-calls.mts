@@ -1,6 +1,7 @@
 // What the TypeScript library does beyond the shared scenarios. All tests share one tenant.
 import { fetched } from "./wrapped-fetch.mjs";
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { type ServerResponse, createServer } from "node:http";
@@ -155,7 +156,10 @@ test("a job sees that its worker stops", async () => {
 
 test("a worker's key goes on beside other options, unless they are essential", async () => {
   const logger = { warn: (text: string) => warnings.push(text) };
-  const worker = new queencell.Queen({ key: process.env.WORKER_KEY, logger });
+  const made = execFileSync(`${process.env.PYTHON_TOOLS}/python`, ["cell.py", "produce,consume"]);
+  const keys = String(made).split(" ");
+  const [admin, worker] = keys.map((key) => new queencell.Queen({ key, logger }));
+  await admin.declare("f", { delivery: "shared", retryLimit: 20 });
   await worker.declare("f", { delivery: "shared", retryLimit: 5 });
   assert.match(warnings.at(-1)!, /changing retryLimit needs/);
   await assert.rejects(worker.declare("f", { delivery: "ordered" }), {
