@@ -27,8 +27,14 @@ function receiver(handler, options = {}) {
       return new Response(null, { status: 204, headers: { "queen-challenge": challenge } });
     const fields = jobFields(request.headers);
     try {
-      const data = JSON.parse(new TextDecoder().decode(body));
-      await handler({ data, ...fields, signal: request.signal });
+      await handler({
+        data: JSON.parse(new TextDecoder().decode(body)),
+        ...fields,
+        // Deno logs a warning for a request whose signal has been read.
+        get signal() {
+          return request.signal;
+        },
+      });
       return new Response(null, { status: 204 });
     } catch (error) {
       logger.warn(`queencell: job ${fields.transactionId} of queue ${fields.queue} failed`, error);
