@@ -17,7 +17,8 @@ setup_file() {
     -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
   chmod a+r "$FOLDER/key.pem"
   copy_home "$CELL_HOME"
-  kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1 --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
+  kit up --port-base "$(free_port_base)" --cell-cpus 1 --cell-mem 2 --enforce 1 --targets trusted \
+    --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem"
   install_libraries --cacert "$FOLDER/cert.pem"
   install_examples
   install_receivers
@@ -41,6 +42,7 @@ setup_file() {
   blocks js <"$ROOT/docs/developers/README.md" >tutorial.mts
   blocks python <"$ROOT/docs/developers/libraries.md" >manual.py
   blocks ts <"$ROOT/docs/developers/libraries.md" >manual.mts
+  blocks ts <"$ROOT/docs/developers/targets.md" >route.mts
   "$NODE_TOOLS/.bin/tsc" --strict --skipLibCheck --module node16 --target es2022 --types node ./*.{mts,cts}
 }
 
@@ -157,7 +159,7 @@ tutorial_worker() {
 @test "the TypeScript library loads as plain ES modules" { node --experimental-vm-modules es-modules.mjs; }
 @test "the calls of the TypeScript library" { new_tenant && timeout 900 node typescript-calls.mjs; }
 
-@test "the receivers answer signed calls in FastAPI, Django and Hono" { call_receivers SignedCalls; }
+@test "the receivers in FastAPI, Django and Hono answer signed calls, and get the jobs of a target" { call_receivers; }
 
 @test "a poison job uses up its own retries, and becomes a dead letter" { scenario poison_job shared ordered span; }
 @test "a job that outlasts its lease time runs once" { scenario long_job; }

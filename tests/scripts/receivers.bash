@@ -10,7 +10,7 @@ install_receivers() {
 
 new_secret() { printf 'whsec_%s' "$(openssl rand -base64 32)"; }
 
-# call_receivers [TEST…]: starts the applications of libraries/receivers, and runs its tests.
+# call_receivers: starts the applications of libraries/receivers, and runs its tests.
 call_receivers() {
   local port
   cp -R -- "$ROOT/tests/scripts/libraries/receivers" "$APP/"
@@ -21,5 +21,5 @@ call_receivers() {
   in_background "$EXAMPLE_PYTHON" app.py "$PORT" $((PORT + 1)) >>printed
   in_background node app.mjs $((PORT + 2)) >>printed
   for port in "$PORT" $((PORT + 2)); do eventually 60 curl -s -o /dev/null "http://127.0.0.1:$port/"; done
-  timeout 900 "$JUDGE_PYTHON" calls.py "$@" 3>&-
+  timeout 900 "$JUDGE_PYTHON" calls.py 3>&-
 }

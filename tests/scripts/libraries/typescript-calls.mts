@@ -195,6 +195,19 @@ test("a schedule is read and removed as a timer", async () => {
   assert.equal(await queen.cancelTimer("a", "k"), true);
 });
 
+test("a target is set twice, read and removed", async () => {
+  // The queue stays empty, so nothing calls the URL.
+  const url = `${process.env.QUEEN_URL}/jobs`;
+  const options = { secrets: `whsec_${"A".repeat(32)}`, concurrency: 2 };
+  await queen.setTarget("t", `${url}?token=1`, options);
+  const target = await queen.getTarget("t");
+  assert.deepEqual([target?.url, target?.state, target?.lastError], [url, "healthy", null]);
+  await queen.setTarget("t", `${url}?token=1`, options);
+  assert.deepEqual(await queen.getTarget("t"), target);
+  await queen.removeTarget("t");
+  assert.equal(await queen.getTarget("t"), null);
+});
+
 test("a large import leaves in pushes that suit a slow line", async () => {
   const before = fetched.length;
   await queen.sendMany(Array(12).fill({ queue: "b", data: "x".repeat(100_000) }));
