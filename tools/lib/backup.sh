@@ -20,7 +20,7 @@ cmd_backup() {
   trap 'exit 130' INT TERM HUP
   write_draft
   # A cluster that moves between the two dumps may be in neither cell's backup.
-  while [[ $(database_facts STATEPG last-move) != "$LAST_MOVE" ]]; do
+  while [[ $(must_query_database STATEPG last-move) != "$LAST_MOVE" ]]; do
     if ((++tries == BACKUP_TRIES)); then die "clusters have moved during each of $BACKUP_TRIES attempts; run this again when the moves are done"; fi
     note 'a move has begun during the backup, which begins again'
     write_draft
@@ -49,8 +49,8 @@ open_backups() {
 
 backup_owner() { printf '%s at %s' "$QUEENCELL_CELL_SLUG" "$QUEENCELL_HOME"; }
 
-# database_facts KEY NAME: what sql/NAME.sql prints between << and >>.
-database_facts() {
+# must_query_database KEY NAME: what sql/NAME.sql prints between << and >>.
+must_query_database() {
   local said selected='<<([^>%]*)>>'
   said=$(query_database "$1" "$2" "SET queencell.cell = '$QUEENCELL_CELL_SLUG';" 2>&1 9>&-) || true
   if [[ ! $said =~ $selected ]]; then die "can't ask ${1,,}: ${said%%$'\n'*}" "$(cell_command status)"; fi
@@ -59,7 +59,7 @@ database_facts() {
 
 # has_no_move: sets LAST_MOVE.
 has_no_move() {
-  LAST_MOVE=$(database_facts STATEPG last-move) || exit 1
+  LAST_MOVE=$(must_query_database STATEPG last-move) || exit 1
   [[ $LAST_MOVE != *' '* ]]
 }
 
@@ -77,7 +77,7 @@ write_draft() {
   DATABASE_BYTES=0
   rm -rf -- "$DRAFT"
   for key in PG STATEPG; do
-    facts=$(database_facts "$key" database-facts)
+    facts=$(must_query_database "$key" database-facts)
     provide_pg_tool pg_dump "${facts% *}"
     tool[$key]=$PG_TOOL DATABASE_BYTES=$((DATABASE_BYTES + ${facts#* }))
   done

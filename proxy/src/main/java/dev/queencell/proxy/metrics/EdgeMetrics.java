@@ -128,17 +128,25 @@ public final class EdgeMetrics implements AutoCloseable {
     this.backups = backups;
   }
 
+  /**
+   * Without a backup or a muted cluster, a series with an empty label shows that the metric works.
+   */
   private void addBackups(SeriesText series) {
     var known = backups.get();
-    series.gauge("queencell_backup_age_seconds", "Time since a cell's last backup began");
-    known
-        .path("age_seconds")
-        .forEachEntry((cell, age) -> series.add(age.asDouble(), List.of("of_cell", cell)));
+    var ages = known.path("age_seconds");
+    series.gauge(
+        "queencell_backup_age_seconds", "Time since a cell's last backup began; -1: none yet");
+    ages.forEachEntry((cell, age) -> series.add(age.asDouble(), List.of("of_cell", cell)));
+    if (ages.isEmpty()) {
+      series.add(-1, List.of("of_cell", ""));
+    }
+    var muted = known.path("muted_clusters");
     series.gauge("queencell_cluster_muted", "1 for a restored cluster until it is unblocked");
-    known
-        .path("muted_clusters")
-        .forEachEntry(
-            (slug, tenant) -> series.add(1, List.of("cluster", slug, "tenant", tenant.asString())));
+    muted.forEachEntry(
+        (slug, tenant) -> series.add(1, List.of("cluster", slug, "tenant", tenant.asString())));
+    if (muted.isEmpty()) {
+      series.add(0, List.of("cluster", ""));
+    }
   }
 
   /** Shows the tenant state's counts of mails, which the function gives by name. */
