@@ -174,6 +174,8 @@ class ConsoleOperatorIT extends ConsoleFixture {
     follow("initech");
     assertThat(row("initech-restored")).containsText("from the backup /srv/backup/night");
     look("tenant-restored");
+    // With a second cell the screen polls the cluster's move, and one poll can follow its deletion.
+    expectRefusal(404);
     pressIn("initech-restored", "Delete cluster");
     field("Type initech-restored to confirm").fill("initech-restored");
     confirm("Delete permanently");

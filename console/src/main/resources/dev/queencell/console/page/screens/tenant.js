@@ -209,7 +209,7 @@ export default function Tenant({ query }) {
         <${Dormant} of=${tenant.dormant} />
         <${Closed} of=${tenant.closing} reopenPath="${path}/reopen" />
         ${status === "deleting" && html`<${Deletion} path=${path} slug=${slug} />`}
-        ${cells.length > 1 && cluster && status !== "deleting" && html`<${MoveState} cluster=${cluster} />`}
+        ${cells.length > 1 && cluster && ![status, cluster.status].includes("deleting") && html`<${MoveState} cluster=${cluster} />`}
         <${Clusters} clusters=${clusters} plans=${plans} cells=${cells} chosen=${cluster} />
         ${cluster && html`<${Tabs} label="Tabs of this tenant" tabs=${tabs} />`}
         ${
