@@ -28,7 +28,7 @@ public final class RestoreCheck {
   enum Sealed {
     /** None: the operator accepts that a key is lost. */
     IGNORED,
-    /** Those in queues with encryption, and in entries. */
+    /** Those in queues with encryption, in targets and in entries. */
     USUAL,
     /** Also those in queues whose encryption is off, since it may have been on. */
     ANYWHERE
@@ -84,6 +84,7 @@ public final class RestoreCheck {
       var queues = sealed == Sealed.ANYWHERE;
       requireKeys(session, cipher, SQL.named("restore/segments").formatted(queues));
       requireKeys(session, cipher, SQL.named("restore/dead_letters").formatted(queues));
+      requireKeys(session, cipher, SQL.named("restore/targets"));
       if (tx.holds("restore/has_table", "queen.open_messages")) {
         requireKeys(session, cipher, SQL.named("restore/stragglers").formatted(queues));
       }

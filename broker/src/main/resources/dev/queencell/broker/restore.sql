@@ -28,6 +28,12 @@ JOIN queen.partitions p ON p.queue_id = q.id
 JOIN queen.open_messages o ON o.partition_id = p.id AND o.frame IS NOT NULL
 WHERE %s OR q.options ->> 'encryptionEnabled' = 'true';
 
+-- name: targets
+SELECT 'the target of the queue ' || name AS place, NULL AS codec,
+  convert_to(options #>> '{target,settings,sealed}', 'UTF8') AS bytes
+FROM queen.queues
+WHERE options #> '{target,settings}' IS NOT NULL;
+
 -- name: entries
 -- Those that have not expired; a timer that is due is still to fire.
 SELECT 'the stored state of kind ' || kind AS place, NULL AS codec, value AS bytes

@@ -242,10 +242,17 @@ final class Move implements AutoCloseable {
     Commits.requireConfirmed(session.getWarnings());
   }
 
-  /** Starts serving the tenant; false when a failover or a restore has lost the copy. */
-  boolean admit() throws SQLException {
+  /**
+   * Starts serving the tenant; false when a failover or a restore has lost the copy.
+   *
+   * @param isRestored the copy is of a backup, so its targets are stopped: they have had its jobs
+   */
+  boolean admit(boolean isRestored) throws SQLException {
     if (is(ARRIVED)) {
       writer.unload(tenant);
+      if (isRestored) {
+        tx.change("moves/stop_targets", term.nowMicros(), tenant);
+      }
       refresh();
     }
     boolean stored = is(ARRIVED) || is(HERE);

@@ -127,7 +127,7 @@ public final class MoveRoutes {
             response.put("after", stored.next().text());
           }
         }
-        case "admit" -> response.put("lost", !move.admit());
+        case "admit" -> response.put("lost", !move.admit(ctx.queryParam("restored") != null));
         case "reopen" -> move.reopen();
         case "release" -> move.release();
         case "discard" -> move.discard();

@@ -58,3 +58,11 @@ SET LOCAL enable_seqscan = off;
 -- name: away
 -- Whether a tenant that is not served here has left for good. Primary key.
 SELECT state = 'gone' FROM queen.tenant_moves WHERE tenant = ? AND state <> 'here';
+
+-- name: stop_targets
+-- Stops the targets of a tenant that is not in memory, since a broker time; see Target.Health. The unique index on
+-- tenant and name.
+UPDATE queen.queues
+SET options = jsonb_set(options, '{target,health}', options #> '{target,health}' || jsonb_build_object(
+  'stoppedBecause', 'restored', 'sinceMicros', ?::bigint - coalesce((options #>> '{timeShift,totalMicros}')::bigint, 0)))
+WHERE tenant = ? AND options #> '{target,health}' IS NOT NULL;

@@ -65,6 +65,11 @@ final class MoveCalls implements AutoCloseable {
     return json(send(step(step, "").POST(BodyPublishers.ofByteArray(Json.bytes(body)))));
   }
 
+  /** The step {@code admit} for a copy of a backup, whose targets the broker stops. */
+  JsonNode admitRestored() throws IOException {
+    return json(send(step("admit", "&restored=true").POST(BodyPublishers.noBody())));
+  }
+
   /**
    * Describes the cluster, so that a target can check that it fits. The broker may read all of the
    * cluster's data for that.

@@ -80,6 +80,6 @@ public final class RestoreCopy {
   }
 
   private static boolean admits(MoveCalls target) throws IOException {
-    return !target.take("admit").path("lost").asBoolean(false);
+    return !target.admitRestored().path("lost").asBoolean(false);
   }
 }
