@@ -43,6 +43,14 @@ Usage: tools/queue.sh COMMAND … [--json]
                              resume both pops and pushes (the default), or one of them
   purge QUEUE [--partition NAME] --yes
                              delete all messages; options, groups and dead letters stay
+  target [QUEUE]             the endpoint to which a queue's messages are POSTed, its state and last error
+  set-target QUEUE [--to URL] [--secret-file FILE] [--headers-file FILE] [--timeout SECONDS]
+         [--concurrency N] [--from all|new]
+                             set or change it, or resume it. Without --secret-file (one or two lines),
+                             a new host gets a new secret, shown once. Headers are lines of 'Name: value'
+  test-target QUEUE [--payload JSON]
+                             push {"test":true}, and wait for the outcome of its call
+  remove-target QUEUE        stop calling the endpoint; the messages stay
 
   --home DIR                 the cell (default $QUEENCELL_HOME, else .cell beside the scripts)
   --cluster SLUG             call this cluster through the cell's proxy; needs an API key
@@ -58,7 +66,7 @@ Example: tools/queue.sh replay orders --cause 'timeout after <n> ms' --per-secon
 END
 }
 
-take_options 'home= cluster= key-file= tenant= url= ca-file= json partition= group= contains= id= limit= offset= lease= cause= before= to= per-second= payload= options= status= error= wait pops pushes yes' 2 "$@"
+take_options 'home= cluster= key-file= tenant= url= ca-file= json partition= group= contains= id= limit= offset= lease= cause= before= to= per-second= payload= options= status= error= secret-file= headers-file= timeout= concurrency= from= wait pops pushes yes' 2 "$@"
 if ((${#WORDS[@]} == 0)); then
   usage >&2
   exit 2

@@ -40,6 +40,10 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
       case "pop" -> new MessageCommands(this, options).pop();
       case "ack" -> new MessageCommands(this, options).ack();
       case "configure" -> new MessageCommands(this, options).configure();
+      case "target" -> new TargetCommands(this, options).show();
+      case "set-target" -> new TargetCommands(this, options).set();
+      case "test-target" -> new TargetCommands(this, options).test();
+      case "remove-target" -> new TargetCommands(this, options).remove();
       case "dead-letter" -> deadLetter();
       case "end-lease" -> endLease();
       case "causes" -> causes();
@@ -393,7 +397,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     return call("POST", route, body.toString());
   }
 
-  private Response call(String method, String route, String body) throws InterruptedException {
+  Response call(String method, String route, String body) throws InterruptedException {
     return requireSuccess(api.send(method, "/api/v1/" + route, body));
   }
 
@@ -432,7 +436,7 @@ record QueueCommands(QueueOptions options, Api api, PrintWriter out, PrintWriter
     out.append(options.json ? json + "\n" : table.render()).flush();
   }
 
-  private void note(String text) {
+  void note(String text) {
     err.printf("queue.sh: %s%n", Table.printable(text));
   }
 

@@ -51,6 +51,18 @@ final class QueueOptions {
           Map.entry("stop", Set.of()),
           Map.entry("pause", Set.of("--pops", "--pushes")),
           Map.entry("resume", Set.of("--pops", "--pushes")),
+          Map.entry("target", Set.of()),
+          Map.entry(
+              "set-target",
+              Set.of(
+                  "--to",
+                  "--secret-file",
+                  "--headers-file",
+                  "--timeout",
+                  "--concurrency",
+                  "--from")),
+          Map.entry("test-target", Set.of("--payload")),
+          Map.entry("remove-target", Set.of()),
           Map.entry("purge", Set.of("--partition", "--yes")));
 
   private static final int LIMIT_MAX = 999_999_999;
@@ -90,6 +102,7 @@ final class QueueOptions {
   @Option(names = "--before")
   String before = "";
 
+  /** A queue; for {@code set-target} a URL. */
   @Option(names = "--to")
   String toQueue = "";
 
@@ -107,6 +120,21 @@ final class QueueOptions {
 
   @Option(names = "--error")
   String error = "";
+
+  @Option(names = "--secret-file")
+  Path secretFile;
+
+  @Option(names = "--headers-file")
+  Path headersFile;
+
+  @Option(names = "--timeout")
+  String timeoutSeconds = "";
+
+  @Option(names = "--concurrency")
+  String concurrency = "";
+
+  @Option(names = "--from")
+  String from = "";
 
   @Option(names = "--wait")
   boolean waits;
@@ -177,7 +205,7 @@ final class QueueOptions {
     }
     switch (command) {
       case "list" -> refuseIf(!name.isEmpty(), "unexpected argument '" + name + "'");
-      case "groups", "jobs" -> {}
+      case "groups", "jobs", "target" -> {}
       case "stop" -> refuseIf(name.isEmpty(), "stop needs a job");
       case "ack" ->
           refuseIf(
@@ -190,6 +218,10 @@ final class QueueOptions {
         command.equals("configure") && !isJson(queueOptions),
         "configure needs --options with a JSON object");
     refuseIf(!status.matches("completed|failed|dlq"), "--status takes completed, failed or dlq");
+    refuseIf(!payload.isEmpty() && !isJson(payload), "--payload takes JSON");
+    refuseIf(!from.matches("|all|new"), "--from takes all or new");
+    checkWhole("--timeout", timeoutSeconds, LIMIT_MAX);
+    checkWhole("--concurrency", concurrency, LIMIT_MAX);
     checkWhole("--limit", limit, LIMIT_MAX);
     checkWhole("--per-second", perSecond, PER_SECOND_MAX);
     refuseIf(
