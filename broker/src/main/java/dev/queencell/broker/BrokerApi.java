@@ -1,6 +1,7 @@
 package dev.queencell.broker;
 
 import dev.queencell.api.route.NamedPaths;
+import dev.queencell.api.targets.TargetHeaders;
 import dev.queencell.api.warmup.WarmUp;
 import dev.queencell.broker.auth.AccessControl;
 import dev.queencell.broker.browse.BrowseRoutes;
@@ -215,9 +216,13 @@ public final class BrokerApi implements AutoCloseable {
         gates.cipher());
   }
 
-  /** In this order: foreign pages, SQS, the console, tokens, and paths without a row. */
+  /**
+   * In this order: calls meant for a target, foreign pages, SQS, the console, tokens, and paths
+   * without a row.
+   */
   private static void beforeEveryRoute(
       RoutesConfig routes, ApiConfig config, AccessControl access, SqsFront sqs) {
+    routes.before(ctx -> TargetHeaders.refuseCall(ctx.header(TargetHeaders.ATTEMPT)));
     browserGate(config, access).register(routes);
     sqs.register(routes);
     console(routes, access);
@@ -230,7 +235,9 @@ public final class BrokerApi implements AutoCloseable {
       AsyncRoutes<AsyncExchange> routes, ApiConfig config, AccessControl access, SqsFront sqs) {
     var browsers = browserGate(config, access);
     var authorized = sqs.beside(new AccessGate(access).before(routes));
-    return new HttpServer.Async(browsers.before(authorized), browsers.withCors(authorized), null);
+    var direct =
+        browsers.before(authorized).onlyIf(one -> one.header(TargetHeaders.ATTEMPT) == null);
+    return new HttpServer.Async(direct, browsers.withCors(authorized), null);
   }
 
   private static BrowserGate browserGate(ApiConfig config, AccessControl access) {
