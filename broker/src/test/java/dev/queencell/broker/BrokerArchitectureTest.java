@@ -102,6 +102,7 @@ class BrokerArchitectureTest {
                   "monitor",
                   List.of(
                       "groups",
+                      "rule",
                       "deadletters",
                       "timers",
                       "entries",

@@ -171,6 +171,9 @@ public final class CursorView {
     if (group.options.paused().pops()) {
       return Alarm.PAUSED;
     }
+    if (group.targetTrouble().isPresent() && (reason() != Reason.DELAYED || oldest != null)) {
+      return Alarm.FAILING;
+    }
     if (isRoutine()) {
       return isBehindOpenMessages() ? Alarm.BEHIND : null;
     }

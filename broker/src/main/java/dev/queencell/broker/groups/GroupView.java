@@ -1,8 +1,11 @@
 package dev.queencell.broker.groups;
 
 import dev.queencell.broker.engine.GroupState;
+import dev.queencell.broker.engine.PopRequest;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.store.QueueOptions;
+import dev.queencell.broker.store.Target;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -90,7 +93,21 @@ public final class GroupView {
   long idleSeconds(Instant earliest) {
     var signsOfLife =
         Stream.of(earliest, state.lastPopAt(), state.lastAckAt()).filter(Objects::nonNull).toList();
-    return state.waiting() > 0 ? 0 : secondsSince(Collections.max(signsOfLife));
+    return state.waiting() > 0 || target().isPresent()
+        ? 0
+        : secondsSince(Collections.max(signsOfLife));
+  }
+
+  /** The queue's target, if it reads as this group. It is a consumer that never has to poll. */
+  private Optional<Target> target() {
+    return Optional.ofNullable(options.target()).filter(_ -> name.equals(PopRequest.QUEUE_MODE));
+  }
+
+  /** The health of the group's target, if that fails or is stopped. */
+  public Optional<Target.Health> targetTrouble() {
+    return target()
+        .map(Target::health)
+        .filter(health -> TargetRules.state(health) != TargetRules.State.HEALTHY);
   }
 
   boolean hasConsumer() {

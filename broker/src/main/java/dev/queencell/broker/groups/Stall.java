@@ -17,6 +17,19 @@ public record Stall(Alarm cause, Instant since) {
   /** The most urgent stall among a group's messages that have been due for the threshold. */
   public static Optional<Stall> of(GroupView group, Duration threshold) {
     long seconds = threshold.toSeconds();
+    if (group.targetTrouble().isPresent() && !group.options.paused().pops()) {
+      // The messages that wait for a retry count too, since the target has failed them.
+      return group
+          .lagging()
+          .map(CursorView::oldestDueAt)
+          .filter(
+              dueAt ->
+                  dueAt != null
+                      && group.secondsSince(dueAt) >= seconds
+                      && !dueAt.isAfter(group.now))
+          .min(Comparator.naturalOrder())
+          .map(since -> new Stall(Alarm.FAILING, since));
+    }
     boolean isSilent = !group.hasConsumer() && group.idleSeconds(Instant.EPOCH) >= seconds;
     boolean isGone = isSilent && group.lagging().noneMatch(one -> one.state.open().leased() > 0);
     return group

@@ -1,9 +1,12 @@
 package dev.queencell.broker.monitor;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.queencell.broker.groups.CursorView.Alarm;
 import dev.queencell.broker.groups.GroupView;
 import dev.queencell.broker.groups.Stall;
 import dev.queencell.broker.http.Document;
+import dev.queencell.broker.rule.TargetRules;
+import dev.queencell.broker.store.Target;
 import dev.queencell.broker.timers.SkippingSchedules;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,11 +28,20 @@ final class IncidentScan {
    * or a schedule that skips its runs.
    *
    * @param name of the consumer group or the schedule; null for dead letters
-   * @param reason a group's alarm, or the cause of a schedule's latest skip; null for dead letters
+   * @param reason a group's alarm, its target's state, or the cause of a schedule's latest skip;
+   *     null for dead letters
    * @param count of waiting messages, dead letters or skipped runs
+   * @param cause the kind of a target's last error, or what else has stopped it; null for other
+   *     incidents
    */
   record Incident(
-      String kind, String queue, String name, String reason, long count, Instant since) {}
+      String kind,
+      String queue,
+      String name,
+      String reason,
+      long count,
+      Instant since,
+      @JsonInclude(JsonInclude.Include.NON_NULL) String cause) {}
 
   private record Stalled(Alarm cause, Incident incident) {}
 
@@ -68,24 +80,35 @@ final class IncidentScan {
     if (stall == null) {
       return;
     }
+    var target = group.targetTrouble().filter(_ -> stall.cause() != Alarm.PAUSED);
     var incident =
         new Incident(
             "stalled_group",
             group.queue,
             group.name,
-            stall.cause().word(),
+            target
+                .map(health -> "target_" + TargetRules.state(health).word())
+                .orElse(stall.cause().word()),
             group.lag(),
-            stall.since());
+            stall.since(),
+            target.map(IncidentScan::causeOf).orElse(null));
     stalled.add(new Stalled(stall.cause(), incident));
     if (stalled.size() > OF_EACH_KIND_MAX) {
       stalled.remove();
     }
   }
 
+  private static String causeOf(Target.Health health) {
+    boolean isToldByError =
+        health.stoppedBecause() == null
+            || health.stoppedBecause().equals(TargetRules.STOPPED_UNREACHABLE);
+    return isToldByError ? health.lastError().kind() : health.stoppedBecause();
+  }
+
   void addDeadLetters(String queue, long count, Instant newestAt) {
     var endsAt = newestAt.plus(DEAD_LETTERS_QUIET);
     if (count > 0 && now.isBefore(endsAt)) {
-      others.add(new Incident("dead_letters", queue, null, null, count, newestAt));
+      others.add(new Incident("dead_letters", queue, null, null, count, newestAt, null));
       recheckBy(endsAt);
     }
   }
@@ -99,7 +122,8 @@ final class IncidentScan {
               schedule.key(),
               schedule.cause(),
               schedule.skips(),
-              schedule.since()));
+              schedule.since(),
+              null));
     }
     recheckBy(schedule.nextRunAt());
   }

@@ -51,8 +51,8 @@ record Incident(ObjectNode json) {
   /** A notice never holds back one of a higher severity. */
   int severity() {
     return switch (reason()) {
-      case "no_consumer" -> 2;
-      case "failing" -> 1;
+      case "no_consumer", "target_stopped" -> 2;
+      case "failing", "target_failing" -> 1;
       default -> 0;
     };
   }

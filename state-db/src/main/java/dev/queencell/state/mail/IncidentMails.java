@@ -31,7 +31,8 @@ final class IncidentMails {
 
   private static String headline(JsonNode incident) {
     return switch (incident.get("kind").asString()) {
-      case "stalled_group" -> "a consumer group " + state(incident);
+      case "stalled_group" ->
+          (isOfTarget(incident) ? "a queue's target " : "a consumer group ") + state(incident);
       case "dead_letters" -> "a queue has new dead letters";
       default -> "a schedule keeps skipping runs";
     };
@@ -43,6 +44,11 @@ final class IncidentMails {
     var reason = incident.path("reason").asString("");
     long count = incident.get("count").longValue();
     var since = Instant.parse(incident.get("since").asString()).truncatedTo(ChronoUnit.SECONDS);
+    if (isOfTarget(incident)) {
+      return ("The target of the queue %s %s: %s. The queue's screen has the last error.\n"
+              + "Waiting messages: %d, since %s.")
+          .formatted(queue, state(incident), whyTargetFails(incident), count, since);
+    }
     return switch (incident.get("kind").asString()) {
       case "stalled_group" ->
           "%s of the queue %s %s: %s.\nWaiting messages: %d, since %s."
@@ -57,7 +63,31 @@ final class IncidentMails {
   }
 
   private static String state(JsonNode group) {
-    return group.path("reason").asString("").equals("behind") ? "is lagging" : "has stalled";
+    return switch (group.path("reason").asString("")) {
+      case "behind" -> "is lagging";
+      case "target_failing" -> "is failing";
+      case "target_stopped" -> "is stopped";
+      default -> "has stalled";
+    };
+  }
+
+  private static boolean isOfTarget(JsonNode incident) {
+    return incident.get("kind").asString().equals("stalled_group")
+        && incident.path("reason").asString("").startsWith("target_");
+  }
+
+  /** The endpoint's own words are a stranger's text, so a mail has only their kind. */
+  private static String whyTargetFails(JsonNode incident) {
+    return switch (incident.path("cause").asString("")) {
+      case "unsent" -> "the cell can't connect to it";
+      case "no_consent" -> "it does not answer the challenge";
+      case "busy" -> "it keeps asking the cell to wait";
+      case "gone" -> "it has responded with 410";
+      case "gateway" -> "it responds with 502, 503 or 504";
+      case "unreadable" -> "the cell can't decrypt its secrets, so set it again";
+      case "restored" -> "its cluster was restored from a backup";
+      default -> "its calls do not succeed";
+    };
   }
 
   private static String groupName(String name) {

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.state;
 
 import dev.queencell.broker.engine.MessageLimits;
 import dev.queencell.broker.engine.PopRequest;
+import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.store.Rows.GroupRow;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -361,11 +362,15 @@ public final class Group {
     return name.equals(PopRequest.QUEUE_MODE);
   }
 
-  /** Whether the group holds a lease in a partition, long-polls, or has called since a time. */
+  /**
+   * Whether the group holds a lease in a partition, long-polls, has a target that is not stopped,
+   * or has called since a time.
+   */
   public boolean isActive(Partition partition, long sinceMicros) {
     var cursor = partition.cursor(this);
     return (cursor != null && cursor.processing() > 0)
         || consumers.count() > 0
+        || (isQueueMode() && TargetRules.restUntilMicros(queue.options) != Long.MAX_VALUE)
         || Math.max(createdAtMicros, Math.max(lastPopMicros, lastAckMicros)) >= sinceMicros;
   }
 
