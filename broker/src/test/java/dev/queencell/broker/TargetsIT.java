@@ -8,15 +8,21 @@ import dev.queencell.api.header.InternalHeader;
 import dev.queencell.api.targets.DueTarget;
 import dev.queencell.api.targets.TargetCall;
 import dev.queencell.api.targets.TargetCall.Outcome;
+import dev.queencell.api.targets.TargetHeaders;
 import dev.queencell.broker.crypto.PayloadCipher;
 import dev.queencell.broker.owner.OwnerEngine;
+import dev.queencell.cell.queue.QueueMain;
 import dev.queencell.platform.Json;
 import dev.queencell.testsupport.ApiClient;
 import dev.queencell.testsupport.ApiResponse;
 import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -178,6 +184,46 @@ class TargetsIT {
             Map.entry(good + "'from':'then'", "from must"))
         .forEach((fields, text) -> assertRefused(400, text, put("q", fields)));
     assertEquals(404, ann.get("resources/queues/q").status());
+  }
+
+  @Test
+  void aCallThatWasMeantForATargetIsRefusedOnEveryPath() {
+    var called = ann.with(TargetHeaders.ATTEMPT, 1);
+    var push = "{\"items\":[{\"queue\":\"q\",\"payload\":1}]}";
+    assertEquals(403, called.post("push", push).status());
+    assertEquals(403, called.post("configure", "{\"queue\":\"q\"}").status());
+    assertEquals(403, called.sqs("CreateQueue", "{\"QueueName\":\"q\"}").status());
+    assertEquals(403, called.get("/health").status());
+    assertEquals(404, ann.get("resources/queues/q").status());
+  }
+
+  /** Runs {@code tools/queue.sh}; returns its exit status, and what it has printed. */
+  private String script(String... words) throws InterruptedException {
+    var server = Stream.of("--url=http://127.0.0.1:" + api.port(), "--tenant=" + ann.tenant());
+    var out = new StringWriter();
+    var args = Stream.concat(server, Stream.of(words)).toArray(String[]::new);
+    int status = QueueMain.run(new PrintWriter(out, true), new PrintWriter(out, true), args);
+    return status + " " + out.toString().replaceAll("\\s+", " ");
+  }
+
+  @Test
+  void theScriptSetsTestsShowsAndRemovesATarget() throws Exception {
+    var set = script("set-target", "q", "--to", URL);
+    assertFalse(script("set-target", "q", "--to", URL + "2", "--timeout", "9").contains("whsec_"));
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      var passed = threads.submit(() -> script("test-target", "q"));
+      var target = listed();
+      assertTrue(set.contains("secret " + target.secrets().getFirst()), set);
+      deliverer(target, Outcome.COMPLETED).ack(pop(target).getFirst(), "completed");
+      assertTrue(passed.get().startsWith("0 STATUS ID completed"), passed.get());
+      var failed = threads.submit(() -> script("test-target", "q"));
+      var ack = pop(listed()).getFirst().ack("failed").put("error", "401 who?");
+      deliverer(target, Outcome.FAILED).ack(ack);
+      assertTrue(failed.get().matches("1 .*401 who.*another secret.*"), failed.get());
+    }
+    assertTrue(script("target").contains("q " + URL + "2 healthy"));
+    assertTrue(script("remove-target", "q").startsWith("0 "));
+    assertTrue(script("target", "q").matches("1 .*has no target.*"));
   }
 
   @Test

@@ -14,6 +14,7 @@ import dev.queencell.broker.writer.state.GroupCursor;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.RecountedCharge;
+import dev.queencell.broker.writer.targets.TargetGroup;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -167,6 +168,10 @@ final class Invariants {
   static void checkAtRest(WriterParts writer) {
     for (var pop : writer.parkedPops()) {
       if (pop.group == null || pop.isOver() || writer.parked.awaitsCapacity(pop)) {
+        continue;
+      }
+      if (pop.request.terms().isForTarget()
+          && TargetGroup.places(pop.group.queue, writer.clock.now()) == 0) {
         continue;
       }
       if (pop.group.starvedCursors > 0 && pop.group.lap.isOn()) {

@@ -1,0 +1,192 @@
+package dev.queencell.broker.writer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.queencell.api.targets.TargetCall.Outcome;
+import dev.queencell.broker.crypto.PayloadCipher;
+import dev.queencell.broker.groups.Groups;
+import dev.queencell.broker.groups.Stall;
+import dev.queencell.broker.rule.TargetRules;
+import dev.queencell.broker.rule.TargetRules.State;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests in simulation how many calls a target gets, and when, by the outcomes of its calls. */
+class TargetsTest {
+  // Each is a little longer, so that a rest of that length is over.
+  private static final Duration SECOND = Duration.ofSeconds(1).plusMillis(1);
+  private static final Duration HOUR = Duration.ofHours(1).plusMillis(1);
+
+  private final Simulation simulation = withKey(1);
+  private final SimulatedQueue queue = new SimulatedQueue(simulation, new UUID(1, 1), "q");
+  private final SimulatedDeliverer deliverer = new SimulatedDeliverer(queue);
+
+  static Simulation withKey(long seed) {
+    var cipher = PayloadCipher.of(List.of("0f".repeat(32)), List.of());
+    return new Simulation(seed, 1 << 20, 1 << 20, setup -> setup.with(cipher));
+  }
+
+  @AfterEach
+  void close() {
+    simulation.close();
+  }
+
+  private void push(int messages, String text) {
+    queue.push(IntStream.range(0, messages).mapToObj(_ -> text).toArray(String[]::new));
+  }
+
+  private State state() {
+    return TargetRules.state(deliverer.view().target().health());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 20, 400})
+  void anHourOfBadGatewaysMakesNoDeadLetter(int backlog) {
+    simulation.skipInvariants();
+    deliverer.setTarget(10);
+    push(backlog, "m");
+    int calls = deliverer.deliver(720, Duration.ofSeconds(5), _ -> Outcome.GATEWAY);
+    assertEquals(0, queue.view().deadLetters());
+    assertEquals(State.FAILING, state());
+    assertTrue(calls < 300, calls + " calls");
+    deliverer.deliver(90, Duration.ofMinutes(1), _ -> Outcome.COMPLETED);
+    assertEquals(0, queue.view().pending());
+    assertEquals(State.HEALTHY, state());
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"FAILED", "GATEWAY", "TIMEOUT"})
+  void aHundredMessagesThatAlwaysFailDelayNoOther(Outcome failure) {
+    simulation.skipInvariants();
+    deliverer.setTarget(10);
+    push(100, "poison");
+    for (int round = 0; round < 3; round++) {
+      deliverer.deliver(round * 30, SECOND, _ -> failure);
+      push(10, "healthy");
+      assertTrue(deliverer.isListed());
+      var healthy = deliverer.pop();
+      assertEquals(10, healthy.size());
+      healthy.forEach(message -> deliverer.end(message, Outcome.COMPLETED));
+      assertEquals(100, queue.view().pending());
+    }
+  }
+
+  @Test
+  void anUnreachableTargetGetsOneCallAtATimeAndThenDoublesBack() {
+    deliverer.setTarget(8);
+    push(40, "m");
+    assertEquals(8, deliverer.deliver(_ -> Outcome.UNSENT));
+    assertEquals(State.FAILING, state());
+    assertEquals(5, deliverer.deliver(5, SECOND, _ -> Outcome.UNSENT));
+    simulation.pass(SECOND);
+    for (int places : List.of(1, 2, 4, 8, 8)) {
+      var got = deliverer.pop();
+      assertEquals(places, got.size());
+      assertEquals(1, got.getFirst().deliveries(), "what was not sent is no attempt");
+      got.forEach(message -> deliverer.end(message, Outcome.COMPLETED));
+    }
+  }
+
+  @Test
+  void aBusyTargetRestsAsToldAlsoThroughACrash() {
+    deliverer.setTarget(1);
+    queue.push("m");
+    deliverer.end(deliverer.pop().getFirst(), Outcome.BUSY, 60);
+    simulation.kill();
+    var parked = deliverer.startPop(100_000);
+    simulation.passBeyond(59);
+    assertFalse(parked.isDone());
+    simulation.pass(SECOND);
+    assertEquals(1, parked.getNow(List.of()).size());
+  }
+
+  @Test
+  void aTargetIsStoppedAfterThreeUnreachableDaysAndKeepsItsMessages() {
+    simulation.skipInvariants();
+    deliverer.setTarget(1);
+    queue.push("m");
+    deliverer.deliver(71, HOUR, _ -> Outcome.UNSENT);
+    assertEquals(State.FAILING, state());
+    deliverer.deliver(1, HOUR, _ -> Outcome.UNSENT);
+    assertEquals(State.STOPPED, state());
+    assertEquals(0, deliverer.deliver(2, HOUR, _ -> Outcome.COMPLETED));
+    deliverer.setTarget(1);
+    assertEquals(1, deliverer.deliver(_ -> Outcome.COMPLETED));
+  }
+
+  @Test
+  void aParkedPopGetsAPlaceThatAnotherPartitionFrees() {
+    deliverer.setTarget(1);
+    queue.pushToPartitions(2, "m");
+    var first = deliverer.pop();
+    var parked = deliverer.startPop(10_000);
+    assertFalse(parked.isDone());
+    deliverer.end(first.getFirst(), Outcome.COMPLETED);
+    assertEquals(1, parked.getNow(List.of()).size());
+    assertFalse(deliverer.isListed());
+  }
+
+  @Test
+  void aListingWithoutAPopIsRepeatedEverMoreRarely() {
+    simulation.restartUnloadingAtOnce(true);
+    deliverer.setTarget(1);
+    queue.push("m");
+    int listings = 0;
+    for (int second = 0; second < 100; second++) {
+      while (deliverer.isListed()) {
+        listings++;
+      }
+      assertFalse(simulation.isResident(queue.tenant()));
+      simulation.pass(SECOND);
+    }
+    assertEquals(7, listings);
+  }
+
+  @Test
+  void neitherAnIdleTargetNorOneWithoutADelivererLoadsItsTenant() {
+    simulation.restartUnloadingAtOnce(true);
+    deliverer.setTarget(1);
+    queue.push("m");
+    var loads = new int[1];
+    simulation.listen(
+        new Simulation.Listener() {
+          @Override
+          public void tenantLoaded() {
+            loads[0]++;
+          }
+        });
+    simulation.restartUnloadingAtOnce(false);
+    simulation.pass(Duration.ofMinutes(1));
+    simulation.unload(queue.tenant());
+    loads[0] = 0;
+    simulation.pass(Duration.ofMinutes(10));
+    assertEquals(0, loads[0]);
+    assertEquals(1, deliverer.deliver(_ -> Outcome.COMPLETED));
+    simulation.pass(HOUR);
+    simulation.unload(queue.tenant());
+    assertEquals(0, deliverer.deliver(10, Duration.ofMinutes(1), _ -> Outcome.COMPLETED));
+    assertEquals(1, loads[0]);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"UNSENT", "GATEWAY", "GONE"})
+  void theStallOfAFailingTargetIsNotOneWithoutConsumers(Outcome failure) {
+    deliverer.setTarget(1);
+    queue.push("m");
+    deliverer.deliver(40, Duration.ofSeconds(10), _ -> failure);
+    var group =
+        new Groups(simulation.engine().calls()).list(queue.tenant(), null).toList().getFirst();
+    assertEquals("failing", group.alarm().orElse(null));
+    assertTrue(group.targetTrouble().isPresent());
+    assertEquals("failing", Stall.of(group, Duration.ofMinutes(5)).orElseThrow().cause().word());
+  }
+}
