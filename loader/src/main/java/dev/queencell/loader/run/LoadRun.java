@@ -45,9 +45,9 @@ final class LoadRun {
   }
 
   /** Runs all phases; returns when every producer and consumer has ended. */
-  Health run(List<? extends PollingWorker> consumers, BooleanSupplier drained)
+  Health run(List<? extends Worker> consumers, BooleanSupplier drained)
       throws InterruptedException {
-    consumers.forEach(PollingWorker::start);
+    consumers.forEach(Worker::start);
     load.start();
     BooleanSupplier ended = () -> load.finished() || isEndedEarly();
     boolean cut = steer("ramp", meter.window.startNanos, ended);
@@ -62,7 +62,7 @@ final class LoadRun {
     }
     awaitPushes();
     load.bench.judge.close();
-    consumers.forEach(PollingWorker::stop);
+    consumers.forEach(Worker::stop);
     for (var consumer : consumers) {
       consumer.join();
     }

@@ -4,16 +4,10 @@ import dev.queencell.client.AckBatch;
 import dev.queencell.client.AckResult;
 import dev.queencell.client.PopRequest;
 import dev.queencell.client.PopResult;
-import dev.queencell.client.PoppedMessage;
 import dev.queencell.client.QueenException;
 import dev.queencell.loader.account.Cause;
-import dev.queencell.loader.account.Column;
-import dev.queencell.loader.account.Place;
-import dev.queencell.loader.account.TenantAccount;
 import dev.queencell.loader.measure.Counter;
 import dev.queencell.loader.measure.Series;
-import dev.queencell.loader.payload.PayloadReader;
-import dev.queencell.loader.payload.Stamp;
 import dev.queencell.platform.Interrupts;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
@@ -21,31 +15,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The base class of the loader's consumers: on a virtual thread, it pops and handles messages until
- * it is stopped. No failure ends the loop: failed requests are counted by kind and followed by a
- * backoff. {@link #stop} lets the current batch finish and cancels a waiting long poll, unless that
- * could lose the poll's messages.
+ * The base class of the loader's popping consumers: on a virtual thread, it pops and handles
+ * messages until it is stopped. No failure ends the loop: failed requests are counted by kind and
+ * followed by a backoff. {@link #stop} lets the current batch finish and cancels a waiting long
+ * poll, unless that could lose the poll's messages.
  */
-public abstract class PollingWorker {
+public abstract class PollingWorker extends Worker {
   private static final Logger LOG = LoggerFactory.getLogger(PollingWorker.class);
   private static final long FIRST_BACKOFF_MS = 20;
   private static final long BACKOFF_MAX_MS = 1_000;
 
-  protected final Bench bench;
-  protected final Member member;
-  protected final TenantAccount account;
-
   /** Whether the worker acks as the library's consume loop does. */
   protected final boolean acksWithPop;
-
-  /** The stamp of the last message that was {@link #read}. */
-  protected final Stamp stamp = new Stamp();
 
   /** When the pop that is being handled was sent. */
   protected long popSentNanos;
 
   protected volatile boolean stopped;
-  private final PayloadReader reader;
   private final PopRequest[] pops;
   private final int popBatch;
   private final int emptySleepMs;
@@ -62,11 +48,8 @@ public abstract class PollingWorker {
 
   /** Makes a worker that is not started yet, and that sends these pops in turn. */
   protected PollingWorker(Bench bench, Member member, PopRequest... pops) {
-    this.bench = bench;
-    this.member = member;
+    super(bench, member);
     this.pops = pops;
-    account = bench.tracker.tenant(member.index());
-    reader = new PayloadReader(bench.filler, bench.run);
     popBatch = bench.options.get(RunOptions.POP_BATCH, 1);
     int sleepMs = bench.options.get(RunOptions.EMPTY_SLEEP);
     emptySleepMs = bench.options.get(RunOptions.POP_WAIT) ? 0 : sleepMs;
@@ -86,7 +69,7 @@ public abstract class PollingWorker {
     nextWaitMs = bench.options.get(RunOptions.POP_WAIT) ? firstWaitMs : 0;
   }
 
-  /** Begins, if it hasn't; returns at once. */
+  @Override
   public final synchronized void start() {
     if (thread == null) {
       thread = Thread.ofVirtual().name("consumer-" + member.name()).start(this::run);
@@ -94,6 +77,7 @@ public abstract class PollingWorker {
   }
 
   /** Signals the worker to end after its current pop; returns at once. */
+  @Override
   public final synchronized void stop() {
     stopped = true;
     if (parked) {
@@ -101,7 +85,7 @@ public abstract class PollingWorker {
     }
   }
 
-  /** Waits for the end of a worker that was started. */
+  @Override
   void join() throws InterruptedException {
     thread.join();
   }
@@ -206,51 +190,6 @@ public abstract class PollingWorker {
       to++;
     }
     return to;
-  }
-
-  /** Reads a message's {@link #stamp}; returns its place, or null for another run's message. */
-  protected final Place read(PoppedMessage message) {
-    if (message.deliveryAttempt() > 1) {
-      account.causes.add(Cause.REDELIVERIES, 1);
-    }
-    var bytes = message.payloadBuffer();
-    var finding = reader.read(bytes, message.payloadOffset(), message.payloadLength(), stamp);
-    if (finding == PayloadReader.Finding.FOREIGN) {
-      account.counts.add(Column.FOREIGN, 1);
-      return null;
-    }
-    if (finding == PayloadReader.Finding.CORRUPT) {
-      account.offended(Column.CORRUPT, stamp);
-    }
-    return new Place(stamp.partition, stamp.sequence);
-  }
-
-  /** Records how long after its due time the stamp's message arrived. */
-  final void arrived(long receivedNanos) {
-    var meter = bench.meter;
-    long due = meter.window.runStartNanos + stamp.scheduledMicros * 1000;
-    meter.time(Series.END_TO_END, receivedNanos - due, due);
-    if (bench.members.size() > 1 && meter.countsLatencyAt(due)) {
-      meter.steadyByTenant.record(member.index(), receivedNanos - due);
-    }
-  }
-
-  /** Counts the delivery of the stamp's message, and times a first delivery. */
-  protected final void delivered(boolean isFirst, int payloadBytes, long receivedNanos) {
-    bench.meter.count(isFirst ? Counter.DELIVERED : Counter.REPEATED, 1, receivedNanos);
-    if (isFirst) {
-      bench.meter.count(Counter.PAYLOAD_BYTES_DELIVERED, payloadBytes, receivedNanos);
-      arrived(receivedNanos);
-    }
-  }
-
-  /** Marks these messages as completed in the tracker; skips nulls. */
-  protected final void completed(List<Place> places) {
-    for (var place : places) {
-      if (place != null) {
-        bench.tracker.complete(member.index(), place.partition(), place.sequence());
-      }
-    }
   }
 
   /**

@@ -210,7 +210,7 @@ public final class RunFrame {
   }
 
   /** Runs a load until the tracker has seen all accepted messages. */
-  public void load(Load load, List<? extends PollingWorker> consumers)
+  public void load(Load load, List<? extends Worker> consumers)
       throws IOException, InterruptedException {
     load(load, consumers, load.bench.tracker::open, load.bench.judge::drained);
   }
@@ -222,10 +222,7 @@ public final class RunFrame {
    * @param drained whether no message is outstanding any more
    */
   public void load(
-      Load load,
-      List<? extends PollingWorker> consumers,
-      LongSupplier open,
-      BooleanSupplier drained)
+      Load load, List<? extends Worker> consumers, LongSupplier open, BooleanSupplier drained)
       throws IOException, InterruptedException {
     long headStartMs = RunOptions.warmsUp(options) ? WARMED_UP_HEAD_START_MS : HEAD_START_MS;
     var window =
