@@ -26,6 +26,8 @@ A neighbour's rate limits are lifted while it builds up its backlog. Some kinds 
   delays, dlq-chain        the neighbour's partitions stay within its limits
   move-tasks               the neighbour's stored data does not grow
 
+hanging-targets is skipped unless the cell was brought up with --targets trusted.
+
 To prepare --second-cell second, beside a running cell:
   ./vm-cell.sh up --cell-cpus 1 --cell-mem 2 --home /var/tmp/second --port-base 7000
   tools/tenant.sh cell second http://127.0.0.1:7003 --capacity 0

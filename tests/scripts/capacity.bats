@@ -13,7 +13,7 @@ setup_file() {
   copy_home "$OWN_HOME"
   openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=cell.example -keyout "$FOLDER/key.pem" -out "$FOLDER/cert.pem"
   chmod a+r "$FOLDER"/{key,cert}.pem
-  own up --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem" --cap none --cell-cpus 1 --cell-mem 2 --enforce 1 --port-base "$(free_port_base)"
+  own up --tls-cert "$FOLDER/cert.pem" --tls-key "$FOLDER/key.pem" --cap none --cell-cpus 1 --cell-mem 2 --enforce 1 --targets trusted --port-base "$(free_port_base)"
 }
 
 teardown_file() { own down --purge >/dev/null 2>&1 || true; }
@@ -57,6 +57,17 @@ teardown_file() { own down --purge >/dev/null 2>&1 || true; }
   run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/unknown" noisy 3>&-
   exits 2
   has "'noisy'"
+}
+
+# bats test_tags=breadth
+@test "a load is received by targets, and hanging targets are called" {
+  "$ROOT/loader.sh" --home "$OWN_HOME" -mode provision -tenants 2
+  run "$ROOT/loader.sh" --home "$OWN_HOME" -mode cloud -calls-per-tenant 4 -partitions 4 -rate 20 -duration 2 -drain 60 -out "$FOLDER/calls" 3>&-
+  exits 0
+  has 'VERDICT: PASS'
+  run "$ROOT/tools/neighbours.sh" --home "$OWN_HOME" --no-build --out "$FOLDER/hanging" --seconds 4 --p99-ms 60000 hanging-targets 3>&-
+  exits 0
+  jq -e '.kinds[0].neighbourAnswers["call that hangs"] > 0' "$FOLDER/hanging/neighbours.json"
 }
 
 @test "the scratch cell of a live cell gets that cell's certificate" {

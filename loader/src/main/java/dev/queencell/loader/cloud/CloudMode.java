@@ -108,8 +108,15 @@ public final class CloudMode {
       members = members.stream().map(member -> isolated(member, tenants, transport)).toList();
     }
     boolean verify = options.get(RunOptions.VERIFY);
-    var tracker = new DeliveryTracker(members.size(), partitions, verify);
+    boolean isOrdered = !isCalled() || options.get(CloudOptions.CALL_DELIVERY).equals("ordered");
+    var tracker = new DeliveryTracker(members.size(), partitions, verify, 1, isOrdered);
     var bench = new Bench(options, members, tracker);
+    if (isCalled()) {
+      try (var server = new CallServer(bench)) {
+        frame.load(load(bench, tenants.size(), partitions), server.setTargets());
+      }
+      return frame.conclude(verify);
+    }
     var consumers = new ArrayList<Consumer>();
     for (int i = 0; i < consumersEach; i++) {
       members.forEach(member -> consumers.add(new Consumer(bench, member, bench.pop(member))));
@@ -119,6 +126,11 @@ public final class CloudMode {
     }
     frame.load(load(bench, tenants.size(), partitions), consumers);
     return frame.conclude(verify);
+  }
+
+  /** Whether the cell delivers to the queues' targets, so that nobody pops. */
+  private boolean isCalled() {
+    return options.get(CloudOptions.CALLS_PER_TENANT) > 0;
   }
 
   private boolean isStaggered() {
@@ -255,6 +267,10 @@ public final class CloudMode {
   }
 
   private void checkSides() {
+    if (isCalled() && (!sides.isEmpty() || options.get(CloudOptions.SKIP_CONFIGURE))) {
+      throw new BadOptionException(
+          "-calls-per-tenant can't be combined with -sides or -skip-configure");
+    }
     if (!sides.isEmpty() && (isCrowd || options.isGiven(CloudOptions.URL))) {
       throw new BadOptionException("-sides can't be combined with -crowd or -url");
     }
@@ -280,10 +296,14 @@ public final class CloudMode {
     var members = new ArrayList<Member>();
     for (var tenant : tenants) {
       var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
-      var queue = options.get(RunOptions.QUEUE) + suffix + side;
+      // A queue's delivery can't change once it has been popped, and a target reads without a
+      // group.
+      var kind = isCalled() ? "-" + options.get(CloudOptions.CALL_DELIVERY) : "";
+      var queue = options.get(RunOptions.QUEUE) + suffix + side + kind;
+      var group = isCalled() ? "" : options.get(RunOptions.GROUP);
       var client = transport.client(to.caller(tenant));
       int index = first + members.size();
-      members.add(new Member(index, tenant.tenant(), client, queue, options.get(RunOptions.GROUP)));
+      members.add(new Member(index, tenant.tenant(), client, queue, group));
     }
     return members;
   }
@@ -330,7 +350,8 @@ public final class CloudMode {
    */
   private boolean needsQueueBeforehand(Member member, int tenants) {
     return !options.get(CloudOptions.SKIP_CONFIGURE)
-        && (member.index() >= active(tenants)
+        && (isCalled()
+            || member.index() >= active(tenants)
             || QUEUE_OPTIONS.stream().anyMatch(options::isGiven)
             || !options.get(CloudOptions.BROKER_TENANT_HEADER));
   }
@@ -338,6 +359,9 @@ public final class CloudMode {
   /** Gives a tenant's queue the run's options, which also proves that the tenant is served. */
   private Member configure(Member member) {
     var queueOptions = frame.queueOptions().minPopWaitMs(options.get(CloudOptions.MIN_POP_WAIT));
+    if (isCalled()) {
+      queueOptions = queueOptions.with("delivery", options.get(CloudOptions.CALL_DELIVERY));
+    }
     try {
       if (options.get(CloudOptions.SKIP_CONFIGURE)) {
         member.client().queues();

@@ -109,6 +109,24 @@ final class CloudOptions {
           "the queue's minimum wait for a pop to fill its batch");
   static final Option<Boolean> SKIP_CONFIGURE =
       Option.flag("skip-configure", false, "leave the queues' options as they are");
+  static final Option<Integer> CALLS_PER_TENANT =
+      Option.integer(
+          "calls-per-tenant",
+          0,
+          0,
+          1_000,
+          "",
+          "receive by a target of this concurrency on loopback, in place of consumers; 0 = pop");
+  static final Option<Integer> CALL_MS =
+      Option.integer("call-ms", 0, 0, 60_000, "ms", "how long the target takes for each call")
+          .onlyWith(CALLS_PER_TENANT);
+  static final Option<String> CALL_DELIVERY =
+      Option.choice(
+              "call-delivery",
+              "the delivery of a queue with a target; shared has no order to check",
+              "ordered",
+              "shared")
+          .onlyWith(CALLS_PER_TENANT);
 
   static final OptionSet SET =
       OptionSet.ofMode(
@@ -130,7 +148,8 @@ final class CloudOptions {
           .with(RunOptions.NOTE, RunOptions.SEND, ACTIVE_TENANTS, BUSY_TENANTS, BUSY_RATE, STAGGER)
           .with(RunOptions.ACK_AND_POP, RunOptions.CROWD, RECONNECT_FRACTION, PAUSE_FRACTION)
           .with(PAUSE_SEC, NEW_PARTITION_FRACTION, RunOptions.WHILE_LOCKED)
-          .with(RunOptions.SIDES, RunOptions.SLICE_SEC, RunOptions.SEED);
+          .with(RunOptions.SIDES, RunOptions.SLICE_SEC, RunOptions.SEED)
+          .with(CALLS_PER_TENANT, CALL_MS, CALL_DELIVERY);
 
   private CloudOptions() {}
 }

@@ -19,7 +19,7 @@ record Kind(String name, String does, Function<Trial, Runnable> prepare) {
             List.of(NONE),
             HeavyWriters.KINDS,
             BusyCrowds.KINDS,
-            List.of(Midnight.KIND, FullPlans.KIND),
+            List.of(Midnight.KIND, FullPlans.KIND, HangingTargets.KIND),
             HeavyReaders.KINDS,
             Leavers.KINDS,
             SqsUsers.KINDS,

@@ -90,6 +90,9 @@ public final class NeighboursMode {
       kinds = withoutMovers(kinds, call.options().get(KINDS) != null);
     }
     var home = Home.find(call.options(), call.environment());
+    if (!home.get("QUEENCELL_TARGETS", "off").equals("trusted")) {
+      kinds = withoutTargets(kinds, call.options().get(KINDS) != null);
+    }
     var state = URI.create(home.get("QUEENCELL_STATE_URL", "http://127.0.0.1:6720"));
     var token = Map.of("x-queen-cp-token", ProvisionMode.adminToken(home, call.environment()));
     try {
@@ -117,6 +120,13 @@ public final class NeighboursMode {
       throw new BadOptionException("move-in and move-out require -second-cell");
     }
     return others;
+  }
+
+  private static List<Kind> withoutTargets(List<Kind> kinds, boolean named) {
+    if (named && kinds.contains(HangingTargets.KIND)) {
+      throw new BadOptionException("hanging-targets requires a cell with --targets trusted");
+    }
+    return kinds.stream().filter(kind -> !kind.equals(HangingTargets.KIND)).toList();
   }
 
   private static Kind kind(String name) {

@@ -1,6 +1,7 @@
 package dev.queencell.loader.neighbours;
 
 import dev.queencell.platform.Interrupts;
+import java.io.Closeable;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -29,7 +30,7 @@ final class Trial implements AutoCloseable {
   private final Endpoint controlPlane;
   private final URI proxy;
   private final List<TrialTenant> tenants = new ArrayList<>();
-  private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
+  private final Queue<Closeable> sockets = new ConcurrentLinkedQueue<>();
   private final Map<String, Integer> statuses = new ConcurrentSkipListMap<>();
   private final Queue<String> failures = new ConcurrentLinkedQueue<>();
   private volatile long endNanos = System.nanoTime();
@@ -121,6 +122,12 @@ final class Trial implements AutoCloseable {
       }
       threads.shutdown();
     };
+  }
+
+  /** Has the trial close a socket at its end. */
+  <T extends Closeable> T keep(T socket) {
+    sockets.add(socket);
+    return socket;
   }
 
   /** Begins a request on a new connection, which stays open and unread until the trial closes. */
