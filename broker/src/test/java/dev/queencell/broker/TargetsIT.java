@@ -19,6 +19,10 @@ import dev.queencell.testsupport.Message;
 import dev.queencell.testsupport.TestDatabase;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
@@ -54,7 +58,7 @@ class TargetsIT {
   }
 
   private static void start(String... keys) {
-    var cipher = PayloadCipher.of(List.of(keys), List.of());
+    var cipher = PayloadCipher.of(List.of(), List.of(keys));
     engine = new EngineSetup(DATABASE, 1 << 20, 1 << 20).with(cipher).open();
     api = ApiFixture.encrypting(engine, cipher);
   }
@@ -224,6 +228,37 @@ class TargetsIT {
     assertTrue(script("target").contains("q " + URL + "2 healthy"));
     assertTrue(script("remove-target", "q").startsWith("0 "));
     assertTrue(script("target", "q").matches("1 .*has no target.*"));
+  }
+
+  private static byte[] moveStep(ApiClient tenant, String step, byte[] body) throws Exception {
+    var path = "/internal/api/moves/%smove=1&tenant=%s".formatted(step, tenant.tenant());
+    var request =
+        HttpRequest.newBuilder(api.url().resolve(path)).POST(BodyPublishers.ofByteArray(body));
+    try (var http = HttpClient.newHttpClient()) {
+      var response = http.send(request.build(), BodyHandlers.ofByteArray());
+      assertEquals(200, response.statusCode(), step);
+      return response.body();
+    }
+  }
+
+  @Test
+  void aCopyNeedsTheTargetsKeyAndARestoredOneIsStopped() throws Exception {
+    var none = new byte[0];
+    ann.push("q", "p", "old");
+    assertEquals(0, Json.readObject(moveStep(ann, "describe?", none)).get("keys").size());
+    putOk(WHOLE);
+    var described = moveStep(ann, "describe?", none);
+    assertEquals(1, Json.readObject(described).get("keys").size());
+    var source = ann;
+    ann = api.asNewTenant();
+    moveStep(ann, "expect?", described);
+    moveStep(source, "close?", none);
+    moveStep(ann, "import?", moveStep(source, "export?", none));
+    moveStep(source, "release?", none);
+    moveStep(ann, "admit?restored=true&", none);
+    assertEquals("restored", ann.getOk(path("q")).get("stoppedBecause").stringValue());
+    putOk("");
+    assertEquals(List.of("old"), pop(listed()).stream().map(Message::transactionId).toList());
   }
 
   @Test

@@ -24,7 +24,11 @@ final class SmallCell implements AutoCloseable {
     brokerPort = broker.awaitReady().getPort();
     bench.state.useBroker(brokerPort);
     var launch = JavaProcess.ofClass(ProxyMain.class.getName()).jvmFlag(proxyHeap);
-    proxy = start(launch.env(bench.environment(Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000"))));
+    // The broker has no encryption key, so it checks a target and then refuses it: nobody is
+    // called.
+    var settings =
+        Map.of("QUEENCELL_PROXY_BROKER_WAIT_MS", "25000", "QUEENCELL_PROXY_TARGETS", "trusted");
+    proxy = start(launch.env(bench.environment(settings)));
     proxyPort = proxy.awaitReady().getPort();
   }
 
