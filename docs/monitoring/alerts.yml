@@ -86,6 +86,12 @@ groups:
         annotations:
           summary: "Accepted messages were not stored: {{ $value }} files in failed/ of the spool of {{ $labels.instance }}"
 
+      - alert: QueenCellCursorFault
+        expr: increase(queencell_cursor_faults_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The broker at {{ $labels.instance }} has stored a position of a consumer group that no rule explains"
+
       - alert: QueenCellTenantUnloadable
         expr: queencell_unloadable_tenants > 0
         for: 1m

@@ -295,3 +295,16 @@ tests:
           - exp_labels: {severity: warning, clock: database, instance: a}
             exp_annotations: {summary: "The clocks of PostgreSQL and of the broker at a differ by 2h 0m 0s"}
       - {eval_time: 80m, alertname: QueenCellClockStepped, exp_alerts: []}
+
+  # A broker whose check of cursors finds one fault, in the fifth minute.
+  - interval: 1m
+    input_series:
+      - {series: 'queencell_cursor_faults_total{instance="a"}', values: "0+0x4 1+0x80"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: QueenCellCursorFault, exp_alerts: []}
+      - eval_time: 6m
+        alertname: QueenCellCursorFault
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "The broker at a has stored a position of a consumer group that no rule explains"}
+      - {eval_time: 70m, alertname: QueenCellCursorFault, exp_alerts: []}

@@ -294,7 +294,8 @@ public final class FixtureEngine implements Engine {
 
   @Override
   public EngineStats stats() {
-    return new EngineStats(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20);
+    return new EngineStats(
+        1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 0, 15, 16, 17, 18, 19, 20);
   }
 
   @Override

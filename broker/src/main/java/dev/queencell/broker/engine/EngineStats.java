@@ -23,6 +23,7 @@ public record EngineStats(
     long commitMessages,
     long commitNanos,
     long coldReads,
+    long cursorFaults,
     long takeovers,
     long parkedConsumers,
     long queues,

@@ -356,6 +356,10 @@ public final class MetricsPages {
         () -> stats.commitNanos() / NANOS_PER_SECOND);
     counter("queencell.cold.reads", "Reads that missed the tail cache", EngineStats::coldReads);
     counter(
+        "queencell.cursor.faults",
+        "Positions of consumer groups that no rule explains",
+        EngineStats::cursorFaults);
+    counter(
         "queencell.takeovers",
         "Times this broker took ownership of the database",
         EngineStats::takeovers);

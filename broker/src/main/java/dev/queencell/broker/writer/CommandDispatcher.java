@@ -86,8 +86,7 @@ final class CommandDispatcher implements WriterCommand.Processor {
    * are unloaded. The command is refused once no further tenant can be unloaded.
    */
   private void lacksMemory(Command command, EngineUnavailableException why) throws SQLException {
-    if (command.lackedAtStep != parts.eviction.steps()) {
-      command.lackedAtStep = parts.eviction.steps();
+    if (command.lackMemoryAt(parts.eviction.steps())) {
       held.add(command);
       parts.later.accept(() -> processHeld(command));
       return;

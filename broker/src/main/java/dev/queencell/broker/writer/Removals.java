@@ -2,6 +2,7 @@ package dev.queencell.broker.writer;
 
 import dev.queencell.broker.engine.EngineUnavailableException;
 import dev.queencell.broker.store.TenantSummary;
+import dev.queencell.broker.writer.state.Group;
 import dev.queencell.broker.writer.state.IdlePartitions;
 import dev.queencell.platform.sql.Statements;
 import java.sql.SQLException;
@@ -73,7 +74,7 @@ public record Removals(WriterParts parts) {
         .directory
         .queuesOf(tenant)
         .forEach(queue -> queue.idle.holders().forEach(IdlePartitions.Holder::cancel));
-    parts.directory.groupsOf(tenant, null).forEach(group -> group.deletion = null);
+    parts.directory.groupsOf(tenant, null).forEach(Group::cancelDeletion);
     return unload(tenant);
   }
 

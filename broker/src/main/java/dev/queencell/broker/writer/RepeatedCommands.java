@@ -27,8 +27,7 @@ final class RepeatedCommands {
       inCommit.getFirst().fail();
     } else {
       for (var command : inCommit) {
-        command.strikes++;
-        if (command.strikes < STRIKES_MAX && command.again()) {
+        if (command.strike() < STRIKES_MAX && command.again()) {
           repeated.add(command);
         } else {
           command.fail();

@@ -45,8 +45,7 @@ final class SegmentSealer implements AutoCloseable {
   }
 
   private void addSealed(Partition partition, Segment segment, SegmentCodec.Packed packed) {
-    var open = partition.open;
-    partition.open = null;
+    var open = partition.closeSegment();
     long createdAt = segment.createdAtMicros();
     var rows = parts.commit.rows();
     var row =

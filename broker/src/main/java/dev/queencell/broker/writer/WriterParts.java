@@ -185,7 +185,7 @@ public final class WriterParts {
     pace = new CommitPace(config.pace(), clock.nanoTime());
     inbox = new Inbox(term.clock, counters.commands, this::beginTurn);
     stage = new JournalStage(journal, host, inbox::commitEnded, committer::committed);
-    cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin());
+    cursorWrites = new CursorWrites(tenants, host.loggedCursorsMin(), counters.cursorFaults);
     commit = newCommit(term, host);
     encryption = new Encryption(config.cipher());
     history = new QueueMinutes(clock, commit, counters, term.sampler);

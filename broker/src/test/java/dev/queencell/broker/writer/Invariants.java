@@ -184,7 +184,7 @@ final class Invariants {
               || pop.group.readyCount() > 0
               || pop.group.queue.options.paused().pops()
               || PagedQueue.of(pop.group.queue).isReading()
-              || pop.group.seeding
+              || pop.group.isSeeding()
               || pop.group.queue.pagedOut.isCounting()
               || isReplayLimited(pop.group, writer.clock.now())
               || pop.group.queue.pagedOut.totals().backlogOf(pop.group).messages() == 0,
@@ -211,7 +211,7 @@ final class Invariants {
   }
 
   private static boolean isOffered(Group group, Partition partition) {
-    return isUnread(group, partition) && !group.seeding && !group.queue.options.paused().pops();
+    return isUnread(group, partition) && !group.isSeeding() && !group.queue.options.paused().pops();
   }
 
   /** A group without a cursor on a partition has no row there, and will find its messages. */
@@ -248,7 +248,7 @@ final class Invariants {
     require(deadLetters == queue.deadLetters.get(), "a queue's dead letters add up", queue.key);
     for (var group : queue.groups.values()) {
       checkUnread(group);
-      int fetching = group.seeding ? 1 : 0;
+      int fetching = group.isSeeding() ? 1 : 0;
       int open = 0;
       int offloaded = 0;
       require(
@@ -361,7 +361,7 @@ final class Invariants {
           row);
       require(
           !isRedelivery
-              || (!row.leased() && (row.copyBytes() > 0 || row.offset() > cursor.committed)),
+              || (!row.leased() && (row.copyBytes() > 0 || row.offset() > cursor.committed())),
           "a shelved message has no lease, and keeps its segment or has a copy",
           row);
       require(
@@ -383,7 +383,7 @@ final class Invariants {
           row);
       require(message.offset <= cursor.passed(), "an open message was handed out", row);
       require(
-          message.copyBytes > 0 || message.offset > cursor.committed,
+          message.copyBytes > 0 || message.offset > cursor.committed(),
           "an open message keeps its segment, or has a copy",
           row);
       if (message.state() == OpenMessage.State.LEASED) {

@@ -31,7 +31,7 @@ public enum PlantedFault {
                         .forEach(
                             cursor ->
                                 writer.cursors.move(
-                                    cursor, cursor.committed + 1, Seek.TO_THE_END)));
+                                    cursor, cursor.committed() + 1, Seek.TO_THE_END)));
       }
     }
   },
@@ -42,7 +42,7 @@ public enum PlantedFault {
     void afterLoad(Term term, UUID tenant) {
       for (var cursor : cursors(term.parts, tenant)) {
         if (cursor.processing() > 0) {
-          term.parts.cursors.move(cursor, cursor.committed, Seek.TO_THE_END);
+          term.parts.cursors.move(cursor, cursor.committed(), Seek.TO_THE_END);
         }
       }
     }
@@ -90,7 +90,7 @@ public enum PlantedFault {
   void afterPass(Term term) {}
 
   private static boolean skips(GroupCursor cursor) {
-    return cursor.committed == 2 && cursor.processing() == 0 && cursor.hasPending();
+    return cursor.committed() == 2 && cursor.processing() == 0 && cursor.hasPending();
   }
 
   private static List<GroupCursor> cursors(WriterParts writer, UUID tenant) {

@@ -109,6 +109,11 @@ public final class AckBatch {
         .anyMatch(i -> items.get(i).status() == AckStatus.COMPLETED && acks.isLeased(i));
   }
 
+  /** Marks the batch as part of a transaction. */
+  public void joinTransaction() {
+    inTransaction = true;
+  }
+
   Step refused(String error) {
     refusal = error;
     return Step.REFUSED;

@@ -45,7 +45,7 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
     }
     var key = TransactionKey.of(ack.transactionId());
     // A lease that was loaded has no record of its completed messages.
-    return cursor.findLeased(key, cursor.committed) < 0
+    return cursor.findLeased(key, cursor.committed()) < 0
         && (cursor.lease.popNumber == 0 || cursor.findLeased(key, -1) >= 0);
   }
 
@@ -61,16 +61,15 @@ public record AckByCount(QueueDirectory directory, Leases leases, QueueMinutes h
   /** Applies an acknowledgement that has no {@link #refusal}. */
   public StreamAck.Done apply(UUID tenant, StreamAck ack) {
     var cursor = held(tenant, ack);
-    var leased = cursor.lease.offsetsAbove(cursor.committed);
+    var leased = cursor.lease.offsetsAbove(cursor.committed());
     int done = ack.completed() ? Math.min(ack.count(), leased.length) : 0;
     boolean whole = ack.completed() && done == leased.length;
     if (whole) {
       cursor.pass(cursor.lease.end);
     } else if (done > 0) {
-      cursor.committed = leased[done - 1];
-      cursor.retries = 0;
+      cursor.acknowledge(leased[done - 1], 0);
     }
-    cursor.unanswered = 0;
+    cursor.answered();
     boolean released = whole || !ack.completed();
     if (released) {
       leases.release(cursor);

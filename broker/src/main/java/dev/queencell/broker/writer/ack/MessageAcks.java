@@ -446,13 +446,12 @@ final class MessageAcks implements Acks {
       return;
     }
     long delayMicros = item.backoffMs(backoffMs(message, item)) * 1_000;
-    message.failures = decision.retries();
-    message.unanswered = 0;
-    message.alone |=
+    message.failed(
+        decision.retries(),
         !batch.failedBatches.completesAny()
             && countsAsFailure(message)
             && !item.retriesPerMessage()
-            && cursor.singlesOut();
+            && cursor.singlesOut());
     var state = delayMicros == 0 ? State.VISIBLE : State.WAITING;
     cursor.place(message, state, null, delayMicros == 0 ? 0 : now + delayMicros);
   }

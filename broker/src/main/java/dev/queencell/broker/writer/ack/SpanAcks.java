@@ -127,7 +127,7 @@ final class SpanAcks implements Acks {
       if (statuses[i] != AckStatus.COMPLETED) {
         return completes && batch.items.get(i).retriesPerMessage() && offsets[i] > offsets[0];
       }
-      completes |= i == 0 && offsets[i] > cursor.committed;
+      completes |= i == 0 && offsets[i] > cursor.committed();
     }
     return false;
   }
@@ -135,17 +135,18 @@ final class SpanAcks implements Acks {
   /** Finds the offsets of the items; false when one is unknown. */
   private boolean resolve() {
     var lease = cursor.lease;
-    if (lease != null && lease.findInOrder(keys, cursor.committed, offsets)) {
+    if (lease != null && lease.findInOrder(keys, cursor.committed(), offsets)) {
       return true;
     }
     boolean all = true;
     boolean ascending = true;
     for (int i = 0; i < keys.length; i++) {
-      offsets[i] = lease == null ? AckRules.UNKNOWN : cursor.findLeased(keys[i], cursor.committed);
+      offsets[i] =
+          lease == null ? AckRules.UNKNOWN : cursor.findLeased(keys[i], cursor.committed());
       if (offsets[i] < 0 && wasCompleted(keys[i])) {
         offsets[i] = AckRules.BELOW_CURSOR;
       } else if (offsets[i] < 0 && batch.lookedUp != null) {
-        offsets[i] = batch.lookedUp.resolve(keys[i], cursor.committed, leased);
+        offsets[i] = batch.lookedUp.resolve(keys[i], cursor.committed(), leased);
       }
       all &= offsets[i] != AckRules.UNKNOWN;
       ascending &= i == 0 || offsets[i] > offsets[i - 1];
@@ -176,7 +177,7 @@ final class SpanAcks implements Acks {
           if (!messages.contains(offsets[ofKey.getFirst()])) {
             messages = batch.lookedUp.offsetsAbove(key);
           }
-          var paired = AckRules.pair(ofKey.size(), messages, cursor.committed);
+          var paired = AckRules.pair(ofKey.size(), messages, cursor.committed());
           for (int i = 0; i < paired.length; i++) {
             offsets[ofKey.get(i)] = paired[i];
           }
@@ -189,7 +190,7 @@ final class SpanAcks implements Acks {
     decision =
         AckRules.decide(
             new AckRules.Before(
-                cursor.committed,
+                cursor.committed(),
                 lease != null,
                 lease == null ? -1 : lease.end,
                 countsAnew() ? 0 : cursor.headFailures(),
@@ -250,18 +251,15 @@ final class SpanAcks implements Acks {
       // failure.
       committed = Math.max(committed, cursor.nextWanted() - 1);
     }
-    boolean changed = committed != cursor.committed || decision.retries() != cursor.retries;
     if (givenBack && released && decision.committed() < cursor.attemptBase) {
-      cursor.attempts = Math.max(0, cursor.attempts - 1);
-    } else if (cursor.unanswered > 0) {
-      cursor.unanswered = 0;
-      cursor.markDirty();
+      cursor.uncountAttempt();
+    } else {
+      cursor.answered();
     }
-    cursor.committed = committed;
-    cursor.retries = decision.retries();
+    boolean changed = cursor.acknowledge(committed, decision.retries());
     cursor.group.acknowledged();
     if (decision.batchCompleted()) {
-      cursor.attempts = 0;
+      cursor.batchCompleted();
     }
     if (released) {
       leases.release(cursor);
@@ -315,12 +313,12 @@ final class SpanAcks implements Acks {
     long unnamed =
         cursor.lease == null
             ? 0
-            : cursor.lease.countBetween(cursor.committed, decision.committed());
+            : cursor.lease.countBetween(cursor.committed(), decision.committed());
     for (long offset : offsets) {
-      unnamed -= offset > cursor.committed && offset <= decision.committed() ? 1 : 0;
+      unnamed -= offset > cursor.committed() && offset <= decision.committed() ? 1 : 0;
     }
     if (unnamed > 0) {
-      cursor.lease.skips = true;
+      cursor.lease.skipped();
       history.completedUnnamed(cursor.partition.queue, unnamed);
     }
   }
@@ -332,8 +330,7 @@ final class SpanAcks implements Acks {
     }
     var lease = cursor.lease;
     if (lease != null) {
-      lease.completed =
-          Math.min(lease.end, Math.min(decision.committed(), decision.signalAt() - 1));
+      lease.completedUpTo(Math.min(decision.committed(), decision.signalAt() - 1));
       for (int i = 0; batch.inTransaction && i < offsets.length; i++) {
         lease.transacted(offsets[i]);
       }

@@ -97,7 +97,7 @@ public final class BacklogSamples {
         // The tenant moves here from another cell; earlier samples would show its backlog as 0.
         startOver(tenant);
       }
-      tenant.firstMissedSample = nextNumber;
+      tenant.missSamplesFrom(nextNumber);
     }
   }
 
@@ -107,7 +107,7 @@ public final class BacklogSamples {
    */
   public void fillIn(Tenant tenant) {
     int first = tenant.firstMissedSample;
-    tenant.firstMissedSample = nextNumber;
+    tenant.missSamplesFrom(nextNumber);
     if (samples.isEmpty() || first == nextNumber) {
       return;
     }
@@ -125,7 +125,7 @@ public final class BacklogSamples {
   }
 
   private void startOver(Tenant tenant) {
-    tenant.firstShownSample = nextNumber;
+    tenant.hideSamplesBefore(nextNumber);
     gaps.remove(tenant.id);
     gapBudget.giveBack(tenant.id, gapBudget.held(tenant.id));
   }

@@ -124,7 +124,7 @@ public final class DeferredSweep extends WriterCommand<DeferredSweep.Swept> {
     long from = Math.max(first, end - MessageTimeouts.COMMIT_MESSAGES_MAX);
     var offsets = deferred.offsetsAt(from, end);
     if (seek.back() || deferred.countBelow(place + 1) < end) {
-      cursor.group.defersFromMicros = cursor.nowMicros() + REST_MICROS;
+      cursor.group.pauseDeferralsUntil(cursor.nowMicros() + REST_MICROS);
     }
     deferred.readAt(
         offsets,

@@ -92,7 +92,8 @@ public record GroupAdmin(
   }
 
   public int resubscribe(UUID tenant, String name, Instant from) {
-    var subscribed = directory.groupsOf(tenant, name).filter(group -> group.registered).toList();
+    var subscribed =
+        directory.groupsOf(tenant, name).filter(group -> group.isRegistered()).toList();
     subscribed.forEach(group -> cursors.resubscribe(group, from));
     return subscribed.size();
   }
@@ -203,13 +204,15 @@ public record GroupAdmin(
         var cursor = partition.cursor(group);
         long committed = start.getValue() - 1;
         queue.idle.holders().forEach(holder -> holder.sought(group, partition, seek));
-        group.defersFromMicros = seek.back() ? group.defersFromMicros : 0;
+        if (!seek.back()) {
+          group.resumeDeferrals();
+        }
         ended += cursor == null ? 0 : cursor.openCount();
         boolean staysAtBeginning =
             cursor == null
                 && group.subscribes()
                 && (neverSkips(seek, queue)
-                    || (committed < partition.firstOffset && !group.seeding));
+                    || (committed < partition.firstOffset && !group.isSeeding()));
         if (!staysAtBeginning) {
           var placed = cursor == null ? cursors.add(group, partition, committed) : cursor;
           errors.forget(placed);
@@ -239,12 +242,12 @@ public record GroupAdmin(
       deleted += cursor != null || group.subscribes() ? 1 : 0;
     }
     group.lap.clear();
-    group.seeding = false;
+
     directory.remove(group);
     group.queue.idle.groupRemoved();
     group.queue.size.readersChanged();
 
-    if (!deleteMetadata && group.registered) {
+    if (!deleteMetadata && group.isRegistered()) {
       directory.resubscribe(group);
     }
     if (group.queue.awaited && group.queue.groups.isEmpty()) {

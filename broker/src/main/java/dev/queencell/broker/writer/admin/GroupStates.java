@@ -113,7 +113,7 @@ public record GroupStates(
   private GroupState of(
       Group group, Collection<GroupCursor> cursors, GroupState.PagedCursors unlisted) {
     var subscription =
-        group.registered
+        group.isRegistered()
             ? new GroupState.Subscription(
                 group.mode, instantOf(group.subscribedFromMicros), instantOf(group.createdAtMicros))
             : null;
@@ -172,7 +172,7 @@ public record GroupStates(
             cursor.waitingCount(),
             cursor.nextWanted(),
             nextDueAt(cursor)),
-        head.leaseId() != null || cursor.hasPending()
+        head.hold().leaseId() != null || cursor.hasPending()
             ? delivery(cursor, head)
             : GroupState.Delivery.NONE,
         cursor instanceof MessageCursor messages ? oldest(messages, head) : null);
@@ -224,10 +224,10 @@ public record GroupStates(
     boolean tried = head.attempts() > 0 || head.failures() > 0;
     var failure = tried ? errors.of(cursor) : null;
     return new GroupState.Delivery(
-        head.leaseId(),
-        head.leasedAtMicros() == 0 ? null : instantOf(head.leasedAtMicros()),
-        head.leaseId() == null ? null : now.plusNanos(head.leaseLeftNanos()),
-        head.holder(),
+        head.hold().leaseId(),
+        head.hold().leasedAtMicros() == 0 ? null : instantOf(head.hold().leasedAtMicros()),
+        head.hold().leaseId() == null ? null : now.plusNanos(head.hold().leftNanos()),
+        head.hold().holder(),
         head.attempts(),
         head.failures(),
         head.retryInNanos() == 0 ? null : now.plusNanos(head.retryInNanos()),

@@ -188,7 +188,7 @@ public record TransactionCalls(WriterCalls calls) {
       }
       var batch =
           new AckBatch(id, entry.getKey().group(), request.grants(), unnamed, items, failed);
-      batch.inTransaction = true;
+      batch.joinTransaction();
       command.batches.put(batch, indices);
     }
     return null;

@@ -52,7 +52,7 @@ public final class DedupBudget {
   }
 
   void admit(Partition partition, DedupWindow window) {
-    partition.window = window;
+    partition.admitWindow(window);
     used(partition, 0);
   }
 
@@ -84,7 +84,7 @@ public final class DedupBudget {
 
   private void uncount(Partition partition) {
     bytes -= partition.window.bytes();
-    partition.window = null;
+    partition.dropWindow();
     large.remove(partition);
     crowded.remove(partition);
   }

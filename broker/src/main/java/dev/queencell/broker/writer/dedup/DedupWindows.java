@@ -111,7 +111,7 @@ public final class DedupWindows {
 
   private DedupWindow window(Partition partition) {
     if (partition.keyless) {
-      partition.keyless = false;
+
       budget.admit(partition, new DedupWindow(Long.MIN_VALUE));
     }
     return partition.window;
@@ -125,7 +125,7 @@ public final class DedupWindows {
   public void load(Partition partition, List<TransactionKey> keys, Command command, Runnable then) {
     var own = pins.computeIfAbsent(command, none -> new Pins(new HashSet<>(2), new HashSet<>()));
     if (own.windows().add(partition)) {
-      partition.windowPins++;
+      partition.pinWindow();
     }
     for (var key : keys) {
       var asked = new PartitionKey(partition, key);
@@ -142,7 +142,7 @@ public final class DedupWindows {
   }
 
   private void readNext(Partition partition) {
-    partition.windowLoading = waiting.containsKey(partition);
+    partition.awaitKeys(waiting.containsKey(partition));
     if (!partition.windowLoading) {
       return;
     }
@@ -159,8 +159,7 @@ public final class DedupWindows {
     var read = new DedupRead(partition, since(partition));
     long keysMax = budget.readKeysMax();
     // Windows that drive each other out are not read whole again and again.
-    read.planWindow(partition.windowRead ? Math.min(keysMax, DedupRead.FEW_KEYS) : keysMax);
-    partition.windowRead = true;
+    read.planWindow(partition.beginWindowRead() ? keysMax : Math.min(keysMax, DedupRead.FEW_KEYS));
     shortReads.add(
         read.tenant, read, window -> admit(partition, window), () -> readAlone(partition, read));
   }
@@ -254,7 +253,7 @@ public final class DedupWindows {
   public void release(Command command) {
     var own = pins.isEmpty() ? null : pins.remove(command);
     if (own != null) {
-      own.windows().forEach(partition -> partition.windowPins--);
+      own.windows().forEach(Partition::unpinWindow);
       for (var asked : own.verdicts()) {
         verdicts.compute(asked, (same, verdict) -> --verdict.commands == 0 ? null : verdict);
       }

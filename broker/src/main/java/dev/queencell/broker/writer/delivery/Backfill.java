@@ -287,8 +287,8 @@ final class Backfill {
    */
   private void giveUp() {
     var group = target.group;
-    group.subscribedFromMicros = commit.nowMicros();
-    if (!group.seeding) {
+    group.resubscribe(group.mode, commit.nowMicros());
+    if (!group.isSeeding()) {
       commit.rows().groups.add(group.toRow());
     }
     target.settle();

@@ -2,6 +2,7 @@ package dev.queencell.broker.writer.delivery;
 
 import dev.queencell.broker.writer.delivery.OpenMessage.State;
 import dev.queencell.broker.writer.state.GroupCursor.Head;
+import dev.queencell.broker.writer.state.GroupCursor.Hold;
 
 /**
  * Chooses the message whose age is reported as a consumer group's lag in one partition ({@link
@@ -70,7 +71,7 @@ public record CursorLag(MessageCursor cursor) {
   /** The delivery of an open message, or for null of the first new one. */
   public Head head(OpenMessage message) {
     if (message == null) {
-      return new Head(cursor.nextWanted(), 0, 0, null, null, 0, 0, 0, 0, 0, cursor.isLimited());
+      return Head.undelivered(cursor.nextWanted(), cursor.isLimited());
     }
     long leftNanos = Math.max(0, message.dueMicros - cursor.nowMicros()) * 1_000;
     boolean leased = message.state() == State.LEASED;
@@ -80,10 +81,9 @@ public record CursorLag(MessageCursor cursor) {
         message.offset,
         wasDelayed && !cursor.keepsOrder() ? message.dueMicros : 0,
         since(message),
-        leased ? message.leaseId : null,
-        leased ? message.holder : null,
-        leased ? message.leasedAtMicros : 0,
-        leased ? leftNanos : 0,
+        leased
+            ? new Hold(message.leaseId, message.holder, message.leasedAtMicros, leftNanos)
+            : Hold.NONE,
         message.deliveries,
         message.failures,
         awaitsRetry(message) ? leftNanos : 0,

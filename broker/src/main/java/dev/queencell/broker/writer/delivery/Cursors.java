@@ -127,13 +127,8 @@ public record Cursors(
 
   /** Moves a cursor and ends its leases and suspension; later messages count as undelivered. */
   public void move(GroupCursor cursor, long committed, Seek seek) {
-    cursor.endSuspension();
     reader.drop(cursor);
-    cursor.skipTo = 0;
-    cursor.moves++;
-    cursor.reset(committed, seek);
-    cursor.partition.queue.size.readersChanged();
-    cursor.markDirty();
+    cursor.move(committed, seek);
   }
 
   /**
@@ -147,7 +142,7 @@ public record Cursors(
     }
     placeNew(partition.queue.awaitedPartitions.groupsAt(partition.name), partition, isFirst);
     for (var cursor : partition.cursors()) {
-      cursor.isPushed = true;
+      cursor.pushed();
       if (cursor.isGathering() && cursor.pending() >= SpanCursor.WINDOW_MESSAGES) {
         cursor.endSuspension();
       }
@@ -165,10 +160,10 @@ public record Cursors(
   }
 
   public void register(Group group, PopRequest request) {
-    if (group.seeding || group.subscribes()) {
+    if (group.isSeeding() || group.subscribes()) {
       return;
     }
-    boolean isNew = !group.registered;
+    boolean isNew = !group.isRegistered();
     if (isNew) {
       subscribe(group, request);
     }
@@ -181,17 +176,15 @@ public record Cursors(
     long sinceMicros = group.startMicros();
     var toBackfill =
         skipsAll ? null : Backfill.beforeSubscription(commit, timeouts, group, sinceMicros, isNew);
-    group.seeded = true;
-    group.queue.size.readersChanged();
-    group.queue.filled.subscribe(group);
-    group.queue.pagedOut.subscribe(group);
+    group.subscribe();
     if (group.mode.equals(Group.MODE_ALL)) {
       group.queue.partitions.values().forEach(partition -> addIfNeeded(group, partition));
       if (toBackfill.isEmpty()) {
         toBackfill.close();
         place(group, List.of());
       } else {
-        writeAndBackfill(group, begin(group), List.of(), toBackfill);
+        group.beginSeeding();
+        writeAndBackfill(group, List.of(), toBackfill);
       }
       group.consumers.touch(null);
     } else if (skipsAll) {
@@ -203,25 +196,19 @@ public record Cursors(
   }
 
   private void subscribe(Group group, PopRequest request) {
-    group.registered = true;
-    group.queue.charge.registered(group);
-    group.conflation =
+    boolean conflates =
         request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
-    boolean readsAll = group.isQueueMode() && !request.terms().isForTarget();
-    if (readsAll || (request.from() == null && !request.fromNew())) {
-      group.mode = Group.MODE_ALL;
-      group.subscribedFromMicros = 0;
+    if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
+      group.register(Group.MODE_ALL, 0, conflates);
     } else if (request.from() == null) {
-      group.mode = NEW;
       // A queue's only group takes over from the deleted one, whose waiting jobs nobody else holds.
       boolean isOnly =
           group.queue.groups.values().stream()
               .allMatch(one -> one == group || (one.hasOrphaned() && !one.isDeletionAbandoned()));
       long orphanedAt = isOnly ? group.queue.options.orphanedAtMicros() : 0;
-      group.subscribedFromMicros = orphanedAt == 0 ? commit.nowMicros() : orphanedAt;
+      group.register(NEW, orphanedAt == 0 ? commit.nowMicros() : orphanedAt, conflates);
     } else {
-      group.mode = TIMESTAMP;
-      group.subscribedFromMicros = micros(request.from(), commit.timeline());
+      group.register(TIMESTAMP, micros(request.from(), commit.timeline()), conflates);
     }
   }
 
@@ -242,8 +229,8 @@ public record Cursors(
       sortReady(group);
       commit.rows().groups.add(group.toRow());
     } else {
-      int seeding = begin(group);
-      writeSome(group, seeding, placed.iterator(), () -> end(group, seeding));
+      group.beginSeeding();
+      writeWhile(group::isSeeding, placed.iterator(), () -> end(group));
     }
   }
 
@@ -253,28 +240,25 @@ public record Cursors(
   }
 
   /** A crash during the backfill leaves the group unseeded, so that its next pop resumes it. */
-  private void writeAndBackfill(
-      Group group, int seeding, List<GroupCursor> placed, JobWalk toBackfill) {
-    boolean isNeeded = group.seeding && !toBackfill.isEmpty();
+  private void writeAndBackfill(Group group, List<GroupCursor> placed, JobWalk toBackfill) {
+    boolean isNeeded = group.isSeeding() && !toBackfill.isEmpty();
     if (isNeeded) {
       commit.rows().groups.add(group.toRow(false));
     }
     long sinceMicros = group.startMicros();
     Runnable then =
         () -> {
-          group.backfilling = false;
-          if (isNeeded && group.seeding) {
+          if (isNeeded && group.isSeeding()) {
             // No look-ahead has run in the partitions that were paged out during the backfill.
             group.queue.pagedOut.searchJobsToDefer();
           }
-          end(group, seeding);
+          end(group);
         };
-    writeSome(
-        group,
-        seeding,
+    writeWhile(
+        group::isSeeding,
         placed.iterator(),
         () -> {
-          group.backfilling = true;
+          group.beginBackfill();
           backfill(toBackfill, sinceMicros, then);
         });
   }
@@ -309,18 +293,7 @@ public record Cursors(
     walk.run(turn, () -> {}, then);
   }
 
-  /** Blocks delivery to a group until its cursors are placed; returns the seeding's number. */
-  private static int begin(Group group) {
-    group.seeding = true;
-    group.fetching++;
-    return ++group.seedings;
-  }
-
   /** Writes placed cursors, a bounded number with each commit. */
-  private void writeSome(Group group, int seeding, Iterator<GroupCursor> placed, Runnable then) {
-    writeWhile(() -> group.seeding && group.seedings == seeding, placed, then);
-  }
-
   private void writeWhile(BooleanSupplier isWanted, Iterator<GroupCursor> cursors, Runnable then) {
     boolean goesOn = isWanted.getAsBoolean();
     for (int i = 0; i < CURSORS_PER_COMMIT && goesOn && cursors.hasNext(); i++) {
@@ -337,10 +310,8 @@ public record Cursors(
   }
 
   /** Ends a seeding. Only this stores the group as seeded. */
-  private void end(Group group, int seeding) {
-    group.fetching--;
-    if (group.seeding && group.seedings == seeding) {
-      group.seeding = false;
+  private void end(Group group) {
+    if (group.endSeeding()) {
       group.queue.size.readersChanged();
       commit.rows().groups.add(group.toRow());
       group.cursors().forEach(Cursors::follow);
@@ -365,7 +336,7 @@ public record Cursors(
   private static void write(GroupCursor placed) {
     // Without a row, a subscriber starts at the beginning, and any other group is placed anew.
     boolean needsRow =
-        placed.committed >= placed.partition.firstOffset || !placed.group.subscribes();
+        placed.committed() >= placed.partition.firstOffset || !placed.group.subscribes();
     if (needsRow && !placed.gone) {
       if (placed.group.subscribes()) {
         placed.partition.withoutUse(placed::markDirty);
@@ -378,7 +349,7 @@ public record Cursors(
 
   /** Places the cursors by the subscription's instant, once that has been read. */
   private void placeSince(Group group, JobWalk toBackfill) {
-    int seeding = begin(group);
+    group.beginSeeding();
     if (group.inherits() || !toBackfill.isEmpty() || group.queue.pagedOut.hasBegun()) {
       // A page-in writes the group's cursors, and a crash must not leave them without a backfill.
       commit.rows().groups.add(group.toRow(false));
@@ -393,9 +364,10 @@ public record Cursors(
           var placed = new ArrayList<GroupCursor>();
           for (var partition : group.queue.partitions.values()) {
             var cursor = partition.cursor(group);
-            if (cursor != null && cursor.revision == 0 && !cursor.dirty) {
-              cursor.committed =
-                  Math.min(cursor.committed, starts.getOrDefault(partition.id, Long.MAX_VALUE) - 1);
+            if (cursor != null && cursor.isUnplaced()) {
+              cursor.startBehind(
+                  Math.min(
+                      cursor.committed(), starts.getOrDefault(partition.id, Long.MAX_VALUE) - 1));
               if (isNeedless(cursor)) {
                 cursor.discard();
                 partition.removeCursor(cursor);
@@ -404,17 +376,17 @@ public record Cursors(
               }
             }
           }
-          if (group.seeding) {
+          if (group.isSeeding()) {
             group.queue.filled.recount(group);
           }
-          writeAndBackfill(group, seeding, placed, toBackfill);
+          writeAndBackfill(group, placed, toBackfill);
         });
   }
 
   /** Whether an unwritten cursor says no more than its absence would. */
   private static boolean isNeedless(GroupCursor cursor) {
-    return cursor.committed < cursor.partition.firstOffset
-        && cursor.group.seeding
+    return cursor.committed() < cursor.partition.firstOffset
+        && cursor.group.isSeeding()
         && !(cursor.wasDelivered() || cursor.inReady || cursor.fetching)
         && cursor.suspension == null
         && !needsCursorsAtOnce(cursor.group);
@@ -435,7 +407,7 @@ public record Cursors(
     }
     Instant from = request.from();
     long sinceMicros = 0;
-    if (group.registered) {
+    if (group.isRegistered()) {
       sinceMicros = group.subscribedFromMicros;
     } else if (!group.isQueueMode() && from != null) {
       sinceMicros = micros(from, commit.timeline());
@@ -459,8 +431,8 @@ public record Cursors(
         partition.firstOffset,
         sinceMicros,
         start -> {
-          if (cursor.revision == 0 && !cursor.dirty && !cursor.gone) {
-            cursor.committed = start - 1;
+          if (cursor.isUnplaced()) {
+            cursor.startBehind(start - 1);
             group.queue.size.readersChanged();
             cursor.markDirty();
           }
@@ -474,7 +446,7 @@ public record Cursors(
       if (partition.cursor(group) != null) {
         continue;
       }
-      if (isFirst && group.registered && commit.nowMicros() < group.subscribedFromMicros) {
+      if (isFirst && group.isRegistered() && commit.nowMicros() < group.subscribedFromMicros) {
         // The subscription begins in the future, so the group skips this partition's messages.
         add(group, partition, partition.nextOffset - 1).markDirty();
       } else if (!group.subscribes()) {
@@ -489,8 +461,7 @@ public record Cursors(
 
   /** Changes the instant from which a group subscribes; moves no cursor. */
   public void resubscribe(Group group, Instant from) {
-    group.mode = TIMESTAMP;
-    group.subscribedFromMicros = micros(from, commit.timeline());
+    group.resubscribe(TIMESTAMP, micros(from, commit.timeline()));
     commit.rows().groups.add(group.toRow());
   }
 

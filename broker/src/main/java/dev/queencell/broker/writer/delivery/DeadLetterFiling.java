@@ -117,7 +117,7 @@ public record DeadLetterFiling(
             frame.traceId(),
             producer == null ? null : producer.toBytes(),
             encryption.movedHeaders(frame.headers(), cursor.options()));
-    commit.copiedBytes += letter.storedBytes();
+    commit.copied(letter.storedBytes());
     appends.quota().copied(partition.queue.key.tenant(), letter.storedBytes());
     directory.file(partition, letter);
   }
@@ -209,7 +209,7 @@ public record DeadLetterFiling(
     var source = cursor.partition.queue;
     var item = redrive.moved().apply(received(cursor, segment, offset));
     appends.move(source, target, item.id(), item);
-    commit.copiedBytes += item.contentBytes();
+    commit.copied(item.contentBytes());
     history.deadLettered(source);
     return true;
   }

@@ -82,6 +82,24 @@ public final class Lease {
     return keys != null;
   }
 
+  /** Notes the pop that takes the lease, and its messages. */
+  public Lease takenBy(Caller consumer, long numberOfPop, List<Run> runs) {
+    holder = consumer;
+    popNumber = numberOfPop;
+    index(runs);
+    return this;
+  }
+
+  /** Notes that acknowledgements have completed the leased messages up to an offset. */
+  public void completedUpTo(long offset) {
+    completed = Math.min(end, offset);
+  }
+
+  /** Notes that a message was completed only by the acknowledgement of a later one. */
+  public void skipped() {
+    skips = true;
+  }
+
   /** Remembers the keys of the leased messages. */
   public void index(List<Run> runs) {
     int total = 0;

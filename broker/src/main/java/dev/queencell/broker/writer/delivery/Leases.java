@@ -209,7 +209,7 @@ public final class Leases {
     var lease = cursor.lease;
     var source = cursor.partition.source();
     // A conflating lease was given for its last message alone.
-    long from = cursor.group.conflation ? lease.end : cursor.committed + 1;
+    long from = cursor.group.conflation ? lease.end : cursor.committed() + 1;
     reader.readInSteps(
         cursor.tenant(),
         stored -> stored.forward(source, from, lease.end + 1, Limits.BATCH_MAX, Long.MAX_VALUE),

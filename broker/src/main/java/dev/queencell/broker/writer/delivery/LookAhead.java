@@ -71,7 +71,7 @@ final class LookAhead {
   }
 
   private boolean isBlocked() {
-    return cursor.gone || cursor.fetching || cursor.group.seeding;
+    return cursor.gone || cursor.fetching || cursor.group.isSeeding();
   }
 
   /** When the first new message is due; 0 when that is not known. */

@@ -152,7 +152,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public long passed() {
-    return Math.max(handedOut, committed);
+    return Math.max(handedOut, committed());
   }
 
   @Override
@@ -163,13 +163,14 @@ public final class MessageCursor extends GroupCursor {
   }
 
   private void advance() {
-    var first = open.after(committed);
+    var first = open.after(committed());
     while (first != null && first.copyBytes > 0) {
       first = open.after(first.offset);
     }
     long needed = first == null ? passed() + 1 : first.offset;
-    committed =
-        (redeliveries == null ? needed : redeliveries.firstWithoutCopy(committed + 1, needed)) - 1;
+    completeUpTo(
+        (redeliveries == null ? needed : redeliveries.firstWithoutCopy(committed() + 1, needed))
+            - 1);
   }
 
   @Override
@@ -430,13 +431,13 @@ public final class MessageCursor extends GroupCursor {
 
   /** Counts stored bytes of deferred messages; fewer for a negative number. */
   void chargeDeferred(long moreBytes) {
-    partition.queue.copyBytes += moreBytes;
+    partition.queue.copied(moreBytes);
     budget.deferred(this, moreBytes);
   }
 
   /** Gives the row of a message in memory a copy, so that the message's segment may go. */
   void copy(OpenMessage message, Segment alone) {
-    partition.queue.copyBytes += alone.frames().length - message.copyBytes;
+    partition.queue.copied(alone.frames().length - message.copyBytes);
     writeCopy(message, alone);
   }
 
@@ -470,7 +471,7 @@ public final class MessageCursor extends GroupCursor {
     open.add(message);
     list(message);
     budget.opened(this);
-    partition.queue.copyBytes += message.copyBytes;
+    partition.queue.copied(message.copyBytes);
   }
 
   /** Gives an open message another state, lease or due time. */
@@ -528,7 +529,7 @@ public final class MessageCursor extends GroupCursor {
     unlist(message);
     open.remove(message);
     budget.closed(this);
-    partition.queue.copyBytes -= message.copyBytes;
+    partition.queue.copied(-message.copyBytes);
   }
 
   private void list(OpenMessage message) {
@@ -698,6 +699,11 @@ public final class MessageCursor extends GroupCursor {
     return open.at(offset) == null ? 0 : open.at(offset).failures;
   }
 
+  /** Notes that a pop has found the next new message not to be due before a time. */
+  public void blockNewUntil(long micros) {
+    headDueMicros = micros;
+  }
+
   /** Completes a message that a user has made a dead letter. */
   public void giveUp(long offset) {
     if (!complete(offset)) {
@@ -709,12 +715,12 @@ public final class MessageCursor extends GroupCursor {
   }
 
   @Override
-  public void reset(long newCommitted, Seek seek) {
+  protected void reset(long newCommitted, Seek seek) {
     var move = CursorSeek.of(this, newCommitted, seek);
     handedOut = move.handedOut();
     List.copyOf(open.all()).forEach(message -> apply(move, message));
     offloaded().close(move, offset -> !closeUnwritten(offset));
-    committed = Math.min(committed, handedOut);
+    seekTo(Math.min(committed(), handedOut));
     beforeLookAhead = Long.MAX_VALUE;
     lookAnew();
   }
@@ -754,7 +760,7 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public void discard() {
-    gone = true;
+    retire();
     budget.unstarve(this);
     List.copyOf(open.all()).forEach(message -> forget(message));
     offloaded().clear();
@@ -765,13 +771,13 @@ public final class MessageCursor extends GroupCursor {
 
   @Override
   public void reconsider() {
-    var message = open.after(committed);
+    var message = open.after(committed());
     while (message != null && message.offset < partition.firstOffset) {
       close(message);
       message = open.after(message.offset);
     }
     if (redeliveries != null) {
-      redeliveries.closeBetween(committed + 1, partition.firstOffset);
+      redeliveries.closeBetween(committed() + 1, partition.firstOffset);
     }
     lookAnew();
   }
@@ -808,7 +814,7 @@ public final class MessageCursor extends GroupCursor {
   public CursorRow toRow() {
     long unreached = beforeLookAhead == Long.MAX_VALUE ? -1 : beforeLookAhead + 1;
     return new CursorRow(
-        partition.id, group.id, revision, committed, 0, 0, passed(), 0, 0, unreached, 0);
+        partition.id, group.id, revision, committed(), 0, 0, passed(), 0, 0, unreached, 0);
   }
 
   @Override

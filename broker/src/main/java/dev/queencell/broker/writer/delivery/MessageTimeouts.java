@@ -82,7 +82,7 @@ public final class MessageTimeouts {
       return Long.MAX_VALUE;
     }
     return cursor.open.spent.isEmpty()
-        ? Math.min(copyDue(cursor, cursor.open.at(cursor.committed + 1)), copyEnd(cursor))
+        ? Math.min(copyDue(cursor, cursor.open.at(cursor.committed() + 1)), copyEnd(cursor))
         : 0;
   }
 
@@ -208,7 +208,7 @@ public final class MessageTimeouts {
     }
     if (due.isEmpty()) {
       action = cursor::copy;
-      var next = cursor.open.at(cursor.committed + 1);
+      var next = cursor.open.at(cursor.committed() + 1);
       while (copyDue(cursor, next) <= now && due.size() < ScatteredRead.MESSAGES_MAX) {
         due.add(next);
         next = cursor.open.after(next.offset);

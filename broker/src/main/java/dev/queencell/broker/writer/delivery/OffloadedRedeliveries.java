@@ -164,8 +164,8 @@ public final class OffloadedRedeliveries {
     count += moreMessages;
     long bytes = count == 0 ? -copyBytes : moreBytes;
     copyBytes += bytes;
-    cursor.partition.queue.copyBytes += bytes;
-    cursor.group.openMessages += moreMessages;
+    cursor.partition.queue.copied(bytes);
+    cursor.group.opened(moreMessages);
   }
 
   private void close(long offset, int bytes) {
@@ -299,14 +299,14 @@ public final class OffloadedRedeliveries {
 
   /** When a message expires by age; retention misses it if its segment is gone. */
   private long expiryMicros(OpenRow row) {
-    return row.offset() > cursor.committed
+    return row.offset() > cursor.committed()
         ? Long.MAX_VALUE
         : cursor.expiryMicros(row.createdAtMicros());
   }
 
   /** When the message that holds the committed offset back becomes a straggler. */
   private long copyMicros() {
-    return cursor.copiesStragglers() && contains(cursor.committed + 1)
+    return cursor.copiesStragglers() && contains(cursor.committed() + 1)
         ? openedMicros + MessageTimeouts.STRAGGLER_MICROS
         : Long.MAX_VALUE;
   }
@@ -331,7 +331,7 @@ public final class OffloadedRedeliveries {
   }
 
   private LongStream withoutCopy() {
-    return runsFrom(cursor.committed + 1).filter(run -> !run.copied).flatMapToLong(Run::offsets);
+    return runsFrom(cursor.committed() + 1).filter(run -> !run.copied).flatMapToLong(Run::offsets);
   }
 
   private void copyStragglers() {

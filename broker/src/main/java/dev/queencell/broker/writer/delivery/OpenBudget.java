@@ -244,7 +244,7 @@ public final class OpenBudget {
   /** Counts leased messages; fewer for a negative number. */
   void leased(MessageCursor cursor, int more) {
     account(cursor).leased += more;
-    cursor.group.leasedMessages += more;
+    cursor.group.leased(more);
     if (more < 0 && cursor.options().target() != null) {
       // The free place may serve any partition.
       cursor.group.consumers.touch(null);
@@ -253,12 +253,12 @@ public final class OpenBudget {
 
   void opened(MessageCursor cursor) {
     open.take(cursor.tenant(), 1);
-    cursor.group.openMessages++;
+    cursor.group.opened(1);
   }
 
   void closed(MessageCursor cursor) {
     open.giveBack(cursor.tenant(), 1);
-    cursor.group.openMessages--;
+    cursor.group.opened(-1);
     capacityFreed(cursor);
   }
 
@@ -294,16 +294,14 @@ public final class OpenBudget {
 
   public void starve(MessageCursor cursor) {
     var account = account(cursor);
-    cursor.group.starvedCursors += cursor.starved ? 0 : 1;
-    cursor.starved = true;
+    cursor.beginStarving();
     account.starved.computeIfAbsent(cursor.group, _ -> new LinkedHashSet<>()).add(cursor);
     retrySoon(account);
   }
 
   void unstarve(MessageCursor cursor) {
     if (cursor.starved) {
-      cursor.starved = false;
-      cursor.group.starvedCursors--;
+      cursor.endStarving();
       var account = account(cursor);
       var ofGroup = account.starved.get(cursor.group);
       if (ofGroup.remove(cursor) && ofGroup.isEmpty()) {

@@ -150,6 +150,47 @@ public final class OpenMessage {
     return mayBeDelayed ? Math.max(createdAtMicros, firstDeliveredMicros) : createdAtMicros;
   }
 
+  /** Gives a message that is not open yet the end of its own delay. */
+  public void delayUntil(long micros) {
+    dueMicros = micros;
+  }
+
+  /** Counts a delivery. */
+  public void delivered(long nowMicros) {
+    firstDeliveredMicros = deliveries == 0 ? nowMicros : firstDeliveredMicros;
+    deliveries = Math.max(deliveries, deliveries + 1);
+  }
+
+  /** Notes the pop that leases the message, and how many messages that takes. */
+  public void takenBy(Caller consumer, long numberOfPop, int messages, long nowMicros) {
+    leasedAtMicros = nowMicros;
+    holder = consumer;
+    popNumber = numberOfPop;
+    leaseSize = messages;
+  }
+
+  /** Notes that a repeated pop has returned the message again, among so many. */
+  public void repeatedAmong(int messages) {
+    leaseSize = messages;
+  }
+
+  /** Notes that the message has a deadline of its own now, apart from its lease's others. */
+  public void leftItsBatch() {
+    leaseSize = -1;
+  }
+
+  /**
+   * Records a failure that a consumer has reported.
+   *
+   * @param counted all failures that count towards {@code retryLimit} now
+   * @param mayHaveFailedBatch the message is delivered alone from now on
+   */
+  public void failed(int counted, boolean mayHaveFailedBatch) {
+    failures = counted;
+    unanswered = 0;
+    alone |= mayHaveFailedBatch;
+  }
+
   void forgetDeliveries() {
     deliveries = 0;
     failures = 0;

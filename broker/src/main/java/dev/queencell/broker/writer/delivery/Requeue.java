@@ -114,9 +114,9 @@ public final class Requeue {
     if (running.isPresent()) {
       return;
     }
-    deletion.startedAtMicros = commit.nowMicros();
+    deletion.begin(commit.nowMicros());
     for (var group : groups) {
-      group.deletion = deletion;
+      group.beginDeletion(deletion);
       group.queue.groups.values().stream()
           .filter(other -> other != group && other.isBeingDeleted())
           .forEach(earlier::add);
@@ -127,7 +127,7 @@ public final class Requeue {
   }
 
   private void keepAlive() {
-    deletion.expiresAtMicros = commit.nowMicros() + DELETION_MICROS;
+    deletion.keepAliveUntil(commit.nowMicros() + DELETION_MICROS);
   }
 
   private void nextGroup() {
@@ -143,9 +143,7 @@ public final class Requeue {
         return;
       }
     }
-    deletion.requeued = true;
-    List.copyOf(deletion.waiting).forEach(Runnable::run);
-    deletion.waiting.clear();
+    deletion.finishRequeue();
   }
 
   private void step(CopyWalk walk, Runnable done) {
@@ -206,7 +204,7 @@ public final class Requeue {
   /** Whether a group has got a message, and holds it no longer. */
   private boolean hasCompleted(Group group, MessageCursor cursor, Copy copy) {
     long createdAt = copy.row().createdAtMicros();
-    if (group.seeding || holds(group, cursor.partition, copy.offset())) {
+    if (group.isSeeding() || holds(group, cursor.partition, copy.offset())) {
       return false;
     }
     boolean wasBackfilled =
@@ -228,7 +226,7 @@ public final class Requeue {
             .toList();
 
     boolean isLastGroup =
-        others.stream().allMatch(group -> group.seeding || group.isBeingDeleted())
+        others.stream().allMatch(group -> group.isSeeding() || group.isBeingDeleted())
             || hasHeir(cursor.group, others);
     int saved = 0;
     for (; saved < lost.size() && !cursor.offloaded().contains(lost.get(saved).offset()); saved++) {

@@ -61,10 +61,70 @@ public final class SpanCursor extends GroupCursor {
 
   @Override
   public void pass(long last) {
-    committed = last;
+    completeUpTo(last);
     attempts = 0;
     retries = 0;
     unanswered = 0;
+  }
+
+  /** Completes the next messages up to an offset, as a pop with auto-ack delivers them. */
+  public void deliverCompleted(long last) {
+    long start = nextWanted();
+    pass(last);
+    attemptBase = start;
+  }
+
+  /** Leases the next messages, and returns which attempt that is. */
+  public int deliver(Lease next) {
+    long start = nextWanted();
+    if (attemptBase == start) {
+      attempts = Math.max(1, attempts + 1);
+    } else {
+      // Expired leases and failures of a deleted message don't count against the next message.
+      unanswered = 0;
+      retries = headFailures();
+      attempts = 1;
+    }
+    attemptBase = start;
+    lease = next;
+    lease.unwritten = options().relaxesLeases();
+    leases.watch(this);
+    return attempts;
+  }
+
+  /**
+   * Applies an acknowledgement.
+   *
+   * @param failures those of the batch that now begins at the cursor
+   * @return whether the position or those failures have changed
+   */
+  public boolean acknowledge(long upTo, int failures) {
+    boolean changes = upTo != committed() || failures != retries;
+    completeUpTo(upTo);
+    retries = failures;
+    return changes;
+  }
+
+  /** Notes that a consumer has responded, which ends a row of expired leases. */
+  public void answered() {
+    if (unanswered > 0) {
+      unanswered = 0;
+      markDirty();
+    }
+  }
+
+  /** Takes back the last attempt, whose messages never ran. */
+  public void uncountAttempt() {
+    attempts = Math.max(0, attempts - 1);
+  }
+
+  public void batchCompleted() {
+    attempts = 0;
+  }
+
+  /** Lets leases cover several messages again. */
+  public void endSingleDeliveries() {
+    singlyUpTo = -1;
   }
 
   @Override
@@ -96,10 +156,9 @@ public final class SpanCursor extends GroupCursor {
         nextWanted(),
         0,
         0,
-        lease == null ? null : lease.id,
-        lease == null ? null : lease.holder,
-        0,
-        lease == null ? 0 : lease.deadlineNanos - nanoTime,
+        lease == null
+            ? Hold.NONE
+            : new Hold(lease.id, lease.holder, 0, lease.deadlineNanos - nanoTime),
         lease != null || attemptBase == nextWanted() ? attempts : 0,
         headFailures(),
         awaitsRetry() ? Math.max(0, suspension.alarm().at - nanoTime) : 0,
@@ -110,7 +169,8 @@ public final class SpanCursor extends GroupCursor {
   public ReadPosition position() {
     long leftNanos = lease == null ? 0 : lease.deadlineNanos - leases.nanoTime();
     var expiresAt = leases.instantIn(leftNanos);
-    return new ReadPosition.Span(group.name, committed, leftNanos > 0 ? lease.end : -1, expiresAt);
+    return new ReadPosition.Span(
+        group.name, committed(), leftNanos > 0 ? lease.end : -1, expiresAt);
   }
 
   @Override
@@ -130,7 +190,7 @@ public final class SpanCursor extends GroupCursor {
   @Override
   public void giveBack(UUID leaseId, long popNumber) {
     if (popNumber == 0 || lease.popNumber == 0 || lease.popNumber == popNumber) {
-      attempts = Math.max(0, attempts - 1);
+      uncountAttempt();
       endLease(leaseId);
     }
   }
@@ -162,17 +222,18 @@ public final class SpanCursor extends GroupCursor {
    */
   public int headFailures() {
     long head = nextWanted();
-    return lease == null && head != attemptBase && head > committed + 1 ? 0 : retries;
+    return lease == null && head != attemptBase && head > committed() + 1 ? 0 : retries;
   }
 
   @Override
-  public void reset(long newCommitted, Seek seek) {
+  protected void reset(long newCommitted, Seek seek) {
     leases.release(this);
-    if (newCommitted < committed) {
+    if (newCommitted < committed()) {
       leases.forgetEnded(this);
     }
+    seekTo(newCommitted);
     pass(newCommitted);
-    singlyUpTo = -1;
+    endSingleDeliveries();
     markReady();
   }
 
@@ -216,7 +277,7 @@ public final class SpanCursor extends GroupCursor {
   public long processing() {
     return lease == null
         ? 0
-        : Math.max(0, lease.end - Math.max(committed, partition.firstOffset - 1));
+        : Math.max(0, lease.end - Math.max(committed(), partition.firstOffset - 1));
   }
 
   @Override
@@ -225,7 +286,7 @@ public final class SpanCursor extends GroupCursor {
       lease.unwritten = false;
     }
     long retryAtMicros = awaitsRetry() ? suspendedUntilMicros() : 0;
-    long singly = singlyUpTo > committed ? singlyUpTo : -1;
+    long singly = singlyUpTo > committed() ? singlyUpTo : -1;
     boolean hasRetry = unanswered > 0 || singly >= 0 || retryAtMicros != 0;
     if (hasRetry || hasStoredRetry) {
       rows.open.retries.add(
@@ -241,7 +302,7 @@ public final class SpanCursor extends GroupCursor {
         partition.id,
         group.id,
         revision,
-        committed,
+        committed(),
         leased ? lease.id.getMostSignificantBits() : 0,
         leased ? lease.id.getLeastSignificantBits() : 0,
         leaseEnd(),

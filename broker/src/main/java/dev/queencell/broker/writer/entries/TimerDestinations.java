@@ -179,7 +179,7 @@ public final class TimerDestinations {
     }
 
     private void await(WriterCommand<?> command) {
-      command.awaitedTimersAtMicros = Math.min(command.awaitedTimersAtMicros, nowMicros());
+      command.awaitTimers(nowMicros());
       if (!isReading()) {
         weight -= size();
         hashes = new HashSet<>();

@@ -47,6 +47,28 @@ public abstract class Command {
    */
   public void namePartitions(PartitionNames names) {}
 
+  /** Notes that a term has paged in the partitions that the command names. */
+  public void lookedUpBy(Object term) {
+    lookedUpIn = term;
+  }
+
+  /** Counts a refused commit with this command, and returns their number. */
+  public int strike() {
+    return ++strikes;
+  }
+
+  /** Notes that the command lacks memory; false if it did so at this eviction step before. */
+  public boolean lackMemoryAt(long evictionStep) {
+    boolean isNew = lackedAtStep != evictionStep;
+    lackedAtStep = evictionStep;
+    return isNew;
+  }
+
+  /** Notes that the command waits for the destinations of timers. */
+  public void awaitTimers(long nowMicros) {
+    awaitedTimersAtMicros = Math.min(awaitedTimersAtMicros, nowMicros);
+  }
+
   /** Whether the disk is too full for what the command would store. */
   public boolean lacksCapacity(Disk disk) {
     return false;

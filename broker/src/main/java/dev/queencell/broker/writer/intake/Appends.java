@@ -10,7 +10,6 @@ import dev.queencell.broker.writer.inbox.WriterCommand;
 import dev.queencell.broker.writer.state.DueTimes;
 import dev.queencell.broker.writer.state.Encryption;
 import dev.queencell.broker.writer.state.OpenCommit;
-import dev.queencell.broker.writer.state.OpenSegment;
 import dev.queencell.broker.writer.state.Partition;
 import dev.queencell.broker.writer.state.Queue;
 import dev.queencell.broker.writer.state.QueueDirectory;
@@ -94,18 +93,13 @@ public record Appends(
       directory.delaysMessages(queue);
       new DueTimes(partition).add(item.delaySeconds(), commit);
     }
-    if (partition.open == null) {
-      partition.open = new OpenSegment(partition.nextOffset);
-      commit.opened.add(partition);
-    }
+    var segment = partition.openSegment(commit);
     boolean deduplicates = key != null && queue.options.dedupWindowSeconds() > 0;
     if (deduplicates) {
       dedup.add(partition, key, partition.nextOffset, commit.nowMicros());
     }
-    partition.open.add(messageId, item, traceId, deduplicates ? key : null);
-    partition.nextOffset++;
-    queue.size.grew();
-    commit.messagesAppended++;
+    segment.add(messageId, item, traceId, deduplicates ? key : null);
+    partition.appended(commit);
   }
 
   /** Counts one request's messages in a queue's history. */

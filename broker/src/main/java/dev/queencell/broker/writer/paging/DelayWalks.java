@@ -91,7 +91,7 @@ record DelayWalks(OpenCommit commit, ColdReader reader, Cursors cursors, PageIn 
 
   private boolean hasCapacityForPage(Queue queue) {
     return !queue.idle.isOverfull()
-        && queue.groups.values().stream().noneMatch(group -> group.seeding)
+        && queue.groups.values().stream().noneMatch(group -> group.isSeeding())
         && !cursors.lacksStorageToDefer(queue);
   }
 

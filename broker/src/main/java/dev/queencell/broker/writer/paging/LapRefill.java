@@ -116,7 +116,7 @@ public record LapRefill(Cursors cursors, QueueDirectory directory, Group group) 
   }
 
   private boolean delivers() {
-    return !group.seeding && !group.queue.options.paused().pops();
+    return !group.isSeeding() && !group.queue.options.paused().pops();
   }
 
   /** Fills the window up to a size; true if a paged-out partition may be next before that. */

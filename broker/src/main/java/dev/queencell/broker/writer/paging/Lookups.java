@@ -76,7 +76,7 @@ public final class Lookups {
     Runnable then =
         () -> {
           if (left.decrementAndGet() == 0) {
-            command.lookedUpIn = term;
+            command.lookedUpBy(term);
             resume.accept(command);
           }
         };

@@ -164,10 +164,7 @@ public record PageIn(
       commit.contentsChanged(partition);
     }
     for (var cursor : partition.cursors()) {
-      if (cursor.dirty) {
-        cursor.dirty = false;
-        partition.withoutUse(cursor::markDirty);
-      }
+      cursor.writeIfOutdated();
       cursor.pagedIn();
       cursor.reconsider();
     }

@@ -42,7 +42,7 @@ final class PagingState {
     out.number(paged.spanMicrosMax).flag(paged.isCounting());
     out.optional(paged.hasDeferred() ? paged : null, _ -> saveDeferred(paged, out));
     out.each(
-        queue.groups.values().stream().filter(one -> one.seeding).toList(),
+        queue.groups.values().stream().filter(one -> one.isSeeding()).toList(),
         group -> {
           out.text(group.name);
           group.saveTerms(out);
@@ -162,7 +162,7 @@ final class PagingState {
       return false;
     }
     var _ = in.number();
-    return paged.queue.groups.values().stream().anyMatch(group -> !group.registered);
+    return paged.queue.groups.values().stream().anyMatch(group -> !group.isRegistered());
   }
 
   /**
@@ -170,9 +170,7 @@ final class PagingState {
    * the reader of the partitions that were paged out meanwhile, also where it has no cursor.
    */
   private static void keepReading(PagedQueue paged, Group group) {
-    if (group.registered
-        && !group.seeded
-        && paged.sums.readBy(group).partitions() == paged.count()) {
+    if (group.isUnplaced() && paged.sums.readBy(group).partitions() == paged.count()) {
       var placements = paged.of(group).placements;
       if (!placements.isEmpty()
           && !placements.getLast().isSeek()

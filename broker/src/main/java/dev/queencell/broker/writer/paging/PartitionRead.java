@@ -29,7 +29,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
@@ -247,12 +246,11 @@ final class PartitionRead {
             : stored;
     var partition =
         new Partition(queue, identity.id(), identity.name(), identity.createdAtMicros(), contents);
-    partition.isPagedOut = true;
-    partition.pagedRow = row;
-    partition.lastDueMicros = isPurged ? 0 : row.lastDueMicros();
-    long usedMicros = Math.max(row.usedMicros(), isPurged ? paged.purgedAtMicros : 0);
-    partition.usedAtSeconds = (int) TimeUnit.MICROSECONDS.toSeconds(usedMicros);
-    partition.deadLetters = deadLetters.getOrDefault(partition.id, 0L);
+    partition.readAsPagedOut(
+        row,
+        isPurged ? 0 : row.lastDueMicros(),
+        Math.max(row.usedMicros(), isPurged ? paged.purgedAtMicros : 0),
+        deadLetters.getOrDefault(partition.id, 0L));
     if (readsCursors) {
       for (var group : mayHaveCursors(partition)) {
         addCursor(cursors, partition, group, paged.of(group).placements);
@@ -304,15 +302,17 @@ final class PartitionRead {
     var cursor =
         cursors.add(group, partition, row == null ? next - 1 : Math.min(row.committed(), next - 1));
     if (row != null) {
-      cursor.revision = row.revision();
+      cursor.builtFrom(row);
       cursor.load(row);
     }
     if (cursor instanceof SpanCursor span && retries.containsKey(id)) {
       span.load(retries.get(id));
-      span.singlyUpTo = isMoved ? -1 : span.singlyUpTo;
+      if (isMoved) {
+        span.endSingleDeliveries();
+      }
       if (span.awaitsRetry() && (isMoved || partition.pagedRow.epoch() < paged.resumedEpoch)) {
         span.endSuspension();
-        span.dirty = true;
+        span.outdateRow();
       }
     }
     if (cursor instanceof MessageCursor messages && rates.containsKey(id)) {
@@ -327,7 +327,7 @@ final class PartitionRead {
     }
     if (isMoved) {
       cursor.pass(next - 1);
-      cursor.dirty = true;
+      cursor.outdateRow();
     }
   }
 

@@ -145,7 +145,7 @@ public record Walks(
       return PagedQueue.of(group.queue).of(group).addBacklog(partition, true);
     }
     pageIn.take(partition);
-    group.sample = cursors.need(partition, group.name);
+    group.sampleBy(cursors.need(partition, group.name));
     return true;
   }
 

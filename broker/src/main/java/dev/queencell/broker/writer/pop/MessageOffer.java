@@ -367,7 +367,7 @@ public final class MessageOffer implements PopClaims.Offer {
     frame.skip((int) (next - segment.base()));
     for (; wantsMore() && frame.next(); next++) {
       var message = new OpenMessage(next, TransactionKey.of(frame), segment.createdAtMicros());
-      message.dueMicros = visible.delayEndMicros(segment, frame);
+      message.delayUntil(visible.delayEndMicros(segment, frame));
       if (message.dueMicros > visible.nowMicros()) {
         if (!setsAside(message, segment, frame)) {
           return;
@@ -435,7 +435,7 @@ public final class MessageOffer implements PopClaims.Offer {
       cursor.completeBelow(next);
     }
     if (headDueMicros != 0) {
-      cursor.headDueMicros = headDueMicros;
+      cursor.blockNewUntil(headDueMicros);
     }
     if (starved) {
       budget.starve(cursor);
@@ -460,9 +460,7 @@ public final class MessageOffer implements PopClaims.Offer {
     var runs = new ArrayList<Run>(1);
     for (var piece : pieces) {
       var message = piece.message();
-      message.firstDeliveredMicros = message.deliveries == 0 ? now : message.firstDeliveredMicros;
-      message.deliveries = Math.max(message.deliveries, message.deliveries + 1);
-
+      message.delivered(now);
       if (!autoAck) {
         lease(message, piece.isNew(), now);
       } else if (!piece.isNew()) {
@@ -480,10 +478,7 @@ public final class MessageOffer implements PopClaims.Offer {
 
   private void lease(OpenMessage message, boolean isNew, long now) {
     long due = now + claims.leaseSeconds(cursor) * MessageCursor.MICROS;
-    message.leasedAtMicros = now;
-    message.holder = claims.pop.request.caller();
-    message.popNumber = claims.pop.number;
-    message.leaseSize = claims.messages;
+    message.takenBy(claims.pop.request.caller(), claims.pop.number, claims.messages, now);
     if (isNew) {
       cursor.add(message, State.LEASED, claims.leaseId, due);
     } else {

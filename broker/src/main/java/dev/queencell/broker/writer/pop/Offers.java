@@ -40,7 +40,7 @@ public record Offers(
     }
     skipExpired(cursor, claims);
     if (!cursor.fetching && cursor.hasPending()) {
-      new SpanOffer((SpanCursor) cursor, claims, reader, leases).offerNext();
+      new SpanOffer((SpanCursor) cursor, claims, reader).offerNext();
     }
   }
 

@@ -157,7 +157,7 @@ public final class PopCommand extends Command implements PopTicket {
   void asks(Group asked) {
     policy = policy.and(asked.conflation, request);
     limited |= asked.starvedCursors > 0;
-    asked.terms = request.terms();
+    asked.poppedUnder(request.terms());
   }
 
   /** The response without messages. */

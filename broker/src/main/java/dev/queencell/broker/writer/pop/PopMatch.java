@@ -197,7 +197,7 @@ public final class PopMatch {
         servePinned(pops.pinned.get(name), cursor, nanoTime);
       }
       for (var pop : List.copyOf(pops.impatientPinned.getOrDefault(name, Set.of()))) {
-        parked.endIfImpatient(pop, cursor != null && (cursor.fetching || group.seeding));
+        parked.endIfImpatient(pop, cursor != null && (cursor.fetching || group.isSeeding()));
       }
     }
   }
@@ -350,7 +350,7 @@ public final class PopMatch {
         pop.asks(group);
         fetching |= queue.pagedOut.pagesInFor(group) || group.fetching > 0;
         // A group that becomes ready during the reads stays skipped, as it would be without reads.
-        if (group.seeding || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
+        if (group.isSeeding() || (pop.reads.mayGoOn() && pop.reads.skipped.contains(group))) {
           skipped.add(group);
         } else if (group.readyCount() > 0
             || group.starvedCursors > 0
@@ -362,7 +362,7 @@ public final class PopMatch {
     }
     candidates.sort(BY_RANK);
     var serving = new ArrayList<Queue>();
-    boolean mayRetry = skipped.stream().anyMatch(group -> !group.seeding);
+    boolean mayRetry = skipped.stream().anyMatch(group -> !group.isSeeding());
     for (var group : candidates) {
       refillWindow(pop, group);
       // Queues of lower rank wait while this backlog is paged in.
@@ -385,7 +385,7 @@ public final class PopMatch {
       }
     }
     if (server.serve(claims)) {
-      serving.forEach(queue -> queue.served = ++servings);
+      serving.forEach(queue -> queue.servedAs(++servings));
     } else if (pop.reads.haveBegun()) {
       pop.reads.skipped = skipped;
     } else if (mayRetry) {

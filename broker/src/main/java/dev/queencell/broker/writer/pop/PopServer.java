@@ -23,9 +23,6 @@ public record PopServer(
     QueueMinutes history,
     EngineCounters counters,
     Overload overload) {
-  /** A message that was due for longer shows that its consumers lag. */
-  private static final long BEHIND_MICROS = 50_000;
-
   /** Begins the claims of a pop that the writer has {@linkplain PopCommand#take taken}. */
   PopClaims claims(PopCommand pop, long nanoTime) {
     var chosen = pop.request.leaseId();
@@ -85,11 +82,11 @@ public record PopServer(
     long due = Visibility.dueMicros(head.createdAtMicros(), head.frames(), head.skip(), delay);
     long lagMicros = commit.nowMicros() - due;
     history.popped(cursor.partition.queue, count, lagMicros);
-    cursor.group.behind = lagMicros > BEHIND_MICROS;
+    cursor.group.served(lagMicros);
     overload.taken(cursor.group, count, claims.isFull(), lagMicros, claims.nanoTime);
     GroupPops.of(cursor.group).polls.served(claims.nanoTime);
     GroupPops.of(cursor.group).served(claims.pop);
-    commit.serves(cursor.group);
+
     return PopClaims.claimOf(cursor, runs);
   }
 }

@@ -5,7 +5,6 @@ import dev.queencell.broker.rule.Visibility;
 import dev.queencell.broker.store.Segment;
 import dev.queencell.broker.writer.delivery.Lease;
 import dev.queencell.broker.writer.delivery.LeaseExpiry;
-import dev.queencell.broker.writer.delivery.Leases;
 import dev.queencell.broker.writer.delivery.SpanCursor;
 import dev.queencell.broker.writer.state.ColdReader;
 import dev.queencell.broker.writer.state.GroupCursor;
@@ -34,19 +33,18 @@ final class SpanOffer implements PopClaims.Offer {
   private final SpanCursor cursor;
   private final PopClaims claims;
   private final ColdReader reader;
-  private final Leases leases;
+
   private final PopCommand pop;
   private final Visibility visible;
   private List<Run> runs;
   private int count;
   private long last;
-  private int attempt = 1;
 
-  SpanOffer(SpanCursor cursor, PopClaims claims, ColdReader reader, Leases leases) {
+  SpanOffer(SpanCursor cursor, PopClaims claims, ColdReader reader) {
     this.cursor = cursor;
     this.claims = claims;
     this.reader = reader;
-    this.leases = leases;
+
     this.pop = claims.pop;
     this.visible = claims.visibility(cursor);
   }
@@ -230,39 +228,25 @@ final class SpanOffer implements PopClaims.Offer {
 
   @Override
   public List<Run> take() {
-    boolean durable = true;
     long start = cursor.nextWanted();
+    int attempt = 1;
     if (pop.request.autoAck()) {
-      cursor.pass(last);
-      cursor.attemptBase = start;
+      cursor.deliverCompleted(last);
     } else {
-      if (cursor.attemptBase == start) {
-        attempt = Math.max(1, cursor.attempts + 1);
-      } else {
-        // Expired leases and failures of a deleted message don't count against the next message.
-        cursor.unanswered = 0;
-        cursor.retries = cursor.headFailures();
-      }
-      cursor.attempts = attempt;
-      cursor.attemptBase = start;
-      cursor.lease =
-          new Lease(
-              claims.leaseId,
-              last,
-              claims.nanoTime + Math.max(1, claims.leaseSeconds(cursor)) * NANOS_PER_SECOND);
-      cursor.lease.popNumber = pop.number;
-      cursor.lease.holder = pop.request.caller();
-      cursor.lease.index(runs);
-      durable = !cursor.options().relaxesLeases();
-      cursor.lease.unwritten = !durable;
-      leases.watch(cursor);
+      long deadlineNanos =
+          claims.nanoTime + Math.max(1, claims.leaseSeconds(cursor)) * NANOS_PER_SECOND;
+      var lease = new Lease(claims.leaseId, last, deadlineNanos);
+      attempt = cursor.deliver(lease.takenBy(pop.request.caller(), pop.number, runs));
     }
-    if (durable) {
+    if (pop.request.autoAck() || !cursor.options().relaxesLeases()) {
       cursor.markDirty();
     }
     // After an auto-ack the partition may be ready again; a leased partition is not.
     cursor.markReady();
-    boolean suspect = isSuspect(start);
+    return delivered(attempt, isSuspect(start));
+  }
+
+  private List<Run> delivered(int attempt, boolean suspect) {
     return attempt == 1 && !suspect
         ? runs
         : runs.stream().map(run -> run.delivered(attempt, 0, suspect)).toList();

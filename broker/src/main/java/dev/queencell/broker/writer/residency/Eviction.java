@@ -179,7 +179,7 @@ public final class Eviction {
       if (residency.isInTransit(tenant) || unloader.isInUse(tenant)) {
         busy.add(tenant);
       } else if (!isInTheWay && unloader.wakeMicros(tenant) < now + SHORT_SILENCE_MICROS) {
-        resident.dueUntilMicros = now + REVIEW_MICROS;
+        resident.expectWorkUntil(now + REVIEW_MICROS);
       } else if (isShort(use) || !stays(resident, now)) {
         leaving.put(tenant, new ArrayList<>());
         use = new BudgetUse(use.used() - bytes, use.capacity());
@@ -205,7 +205,7 @@ public final class Eviction {
       draining = null;
     } else if (now >= drainsUntilMicros) {
       // The next largest tenant is tried meanwhile.
-      draining.loadedMicros = now;
+      draining.beginTurn(now);
       residency.cancelDrain(draining.id);
       draining = null;
     }
@@ -239,9 +239,9 @@ public final class Eviction {
 
   /** Whether an idle tenant stays while memory is not short; records until when. */
   private boolean stays(Tenant resident, long now) {
-    resident.staysUntilMicros = unloader.dormantMicros(resident.id);
+    resident.stayUntil(unloader.dormantMicros(resident.id));
     if (now >= resident.staysUntilMicros && unloader.wakeMicros(resident.id) < now + SOON_MICROS) {
-      resident.staysUntilMicros = now + SOON_MICROS;
+      resident.stayUntil(now + SOON_MICROS);
     }
     return now < resident.staysUntilMicros;
   }

@@ -81,7 +81,7 @@ final class LoadAdmission {
 
   /** Makes a tenant's next load wait for twice the memory that was too little. */
   void raiseEstimate(UUID tenant, long triedBytes) {
-    tenants.find(tenant).neededBytes = Math.min(neededBytesMax(), 2 * triedBytes + 1);
+    tenants.find(tenant).awaitHeap(Math.min(neededBytesMax(), 2 * triedBytes + 1));
   }
 
   private long neededBytesMax() {

@@ -204,17 +204,14 @@ public final class Residency {
       var tenant = tenants.find(id);
       cancelWake(tenant);
       if (micros != Long.MAX_VALUE) {
-        tenant.cancelWake = clock.atMicros(micros, () -> enqueue(due, tenant.id))::cancel;
+        tenant.wakesUnless(clock.atMicros(micros, () -> enqueue(due, tenant.id))::cancel);
       }
     }
   }
 
   private void cancelWake(Tenant tenant) {
     due.remove(tenant.id);
-    if (tenant.cancelWake != null) {
-      tenant.cancelWake.run();
-      tenant.cancelWake = null;
-    }
+    tenant.cancelWake();
   }
 
   /** Clears the state of a tenant's next load, and resumes its commands. */
@@ -222,9 +219,7 @@ public final class Residency {
     var tenant = tenants.find(id);
     if (tenant != null) {
       cancelWake(tenant);
-      tenant.loadsAlone = false;
-      tenant.neededBytes = 0;
-      tenant.refusal = null;
+      tenant.forgetFailedLoads();
       large.remove(id);
       release(id);
     }
@@ -244,20 +239,11 @@ public final class Residency {
     if (request(id) || large.contains(id) || !admission.isSmall(id)) {
       return CompletableFuture.completedFuture(null);
     }
-    var tenant = tenants.find(id);
-    if (tenant.quickLoad == null) {
-      tenant.quickLoad = new CompletableFuture<>();
-    }
-    return tenant.quickLoad;
+    return tenants.find(id).awaitQuickLoad();
   }
 
   private void endQuickLoad(UUID id) {
-    var tenant = tenants.find(id);
-    var load = tenant.quickLoad;
-    if (load != null) {
-      tenant.quickLoad = null;
-      load.complete(null);
-    }
+    tenants.find(id).endQuickLoad();
   }
 
   /**
@@ -275,7 +261,7 @@ public final class Residency {
       return true;
     }
     if (enqueue(wanted, tenant)) {
-      tenants.find(tenant).wantedMicros = now;
+      tenants.find(tenant).wanted(now);
       news = true;
     }
     return false;
@@ -402,7 +388,7 @@ public final class Residency {
   }
 
   private void refuse(UUID tenant, EngineUnavailableException why, long untilMicros) {
-    tenants.find(tenant).refusal = new Tenant.Refusal(why, untilMicros);
+    tenants.find(tenant).refuse(why, untilMicros);
     large.remove(tenant);
     release(tenant);
   }
@@ -512,8 +498,7 @@ public final class Residency {
       targets.loaded(tenant);
       var resident = tenants.use(tenant, now);
       if (resident != null) {
-        resident.isUnasked = !isAsked;
-        resident.loadedMicros = now;
+        resident.loaded(now, isAsked);
       }
     }
     end(lane);
@@ -531,7 +516,7 @@ public final class Residency {
     lane.batch.keySet().forEach(id -> tenants.become(id, State.UNLOADED, tenants.summary(id)));
     var tenant = lane.batch.keySet().iterator().next();
     if (lane.batch.size() > 1) {
-      lane.batch.keySet().forEach(id -> tenants.find(id).loadsAlone = true);
+      lane.batch.keySet().forEach(id -> tenants.find(id).failedToLoad());
     } else if (lane == sharedLane && cause instanceof TenantRows.TooLargeException) {
       large.add(tenant);
       endQuickLoad(tenant);
@@ -547,7 +532,7 @@ public final class Residency {
       boolean mayBeTemporary = cause instanceof SQLException && !hasFailed(tenant);
       long restMicros = mayBeTemporary ? 0 : FAILURE_REST_FACTOR * (now - lane.beginMicros);
       long until = now + Math.max(FAILURE_REST_MICROS_MIN, restMicros);
-      tenants.find(tenant).loadsAlone = true;
+      tenants.find(tenant).failedToLoad();
       refuse(tenant, EngineUnavailableException.notLoaded(), until);
       wakeAt(tenant, until + FAILURE_WAKE_MICROS);
     }

@@ -81,7 +81,7 @@ final class SavedQueue {
       }
       for (var cursor : partition.cursors()) {
         if (cursor.revision == 0 && !cursor.dirty) {
-          name(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed);
+          name(begin(out, Entry.UNWRITTEN_CURSOR), cursor).number(cursor.committed());
         }
         if (cursor.hasStateToSave()) {
           detailed.add(cursor);
@@ -130,19 +130,14 @@ final class SavedQueue {
   boolean restoreNext(Queue queue, Map<Long, Group> groups, Cursors cursors) {
     var entry = ENTRIES.get(in.integer());
     switch (entry) {
-      case PARTITION -> {
-        var partition = partition(queue);
-        partition.usedAtSeconds = in.integer();
-        partition.lastDueMicros = in.number();
-        partition.waitsForGroup = in.flag();
-      }
+      case PARTITION -> partition(queue).restore(in);
       case GROUP -> restoreGroup(groups.get(in.number()));
       case UNWRITTEN_CURSOR -> {
         var partition = partition(queue);
         cursors.add(groups.get(in.number()), partition, in.number());
       }
       case READY_CURSOR -> cursor(queue, groups).lineUpBehind(in.number(), in.flag());
-      case END -> queue.served = in.number();
+      case END -> queue.servedAs(in.number());
     }
     return entry != Entry.END;
   }

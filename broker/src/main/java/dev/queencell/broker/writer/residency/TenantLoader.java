@@ -180,7 +180,7 @@ public final class TenantLoader {
       return;
     }
     var cursor = cursors.add(group, partition, row.committed());
-    cursor.revision = row.revision();
+    cursor.builtFrom(row);
     if (row.leaseUntilMicros() != 0) {
       leased.add(row);
     } else {

@@ -107,8 +107,7 @@ public final class RetentionSchedule {
 
   /** Brings the cleanup of empty partitions forward when their queue has become crowded. */
   private void followCrowding(Queue queue) {
-    if (queue.wasCrowded != queue.isCrowded()) {
-      queue.wasCrowded = !queue.wasCrowded;
+    if (queue.takeCrowdingChange()) {
       commit.pagingDue.add(queue);
       watchEmptyIfCrowded(queue);
     }
@@ -133,13 +132,13 @@ public final class RetentionSchedule {
   public void cancel(Partition partition) {
     if (partition.due != null) {
       partition.due.cancel();
-      partition.due = null;
+      partition.scheduleRetention(null);
     }
   }
 
   /** Computes a partition's due time anew, also when it becomes later. */
   public void watchAnew(Partition partition) {
-    partition.waitsForGroup = false;
+    partition.endWaitForGroup();
     if (partition.due != TAKEN) {
       cancel(partition);
       watch(partition);
@@ -162,7 +161,7 @@ public final class RetentionSchedule {
   }
 
   private void add(Partition partition, long at) {
-    partition.due = due.at(at, partition);
+    partition.scheduleRetention(due.at(at, partition));
     publishNext();
   }
 
@@ -211,7 +210,7 @@ public final class RetentionSchedule {
       if (partition == null) {
         break;
       }
-      partition.due = null;
+      partition.scheduleRetention(null);
       if (!directory.isThere(partition)) {
         continue;
       }
@@ -219,8 +218,8 @@ public final class RetentionSchedule {
         followGrace(partition.queue);
         watchAnew(partition);
       } else if (partition.sweepDue || mayExpire(partition, now)) {
-        partition.due = TAKEN;
-        partition.waitsForGroup = false;
+        partition.scheduleRetention(TAKEN);
+        partition.endWaitForGroup();
         taken.add(partition);
       } else if (dueMicros(partition) > now) {
         watch(partition);
@@ -238,8 +237,8 @@ public final class RetentionSchedule {
 
   /** Keeps old segments until a group completes them, or until they expire by age. */
   private void waitForGroup(Partition partition) {
-    partition.due = null;
-    partition.waitsForGroup = true;
+    partition.scheduleRetention(null);
+    partition.waitForGroup();
     int seconds = partition.queue.retention.allSeconds();
     long at =
         Math.min(
@@ -316,8 +315,8 @@ public final class RetentionSchedule {
       // A deletion relies on the segments that it has found, and requeues only other messages.
       // During a seeding, a cursor stands at the end until its start has been read.
       var group = cursor.group;
-      boolean needsAll = group.isBeingDeleted() || group.isInheriting() || group.seeding;
-      below = Math.min(below, needsAll ? 0 : cursor.committed + 1);
+      boolean needsAll = group.isBeingDeleted() || group.isInheriting() || group.isSeeding();
+      below = Math.min(below, needsAll ? 0 : cursor.committed() + 1);
     }
     return below;
   }
@@ -386,16 +385,14 @@ public final class RetentionSchedule {
       }
       gone++;
       history.add(partition.queue, rule, head.end() - partition.firstOffset);
-      partition.startAt(head.end());
-      partition.segmentCount--;
-      partition.retainedBytes -= head.bytes();
+      partition.expireSegment(head.end(), head.bytes());
     }
     long boundMicros = partition.oldestAtMicros;
     if (gone < heads.size()) {
-      partition.oldestAtMicros = heads.get(gone).createdAtMicros();
+      partition.oldestIsSince(heads.get(gone).createdAtMicros());
     } else if (gone > 0) {
       // A lower bound for the next segment, which the next round corrects.
-      partition.oldestAtMicros = heads.getLast().createdAtMicros();
+      partition.oldestIsSince(heads.getLast().createdAtMicros());
     }
     if (gone > 0 || partition.oldestAtMicros != boundMicros) {
       commit.contentsChanged(partition);
@@ -404,7 +401,7 @@ public final class RetentionSchedule {
       return false;
     }
     history.add(partition.queue, QueueCount.RETENTION_EVENTS, 1);
-    partition.sweepDue = true;
+
     partition.uncacheBelow(partition.firstOffset);
     for (var cursor : partition.cursors()) {
       cursor.reconsider();
@@ -414,12 +411,7 @@ public final class RetentionSchedule {
 
   /** Gives up all segments of a partition that has no open one. */
   public void purge(Partition partition) {
-    partition.usedAt(commit.nowMicros());
-    partition.startAt(partition.nextOffset);
-    partition.segmentCount = 0;
-    partition.retainedBytes = 0;
-    partition.sweepDue = true;
-    partition.uncacheBelow(partition.firstOffset);
+    partition.purge(commit.nowMicros());
     commit.contentsChanged(partition);
     watchAnew(partition);
   }
@@ -429,7 +421,7 @@ public final class RetentionSchedule {
     for (var one : dead) {
       var partition = one.partition();
       if (partition.firstOffset == one.start().firstOffset() && directory.isThere(partition)) {
-        partition.sweepDue = false;
+        partition.swept();
         commit.checkpointDue(partition);
       }
       leave(partition);
@@ -478,10 +470,6 @@ public final class RetentionSchedule {
   }
 
   private void remove(Partition partition) {
-    for (var cursor : partition.cursors()) {
-      // The cursor may stay in its group's ready list, and must offer nothing there.
-      cursor.committed = partition.nextOffset - 1;
-    }
     directory.remove(partition);
     followCrowding(partition.queue);
     windows.remove(partition);

@@ -148,7 +148,7 @@ public abstract class HandleCommand extends WriterCommand<List<HandleOutcome>> {
           && (cursor.concurrencyLeft() == 0 || !cursor.mayHide(message))) {
         return HandleOutcome.NOT_HELD;
       }
-      message.leaseSize = -1;
+      message.leftItsBatch();
       var state = seconds == 0 ? State.VISIBLE : State.LEASED;
       cursor.place(message, state, message.leaseId, due);
       return HandleOutcome.DONE;

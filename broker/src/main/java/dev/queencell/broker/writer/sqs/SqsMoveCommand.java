@@ -56,9 +56,8 @@ public final class SqsMoveCommand extends WriterCommand<Boolean> {
       passed += task.status() == MoveStatus.FAILED ? 0 : 1;
     }
     if (!task.equals(before)) {
-      source.options =
-          OptionsJson.withSqs(source.options, source.options.sqs().withNewestMove(task));
-      directory.write(source);
+      directory.note(
+          source, OptionsJson.withSqs(source.options, source.options.sqs().withNewestMove(task)));
     }
     finish(passed == moves.size());
   }

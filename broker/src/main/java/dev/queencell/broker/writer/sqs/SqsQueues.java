@@ -75,8 +75,7 @@ public record SqsQueues(
         seen.tenant(), QueueCharge.ofSqs(change.sqs()) - QueueCharge.ofSqs(seen.sqs()));
     var withSqs = OptionsJson.withSqs(queue.options, change.sqs());
     if (change.options().isEmpty()) {
-      queue.options = withSqs;
-      directory.write(queue);
+      directory.note(queue, withSqs);
     } else {
       var options = OptionsJson.apply(withSqs, change.options(), false);
       admin.change(queue, queue.namespace, queue.task, options);

@@ -12,8 +12,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Persists the changes of cursors (consumer groups' positions in partitions). A commit that changes
@@ -29,7 +32,10 @@ public final class CursorWrites {
   /** A new term reads the whole log into its heap: 7 MiB, and about as much for the cursors. */
   private static final int LOG_CURSORS_MAX = 100_000;
 
+  private static final Logger LOG = LoggerFactory.getLogger(CursorWrites.class);
+
   private final Tenants tenants;
+  private final LongAdder faults;
   private final int loggedMin;
   private final List<GroupCursor> dirty = new ArrayList<>();
 
@@ -51,8 +57,10 @@ public final class CursorWrites {
 
   /**
    * @param loggedMin a commit with at least this many changed cursors logs them
+   * @param faults counts the cursors whose position no rule explains
    */
-  public CursorWrites(Tenants tenants, int loggedMin) {
+  public CursorWrites(Tenants tenants, int loggedMin, LongAdder faults) {
+    this.faults = faults;
 
     this.tenants = tenants;
     this.loggedMin = loggedMin;
@@ -95,6 +103,7 @@ public final class CursorWrites {
   public void close(Commit rows, long logStamp, Consumer<Partition> changed) {
     boolean logs = logStamp != 0 && dirty.size() >= loggedMin;
     for (var cursor : dirty) {
+      check(cursor);
       cursor.dirty = false;
       if (logs && cursor.revision > 0 && tenants.moveRefusal(cursor.tenant()) == null) {
         rows.logCursor(logStamp, cursor.toRow());
@@ -113,6 +122,19 @@ public final class CursorWrites {
     }
     dirty.clear();
     loggedAtClose = logged;
+  }
+
+  /** Fails a test. A cell goes on, since to end the term would stop all tenants for one cursor. */
+  private void check(GroupCursor cursor) {
+    var fault = cursor.takeFault();
+    if (fault != null) {
+      var text =
+          "the cursor of group %d in partition %d, at offset %d, %s"
+              .formatted(cursor.group.id, cursor.partition.id, cursor.committed(), fault);
+      faults.increment();
+      LOG.error("tenant {}: {}", cursor.tenant(), text);
+      assert false : text;
+    }
   }
 
   private static void writeRow(Commit rows, GroupCursor cursor) {
@@ -171,7 +193,7 @@ public final class CursorWrites {
   /** Writes the row of an unchanged cursor if it lags, or is missing and not implied. */
   void writeNow(Commit rows, GroupCursor cursor) {
     boolean isImplied =
-        cursor.group.subscribes() && cursor.committed == cursor.partition.firstOffset - 1;
+        cursor.group.subscribes() && cursor.committed() == cursor.partition.firstOffset - 1;
     if (lagging.remove(cursor) || (cursor.revision == 0 && !isImplied)) {
       writeRow(rows, cursor);
     }

@@ -27,6 +27,9 @@ public final class EngineCounters {
   /** Commands that were refused because there was no memory to load their tenant. */
   public final LongAdder loadRefusals = new LongAdder();
 
+  /** Cursors that were committed with a position that no rule explains. */
+  public final LongAdder cursorFaults = new LongAdder();
+
   public final LongAdder takeovers = new LongAdder();
   public final LongAdder parked = new LongAdder();
   public final Widths autopilotOn = new Widths();
@@ -74,6 +77,7 @@ public final class EngineCounters {
         commitMessages.sum(),
         commitNanos.sum(),
         coldReads.sum(),
+        cursorFaults.sum(),
         takeovers.sum(),
         parked.sum(),
         queues,

@@ -22,6 +22,9 @@ public final class Group {
   /** A group counts as consuming for this long after a pop. */
   private static final long CONSUMING_MICROS = 10_000_000;
 
+  /** A message that was due for longer shows that its consumers lag. */
+  private static final long BEHIND_MICROS = 50_000;
+
   private static final int READY_SWEEP_PARTS = 16;
   private static final long ABANDONED_MICROS = 3_600_000_000L;
 
@@ -33,8 +36,7 @@ public final class Group {
   public final Consumers consumers;
   private final OpenCommit commit;
 
-  /** The group has a subscription: it reads new partitions from their beginning. */
-  public boolean registered;
+  private Subscription subscription;
 
   /** The subscription's mode: {@code new}, {@code all} or {@code timestamp}. */
   public String mode;
@@ -45,15 +47,6 @@ public final class Group {
   /** The group gets only the newest message of each partition. */
   public boolean conflation;
 
-  /** The group's cursors have been placed; false after a deletion that kept the subscription. */
-  public boolean seeded;
-
-  /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
-  public boolean seeding;
-
-  /** The seeding has written the group's cursors, and waits only for its {@code Backfill}. */
-  public boolean backfilling;
-
   /** When a pop last came or ended, and when an acknowledgement last came; 0 for unknown. */
   public long lastPopMicros;
 
@@ -61,9 +54,6 @@ public final class Group {
 
   /** The group lags: its last pop got an old message, so pacing must not slow its consumers. */
   public boolean behind;
-
-  /** Numbers the seedings of this term, so that the read of an earlier one is ignored. */
-  public int seedings;
 
   /** The group was being seeded when its queue's paging state was last stored. */
   private boolean wasSeeding;
@@ -121,6 +111,37 @@ public final class Group {
   /** Null unless a deletion has had to requeue messages first. */
   public Deletion deletion;
 
+  /** How far a group's subscription to all partitions of its queue has come. */
+  public enum Subscription {
+    /** The group only pops partitions by name. */
+    NONE,
+    /** The subscription is stored, and the group's next pop places its cursors. */
+    UNPLACED,
+    /** The group's start offsets are being read or written; nothing is delivered meanwhile. */
+    SEEDING,
+    /** The seeding has written the group's cursors, and waits only for its {@code Backfill}. */
+    BACKFILLING,
+    ACTIVE;
+
+    static Subscription of(GroupRow row) {
+      if (!row.registered()) {
+        return NONE;
+      }
+      return row.seeded() ? ACTIVE : UNPLACED;
+    }
+
+    private boolean leadsTo(Subscription next) {
+      return switch (next) {
+        case NONE -> false;
+        case UNPLACED -> this == NONE;
+        // A group reads its queue from the start of its seeding, which most often needs no wait.
+        case ACTIVE -> this != NONE && this != ACTIVE;
+        case SEEDING -> this == ACTIVE;
+        case BACKFILLING -> this == SEEDING;
+      };
+    }
+  }
+
   /**
    * The progress of a group's deletion that first has to append its waiting jobs to the queue again
    * ({@code Requeue}). It expires, in case the deletion is never finished.
@@ -132,6 +153,21 @@ public final class Group {
 
     /** The requests that go on when the requeue has ended: the first one, and its retries. */
     public final List<Runnable> waiting = new ArrayList<>(1);
+
+    public void begin(long nowMicros) {
+      startedAtMicros = nowMicros;
+    }
+
+    public void keepAliveUntil(long micros) {
+      expiresAtMicros = micros;
+    }
+
+    /** Ends the requeue, and resumes the requests that wait for it. */
+    public void finishRequeue() {
+      requeued = true;
+      List.copyOf(waiting).forEach(Runnable::run);
+      waiting.clear();
+    }
   }
 
   /**
@@ -157,16 +193,16 @@ public final class Group {
     this.id = row.id();
     this.name = row.name();
     this.createdAtMicros = row.createdAtMicros();
-    this.registered = row.registered();
+    this.subscription = Subscription.of(row);
     this.mode = row.mode();
     this.subscribedFromMicros = row.subscribedFromMicros();
     this.conflation = row.conflation();
-    this.seeded = row.seeded();
+
     this.consumers = newConsumers.apply(this);
   }
 
   public GroupRow toRow() {
-    return toRow(seeded);
+    return toRow(subscription != Subscription.UNPLACED);
   }
 
   public GroupRow toRow(boolean isSeeded) {
@@ -174,12 +210,96 @@ public final class Group {
         id,
         queue.id,
         name,
-        registered,
+        isRegistered(),
         mode,
         subscribedFromMicros,
         conflation,
         isSeeded,
         createdAtMicros);
+  }
+
+  // The subscription.
+
+  /**
+   * @throws IllegalStateException for a change that no rule makes; that ends the term before the
+   *     change is committed
+   */
+  private void become(Subscription next) {
+    if (!subscription.leadsTo(next)) {
+      throw new IllegalStateException(
+          "group %d can't go from %s to %s".formatted(id, subscription, next));
+    }
+    subscription = next;
+  }
+
+  /** Gives a group without a subscription its terms. */
+  public void register(String newMode, long fromMicros, boolean conflates) {
+    become(Subscription.UNPLACED);
+    mode = newMode;
+    subscribedFromMicros = fromMicros;
+    conflation = conflates;
+    queue.charge.registered(this);
+  }
+
+  /** Changes the time from which the group subscribes; moves no cursor. */
+  public void resubscribe(String newMode, long fromMicros) {
+    mode = newMode;
+    subscribedFromMicros = fromMicros;
+  }
+
+  /** Makes a registered group a reader of all partitions. */
+  public void subscribe() {
+    become(Subscription.ACTIVE);
+    queue.size.readersChanged();
+    queue.filled.subscribe(this);
+    queue.pagedOut.subscribe(this);
+  }
+
+  /** Blocks delivery until {@link #endSeeding}, like a read of a cursor. */
+  public void beginSeeding() {
+    become(Subscription.SEEDING);
+    fetching++;
+  }
+
+  /** Notes that the seeding has written all cursors, unless it was cancelled. */
+  public void beginBackfill() {
+    if (isSeeding()) {
+      become(Subscription.BACKFILLING);
+    }
+  }
+
+  /** Ends a seeding; false if it was cancelled. */
+  public boolean endSeeding() {
+    boolean isWanted = isSeeding();
+    fetching--;
+    cancelSeeding();
+    return isWanted;
+  }
+
+  /** Makes a seeding under way end early, since the group or its queue is deleted. */
+  void cancelSeeding() {
+    if (isSeeding()) {
+      become(Subscription.ACTIVE);
+    }
+  }
+
+  /** Whether the group has a subscription, which may have yet to place its cursors. */
+  public boolean isRegistered() {
+    return subscription != Subscription.NONE;
+  }
+
+  public boolean isUnplaced() {
+    return subscription == Subscription.UNPLACED;
+  }
+
+  /** Whether the group's cursors are being placed, or wait for a backfill. */
+  public boolean isSeeding() {
+    return subscription == Subscription.SEEDING || subscription == Subscription.BACKFILLING;
+  }
+
+  /** Whether a seeding has yet to write some of the group's cursors. */
+  public boolean isPlacingCursors() {
+    return subscription == Subscription.SEEDING;
   }
 
   /** The time of the first messages that the subscription covers. */
@@ -192,6 +312,14 @@ public final class Group {
     return !queue.charge.isReleased() && queue.groups.get(name) == this;
   }
 
+  public void beginDeletion(Deletion shared) {
+    deletion = shared;
+  }
+
+  public void cancelDeletion() {
+    deletion = null;
+  }
+
   /** Whether the group's messages are being requeued for its deletion, or just have been. */
   public boolean isBeingDeleted() {
     return deletion != null && commit.nowMicros() < deletion.expiresAtMicros;
@@ -199,7 +327,7 @@ public final class Group {
 
   /** Whether the group {@link #inherits} jobs, and has not got all of them yet. */
   public boolean isInheriting() {
-    return (seeding || !seeded) && inherits();
+    return (isSeeding() || isUnplaced()) && inherits();
   }
 
   /** Whether the group takes over the waiting jobs that the queue's last group has left. */
@@ -225,7 +353,7 @@ public final class Group {
 
   /** Whether the group reads every partition, also those on which it has no cursor yet. */
   public boolean subscribes() {
-    return registered && seeded;
+    return isRegistered() && !isUnplaced();
   }
 
   /**
@@ -235,13 +363,13 @@ public final class Group {
   public boolean predates(Partition partition) {
     // A pop of another group may have created the partition long before its first message.
     boolean hasFirst = partition.firstOffset == 0 && partition.segmentCount > 0;
-    return !registered
+    return !isRegistered()
         && createdAtMicros < (hasFirst ? partition.oldestAtMicros : partition.createdAtMicros);
   }
 
   /** Whether a load has to resume the seeding, so that retention keeps what the group wants. */
   public boolean isSeedingInterrupted() {
-    return wasSeeding && registered && !seeded;
+    return wasSeeding && isUnplaced();
   }
 
   /** How many partitions a pop may try: the ready cursors and the unread partitions. */
@@ -249,9 +377,15 @@ public final class Group {
     return ready.size() + (offersUnread() ? unread : 0);
   }
 
-  public GroupCursor takeReady() {
+  /** Takes the first ready cursor out, for a caller that lines it up in front again. */
+  public GroupCursor lookAtReady() {
     var cursor = ready.remove();
     cursor.inReady = false;
+    return cursor;
+  }
+
+  public GroupCursor takeReady() {
+    var cursor = lookAtReady();
     cursor.readyAs = cursor.readyAs < 0 ? cursor.readyAs : ++taken;
     return cursor;
   }
@@ -270,7 +404,7 @@ public final class Group {
   }
 
   private boolean offersUnread() {
-    return unread > 0 && !seeding && !queue.options.paused().pops();
+    return unread > 0 && !isSeeding() && !queue.options.paused().pops();
   }
 
   /**
@@ -305,7 +439,7 @@ public final class Group {
 
   /** Whether a near turn keeps the partitions in memory that the group has yet to begin. */
   public boolean needsUnread() {
-    return unread > 0 && !seeding && !isBeingDeleted() && lap.isTurnNear(null);
+    return unread > 0 && !isSeeding() && !isBeingDeleted() && lap.isTurnNear(null);
   }
 
   /** Whether the group's status or a near turn keeps a cursor's partition from being paged out. */
@@ -316,7 +450,7 @@ public final class Group {
     if (cursor.equals(sample) || cursor.equals(nextDue())) {
       return true;
     }
-    if (seeding || isBeingDeleted() || cursor.isWaiting()) {
+    if (isSeeding() || isBeingDeleted() || cursor.isWaiting()) {
       return false;
     }
     long now = commit.nowMicros();
@@ -381,6 +515,43 @@ public final class Group {
 
   public void popped() {
     lastPopMicros = commit.nowMicros();
+  }
+
+  /** Notes the limits that a pop has brought. */
+  public void poppedUnder(MessageLimits limits) {
+    terms = limits;
+  }
+
+  /** Records a delivery that the open commit responds to, with the time that its head was due. */
+  public void served(long lagMicros) {
+    behind = lagMicros > BEHIND_MICROS;
+    commit.serves(this);
+  }
+
+  /** Counts messages that become open; fewer for a negative number. */
+  public void opened(int messages) {
+    openMessages += messages;
+  }
+
+  /** Counts open messages that are leased; fewer for a negative number. */
+  public void leased(int messages) {
+    leasedMessages += messages;
+  }
+
+  /**
+   * Keeps the group from deferring messages until a time, while a seek visits the deferred ones.
+   */
+  public void pauseDeferralsUntil(long micros) {
+    defersFromMicros = micros;
+  }
+
+  public void resumeDeferrals() {
+    defersFromMicros = 0;
+  }
+
+  /** Keeps a cursor of the paged-out backlog in memory, so that the lag has an age. */
+  public void sampleBy(GroupCursor cursor) {
+    sample = cursor;
   }
 
   /** Records an acknowledgement that the open commit responds to. */

@@ -28,8 +28,10 @@ public abstract class GroupCursor {
   public final Group group;
   public final Partition partition;
 
-  /** The group needs no segment up to this offset. */
-  public long committed;
+  private long committed;
+
+  /** A step other than a seek has moved {@link #committed} back since the last commit. */
+  private boolean hasSlippedBack;
 
   /** Number of the last write of the stored row; 0: there is none yet. */
   public int revision;
@@ -83,9 +85,6 @@ public abstract class GroupCursor {
    * @param offset the partition's end without such a message
    * @param dueMicros when the message is due; 0 if that needs a read of its segment
    * @param sinceMicros when an open message was written or is due; 0 if that needs such a read
-   * @param leaseId null without a lease
-   * @param holder the consumer; null without a lease, and after a crash
-   * @param leasedAtMicros 0 without a lease, and for a span
    * @param retryInNanos 0 outside of a {@code retryDelay}
    * @param limited a limit of the partition, or the bound of open messages, holds messages back
    */
@@ -93,14 +92,26 @@ public abstract class GroupCursor {
       long offset,
       long dueMicros,
       long sinceMicros,
-      UUID leaseId,
-      Caller holder,
-      long leasedAtMicros,
-      long leaseLeftNanos,
+      Hold hold,
       int attempts,
       int failures,
       long retryInNanos,
-      boolean limited) {}
+      boolean limited) {
+    /** A message that no consumer has had, and whose times only its segment can tell. */
+    public static Head undelivered(long offset, boolean limited) {
+      return new Head(offset, 0, 0, Hold.NONE, 0, 0, 0, limited);
+    }
+  }
+
+  /**
+   * The lease on a {@link Head}.
+   *
+   * @param holder the consumer; null after a crash
+   * @param leasedAtMicros 0 for a span
+   */
+  public record Hold(UUID leaseId, Caller holder, long leasedAtMicros, long leftNanos) {
+    public static final Hold NONE = new Hold(null, null, 0, 0);
+  }
 
   /**
    * A pause in a partition's delivery to a group, until a deadline. After a crash the partition is
@@ -149,6 +160,27 @@ public abstract class GroupCursor {
   /** Marks the cursor for the open commit, which writes or logs its state when it closes. */
   public void markDirty() {
     group.changed(this);
+  }
+
+  /** Notes new messages, which may earn the cursor an early turn. */
+  public void pushed() {
+    isPushed = true;
+  }
+
+  /** Notes that new messages wait for capacity in the {@code OpenBudget}. */
+  public void beginStarving() {
+    group.starvedCursors += starved ? 0 : 1;
+    starved = true;
+  }
+
+  public void endStarving() {
+    group.starvedCursors -= starved ? 1 : 0;
+    starved = false;
+  }
+
+  /** Notes that the cursor is deleted or leaves memory. */
+  protected final void retire() {
+    gone = true;
   }
 
   /** Queues the cursor for a turn, if it has anything to deliver. */
@@ -312,7 +344,7 @@ public abstract class GroupCursor {
 
   /** Whether pops must skip the cursor, even with messages pending. */
   public boolean isHeld() {
-    return fetching || suspension != null || gone || group.seeding || options().paused().pops();
+    return fetching || suspension != null || gone || group.isSeeding() || options().paused().pops();
   }
 
   /** Whether the partition waits for the end of a {@code retryDelay}. */
@@ -356,7 +388,9 @@ public abstract class GroupCursor {
 
   /** Whether retention has emptied the partition ahead of the cursor. */
   public boolean isBehindGap() {
-    return partition.firstOffset == partition.nextOffset && passed() + 1 < partition.nextOffset;
+    return !gone
+        && partition.firstOffset == partition.nextOffset
+        && passed() + 1 < partition.nextOffset;
   }
 
   /** Whether the open messages of a failed batch come again one by one; SQS has no such rule. */
@@ -368,6 +402,45 @@ public abstract class GroupCursor {
   public void addCopiedOffsets(Roaring64NavigableMap offsets) {}
 
   // Position and counts.
+
+  /** The group needs no segment up to this offset. */
+  public final long committed() {
+    return committed;
+  }
+
+  /** Moves {@link #committed} forward, over messages that are completed or have a copy. */
+  protected final void completeUpTo(long offset) {
+    hasSlippedBack |= offset < committed;
+    committed = offset;
+  }
+
+  /** Moves {@link #committed} in either direction, as only a seek or a purge may. */
+  protected final void seekTo(long offset) {
+    committed = offset;
+  }
+
+  /** Whether the cursor's start is still open: no commit has it, and it is not deleted. */
+  public boolean isUnplaced() {
+    return revision == 0 && !dirty && !gone;
+  }
+
+  /** Gives a cursor that {@link #isUnplaced} the start that a read has found. */
+  public void startBehind(long offset) {
+    seekTo(offset);
+  }
+
+  /**
+   * Says what is wrong with the position that a commit is about to store; null if nothing is.
+   * Either fault would skip or repeat messages.
+   */
+  String takeFault() {
+    boolean wentBack = hasSlippedBack;
+    hasSlippedBack = false;
+    if (committed < -1 || passed() >= partition.nextOffset) {
+      return "is outside its partition, which ends before " + partition.nextOffset;
+    }
+    return wentBack ? "has moved back without a seek" : null;
+  }
 
   /** The offset up to which every message is completed or open. */
   public long passed() {
@@ -463,8 +536,18 @@ public abstract class GroupCursor {
   /** The failures of a message that count towards {@code retryLimit}. */
   public abstract int failuresOf(long offset);
 
-  /** Ends all leases and counts, and starts behind an offset; see {@code Cursors.move}. */
-  public abstract void reset(long newCommitted, Seek seek);
+  /** Applies a seek or a purge; a read that has begun before is discarded. */
+  public void move(long newCommitted, Seek seek) {
+    endSuspension();
+    skipTo = 0;
+    moves++;
+    reset(newCommitted, seek);
+    partition.queue.size.readersChanged();
+    markDirty();
+  }
+
+  /** Ends all leases and counts, and starts behind an offset. */
+  protected abstract void reset(long newCommitted, Seek seek);
 
   /** Recomputes readiness and alarms after a load, new options, or an expiry of segments. */
   public abstract void reconsider();
@@ -478,6 +561,26 @@ public abstract class GroupCursor {
 
   /** Notes that a commit has the cursor, and adds the rows of what else has changed with it. */
   public abstract void written(Commit rows);
+
+  /** Notes the revision of the row from which the cursor was built. */
+  public void builtFrom(CursorRow row) {
+    revision = row.revision();
+  }
+
+  /**
+   * Notes that the cursor of a paged-out partition differs from its row, after a queue's change.
+   */
+  public void outdateRow() {
+    dirty = true;
+  }
+
+  /** Has the open commit write a paged-in cursor if it differs from its row. */
+  public void writeIfOutdated() {
+    if (dirty) {
+      dirty = false;
+      partition.withoutUse(this::markDirty);
+    }
+  }
 
   /** Restores the lease and the counts of a stored row. */
   public abstract void load(CursorRow row);

@@ -86,6 +86,11 @@ public final class OpenCommit {
     disk.wrote(tenant, ROW_BYTES + bytes);
   }
 
+  /** Counts bytes of stored messages that the commit files as dead letters, or moves. */
+  public void copied(long bytes) {
+    copiedBytes += bytes;
+  }
+
   /** Adds a statement on rows that the writer does not keep in memory. */
   public void change(Statements statements, String name, Object... parameters) {
     rows.changes.add(session -> new Tx(session, statements).change(name, parameters));

@@ -139,6 +139,29 @@ public final class Partition {
         sweepDue);
   }
 
+  /** The segment that gathers the open commit's messages; the first message opens it. */
+  public OpenSegment openSegment(OpenCommit commit) {
+    if (open == null) {
+      open = new OpenSegment(nextOffset);
+      commit.opened.add(this);
+    }
+    return open;
+  }
+
+  /** Counts a message that the open segment has got. */
+  public void appended(OpenCommit commit) {
+    nextOffset++;
+    queue.size.grew();
+    commit.messagesAppended++;
+  }
+
+  /** Takes the open segment away, to seal it. */
+  public OpenSegment closeSegment() {
+    var closed = open;
+    open = null;
+    return closed;
+  }
+
   /** Counts a sealed segment in the partition's size and times. */
   public void sealed(long createdAt, int packedBytes) {
     if (segmentCount == 0) {
@@ -161,8 +184,64 @@ public final class Partition {
     return first == Long.MAX_VALUE ? 0 : first;
   }
 
-  /** Drops the messages below an offset. */
-  public void startAt(long offset) {
+  /** Drops the oldest segment, which ends before an offset. Its row stays until a sweep. */
+  public void expireSegment(long end, long bytes) {
+    segmentCount--;
+    retainedBytes -= bytes;
+    startAt(end);
+  }
+
+  /** Takes a better lower bound on the oldest kept message's time. */
+  public void oldestIsSince(long micros) {
+    oldestAtMicros = micros;
+  }
+
+  /** Drops all segments. Their rows stay until a sweep. */
+  public void purge(long nowMicros) {
+    usedAt(nowMicros);
+    segmentCount = 0;
+    retainedBytes = 0;
+    startAt(nextOffset);
+    uncacheBelow(firstOffset);
+  }
+
+  /** Notes that the rows of all dropped segments are deleted. */
+  public void swept() {
+    sweepDue = false;
+  }
+
+  /** Replaces retention's alarm, which may be null, without cancelling the former one. */
+  public void scheduleRetention(Alarms.Alarm<Partition> alarm) {
+    due = alarm;
+  }
+
+  /** Notes that old segments stay until a group completes them. */
+  public void waitForGroup() {
+    waitsForGroup = true;
+  }
+
+  public void endWaitForGroup() {
+    waitsForGroup = false;
+  }
+
+  /** Restores what an unloading has saved beside the partition's row. */
+  public void restore(StateInput in) {
+    usedAtSeconds = in.integer();
+    lastDueMicros = in.number();
+    waitsForGroup = in.flag();
+  }
+
+  /** Marks a new object as the copy of a paged-out row. */
+  public void readAsPagedOut(PagedRows.Row row, long lastDue, long usedMicros, long letters) {
+    isPagedOut = true;
+    pagedRow = row;
+    lastDueMicros = lastDue;
+    usedAt(usedMicros);
+    deadLetters = letters;
+  }
+
+  private void startAt(long offset) {
+    sweepDue = true;
     firstOffset = offset;
     if (offset == nextOffset) {
       lastDueMicros = Math.min(lastDueMicros, newestAtMicros);
@@ -272,7 +351,7 @@ public final class Partition {
   /** Whether the partition is empty, or has readers that have all completed all its messages. */
   public boolean isFinished() {
     for (var cursor : cursors) {
-      boolean isBeingPlaced = cursor.revision == 0 && (cursor.fetching || cursor.group.seeding);
+      boolean isBeingPlaced = cursor.revision == 0 && (cursor.fetching || cursor.group.isSeeding());
       if (cursor.hasPending() || (isBeingPlaced && firstOffset < nextOffset)) {
         return false;
       }
@@ -520,5 +599,38 @@ public final class Partition {
     return openCount() == 0
         ? DeferredTotals.NONE
         : new DeferredTotals((int) openCount(), deferredBytes(), (int) outliving());
+  }
+
+  // Deduplication.
+
+  /** Takes a window into memory. A partition that has had one may have transaction keys. */
+  public void admitWindow(DedupWindow admitted) {
+    window = admitted;
+    keyless = false;
+  }
+
+  public void dropWindow() {
+    window = null;
+  }
+
+  /** Keeps the window in memory for a command, until {@link #unpinWindow}. */
+  public void pinWindow() {
+    windowPins++;
+  }
+
+  public void unpinWindow() {
+    windowPins--;
+  }
+
+  /** Notes whether commands wait for a read of transaction keys. */
+  public void awaitKeys(boolean isAwaited) {
+    windowLoading = isAwaited;
+  }
+
+  /** Notes that a read of the window begins; true if it is the first in this term. */
+  public boolean beginWindowRead() {
+    boolean isFirst = !windowRead;
+    windowRead = true;
+    return isFirst;
   }
 }

@@ -176,6 +176,23 @@ public final class Queue {
     return hasBecomeShort;
   }
 
+  /** Whether {@link #isCrowded} has changed since the last call. */
+  public boolean takeCrowdingChange() {
+    boolean hasChanged = wasCrowded != isCrowded();
+    wasCrowded ^= hasChanged;
+    return hasChanged;
+  }
+
+  /** Notes the serial number of a discovery pop that got messages from the queue. */
+  public void servedAs(long number) {
+    served = number;
+  }
+
+  /** Counts the stored bytes of copies; fewer for a negative number. */
+  public void copied(long bytes) {
+    copyBytes += bytes;
+  }
+
   public boolean isIn(Scope scope) {
     return scope.holds(key.tenant(), key.name(), namespace, task);
   }
@@ -219,7 +236,7 @@ public final class Queue {
     long cursors = 0;
     for (var group : groups.values()) {
       cursors +=
-          group.registered
+          group.isRegistered()
               ? count
               : group.cursorCount() + pagedOut.totals().readBy(group).partitions();
     }

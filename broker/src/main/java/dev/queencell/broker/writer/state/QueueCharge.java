@@ -121,14 +121,14 @@ public final class QueueCharge {
   /** The added bytes if a group, which may be new, subscribes to all partitions. */
   public long ofRegistering(String groupName) {
     var group = queue.groups.get(groupName);
-    boolean isPaid = (group != null && group.registered) || registeredGroups == 0;
+    boolean isPaid = (group != null && group.isRegistered()) || registeredGroups == 0;
     return ofGroup(groupName) + (isPaid ? 0 : (long) queue.partitions.size() * cursorBytes);
   }
 
   /** The added bytes if a group, which may be new, gets some cursors. */
   public long ofCursors(String groupName, long more) {
     var group = queue.groups.get(groupName);
-    if (group != null && group.registered) {
+    if (group != null && group.isRegistered()) {
       return 0;
     }
     return ofGroup(groupName) + (possibleCursors(more) - possibleCursors(0)) * cursorBytes;
@@ -158,7 +158,7 @@ public final class QueueCharge {
   /** Counts a group that the queue has got (1) or lost (-1). */
   void count(Group group, int sign) {
     nameBytes += sign * bytesOf(group.name);
-    registeredGroups += group.registered ? sign : 0;
+    registeredGroups += group.isRegistered() ? sign : 0;
     update();
   }
 
@@ -170,7 +170,7 @@ public final class QueueCharge {
   }
 
   void addCursors(Group group, int more) {
-    pinnedCursors += group.registered ? 0 : more;
+    pinnedCursors += group.isRegistered() ? 0 : more;
     cursors += more;
     update();
   }

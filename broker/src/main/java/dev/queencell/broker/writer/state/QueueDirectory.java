@@ -262,25 +262,28 @@ public final class QueueDirectory {
     return queue;
   }
 
+  /** Stores options that differ only in the broker's own notes. */
+  public void note(Queue queue, QueueOptions noted) {
+    queue.options = noted;
+    write(queue);
+  }
+
   /** Records since when a queue's next group inherits the waiting jobs; 0 for no inheritance. */
   public void orphan(Queue queue, long atMicros) {
     if (atMicros != queue.options.orphanedAtMicros()) {
-      queue.options = OptionsJson.orphaned(queue.options, atMicros);
-      write(queue);
+      note(queue, OptionsJson.orphaned(queue.options, atMicros));
     }
   }
 
   /** Records the time of the upgrade from which a queue's grace period runs; 0 ends it. */
   public void upgraded(Queue queue, long atMicros) {
-    queue.options = OptionsJson.upgraded(queue.options, atMicros);
-    write(queue);
+    note(queue, OptionsJson.upgraded(queue.options, atMicros));
   }
 
   /** Records that a queue has had a message with a delay of its own. */
   public void delaysMessages(Queue queue) {
     if (!queue.options.delaysMessages()) {
-      queue.options = OptionsJson.delaying(queue.options);
-      write(queue);
+      note(queue, OptionsJson.delaying(queue.options));
       if (QueueOptions.DELIVERY_SHARED.equals(queue.options.delivery())) {
         // From now on, the cursors look ahead for their next message's due time.
         queue.groups.values().forEach(group -> group.cursors().forEach(GroupCursor::reconsider));
@@ -331,7 +334,7 @@ public final class QueueDirectory {
   public void remove(Queue queue) {
     history.drop(queue);
     release(queue);
-    queue.groups.values().forEach(group -> group.seeding = false);
+    queue.groups.values().forEach(Group::cancelSeeding);
     commit.rows().deletedQueues.add(queue.id);
   }
 
@@ -393,8 +396,7 @@ public final class QueueDirectory {
     boolean matters = noted != 0 || queue.partitionCount() > cap;
     // The message groups of SQS have a limit and a cleanup of their own.
     if (cap != 0 && cap != noted && matters && queue.options.sqs() == null) {
-      queue.options = OptionsJson.capped(queue.options, cap);
-      write(queue);
+      note(queue, OptionsJson.capped(queue.options, cap));
     }
   }
 
@@ -526,6 +528,7 @@ public final class QueueDirectory {
 
   /** Deletes a group that has no cursors. */
   public void remove(Group group) {
+    group.cancelSeeding();
     group.queue.pagedOut.forget(group);
     group.queue.groups.remove(group.name);
     group.queue.charge.count(group, -1);

@@ -27,8 +27,7 @@ public record TargetOutcomes(OpenCommit commit, QueueDirectory directory, DueTar
     long now = queue.options.unshiftedMicros(commit.nowMicros());
     var after = TargetRules.after(before, call, isFirstAttempt, error, now);
     if (!after.equals(before)) {
-      queue.options = OptionsJson.withTarget(queue.options, after);
-      directory.write(queue);
+      directory.note(queue, OptionsJson.withTarget(queue.options, after));
     }
     due.advanced(queue);
   }

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The writer's record of one tenant: whether its queues are loaded, its plan's limits, and its
  * usage totals. The object stays in memory while the queues are unloaded, so it must stay small.
- * {@link Tenants} creates it and sets its state. Any thread may call its methods; the public fields
- * are for the writer's thread.
+ * {@link Tenants} creates it and sets its state. Any thread may read its state, summary, limits and
+ * refusal; all else is for the writer's thread.
  */
 public final class Tenant {
   /** Whether a tenant's queues are in memory, only in PostgreSQL, or being loaded or unloaded. */
@@ -149,6 +149,94 @@ public final class Tenant {
     return summary == null
         ? TenantTotals.NONE
         : new TenantTotals(sign * summary.groups(), sign * summary.deadLetters().bytes(), 0);
+  }
+
+  // Loading.
+
+  /** Notes that requests begin to wait for the tenant's load. */
+  public void wanted(long nowMicros) {
+    wantedMicros = nowMicros;
+  }
+
+  /** Notes the alarm of a load in the background, by the task that cancels it. */
+  public void wakesUnless(Runnable cancel) {
+    cancelWake = cancel;
+  }
+
+  public void cancelWake() {
+    if (cancelWake != null) {
+      cancelWake.run();
+      cancelWake = null;
+    }
+  }
+
+  /** Completes with {@link #endQuickLoad}. */
+  public CompletableFuture<Void> awaitQuickLoad() {
+    quickLoad = quickLoad == null ? new CompletableFuture<>() : quickLoad;
+    return quickLoad;
+  }
+
+  public void endQuickLoad() {
+    var load = quickLoad;
+    if (load != null) {
+      quickLoad = null;
+      load.complete(null);
+    }
+  }
+
+  /** Notes a failed load, after which the tenant shares none with others. */
+  public void failedToLoad() {
+    loadsAlone = true;
+  }
+
+  /** Makes the next load wait for this much free heap. */
+  public void awaitHeap(long bytes) {
+    neededBytes = bytes;
+  }
+
+  /** Refuses the requests of the unloaded tenant until a time. */
+  public void refuse(EngineUnavailableException why, long untilMicros) {
+    refusal = new Refusal(why, untilMicros);
+  }
+
+  /** Forgets how earlier loads have failed. */
+  public void forgetFailedLoads() {
+    loadsAlone = false;
+    neededBytes = 0;
+    refusal = null;
+  }
+
+  /** Notes the end of a load, for which a request may have waited. */
+  public void loaded(long nowMicros, boolean isAsked) {
+    isUnasked = !isAsked;
+    beginTurn(nowMicros);
+  }
+
+  // Unloading.
+
+  /** Begins a time in which the tenant is not drained for the sake of others. */
+  public void beginTurn(long nowMicros) {
+    loadedMicros = nowMicros;
+  }
+
+  /** Keeps the tenant loaded until a time however idle it is, unless memory is short. */
+  public void stayUntil(long micros) {
+    staysUntilMicros = micros;
+  }
+
+  /** Notes that the tenant has something due before a time. */
+  public void expectWorkUntil(long micros) {
+    dueUntilMicros = micros;
+  }
+
+  /** Notes that the backlog samples from a number on may lack the tenant's queues. */
+  public void missSamplesFrom(int number) {
+    firstMissedSample = number;
+  }
+
+  /** Hides the backlog samples before a number, which can't be filled in. */
+  public void hideSamplesBefore(int number) {
+    firstShownSample = number;
   }
 
   /** Whether the object has only default values, and can be dropped. */

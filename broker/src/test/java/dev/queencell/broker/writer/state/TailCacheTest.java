@@ -142,7 +142,7 @@ class TailCacheTest {
     assertNull(partition.cachedAt(9));
     assertNotNull(partition.cachedAt(10));
 
-    slower.committed = 14;
+    slower.pass(14);
     cache.add(partition, segment(20));
     assertNull(partition.cachedAt(14));
     assertNotNull(partition.cachedAt(15));
