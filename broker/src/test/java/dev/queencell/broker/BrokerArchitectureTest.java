@@ -134,7 +134,7 @@ class BrokerArchitectureTest {
    * Each subpackage of the writer with those that it may use, beside "tenant". None uses the
    * writer's own package.
    */
-  private static final Map<String, List<String>> CAPACITY_MAY_USE =
+  private static final Map<String, List<String>> SUBPACKAGE_MAY_USE =
       Map.ofEntries(
           Map.entry("inbox", List.of()),
           Map.entry("tenant", List.of()),
@@ -209,15 +209,15 @@ class BrokerArchitectureTest {
   @Test
   void everySubpackageOfTheWriterUsesOnlyThoseItMayKnow() {
     var against = new TreeSet<String>();
-    for (var type : writerTypes().filter(BrokerArchitectureTest::isInCapacity).toList()) {
-      var own = capacityOf(type);
+    for (var type : writerTypes().filter(BrokerArchitectureTest::isInSubpackage).toList()) {
+      var own = subpackageOf(type);
       used(type).stream()
           .filter(BrokerArchitectureTest::isInWriter)
-          .filter(used -> !capacityOf(used).equals("tenant"))
+          .filter(used -> !subpackageOf(used).equals("tenant"))
           .filter(
               used ->
-                  !capacityOf(used).equals(own)
-                      && !CAPACITY_MAY_USE.get(own).contains(capacityOf(used)))
+                  !subpackageOf(used).equals(own)
+                      && !SUBPACKAGE_MAY_USE.get(own).contains(subpackageOf(used)))
           .forEach(used -> against.add(own + ": " + type.getName() + " uses " + used.getName()));
     }
     assertEquals("", String.join("\n", against));
@@ -229,11 +229,11 @@ class BrokerArchitectureTest {
     var parts =
         CLASSES.get(ROOT + ".writer.WriterParts").getFields().stream()
             .map(JavaField::getRawType)
-            .filter(BrokerArchitectureTest::isInCapacity)
+            .filter(BrokerArchitectureTest::isInSubpackage)
             .collect(Collectors.toSet());
     var reaches =
         writerTypes()
-            .filter(BrokerArchitectureTest::isInCapacity)
+            .filter(BrokerArchitectureTest::isInSubpackage)
             .flatMap(type -> type.getAccessesFromSelf().stream())
             .filter(access -> !access.getOriginOwner().equals(access.getTargetOwner()))
             .filter(
@@ -336,12 +336,13 @@ class BrokerArchitectureTest {
     return writerTypes().filter(type -> !isHidden(type));
   }
 
-  private static boolean isInCapacity(JavaClass type) {
-    return type.getPackageName().startsWith(ROOT + ".writer.") && !capacityOf(type).equals("calls");
+  private static boolean isInSubpackage(JavaClass type) {
+    return type.getPackageName().startsWith(ROOT + ".writer.")
+        && !subpackageOf(type).equals("calls");
   }
 
   /** Empty for the writer's own package. */
-  private static String capacityOf(JavaClass type) {
+  private static String subpackageOf(JavaClass type) {
     return type.getPackageName().replaceFirst(".*\\.writer\\.?", "");
   }
 
@@ -351,7 +352,7 @@ class BrokerArchitectureTest {
 
   private static boolean isHidden(JavaClass type) {
     return isInWriter(type)
-        && (isInCapacity(type)
+        && (isInSubpackage(type)
             || !isPublic(type)
             || !type.getSimpleName().matches(WRITER_ENTRANCES));
   }
