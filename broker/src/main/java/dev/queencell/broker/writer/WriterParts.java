@@ -174,8 +174,7 @@ public final class WriterParts {
     var host = config.host();
     counters = term.counters;
     tenants = term.tenants;
-    accounting =
-        new MemoryAccounting(shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
+    accounting = newAccounting();
     disk = term.disk;
     loadStepRows = host.loadStepRows();
     responses = shares.responses;
@@ -200,12 +199,10 @@ public final class WriterParts {
     dedup = new DedupWindows(commit, reader, shares.budget(Part.DEDUP, config.dedupBytes()));
     entries = newEntries(term.epoch, time, config);
     inventories = new Inventories(directory, tenants, entries);
-    var quota = new StorageQuota(commit, tenants, this::measureStorage, inventories::holdingsOf);
-    appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, quota);
+    appends = new Appends(clock, commit, encryption, directory, dedup, history, disk, newQuota());
     overload = newOverload(term, config);
 
-    var deadLetters =
-        new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
+    var deadLetters = newDeadLetterFiling();
     var errors = new RecentErrors(commit, history);
     ended = new EndedLeases(clock, shares.budget(Part.ENDED_LEASES));
     leases = new Leases(clock, accounting, reader, history, deadLetters, ended);
@@ -233,6 +230,19 @@ public final class WriterParts {
     residency = newResidency(() -> newReader(term, storage, config, new EngineCounters()));
     boolean atOnce = host.unloadsAtOnce() || term.isScratch();
     eviction = new Eviction(clock, commit, tenants, accounting, unloader, residency, atOnce);
+  }
+
+  private MemoryAccounting newAccounting() {
+    return new MemoryAccounting(
+        shares.heap.ledgerBytes(), id -> tenants.limits(id).capsPartitions());
+  }
+
+  private DeadLetterFiling newDeadLetterFiling() {
+    return new DeadLetterFiling(commit, encryption, directory, growth, reader, history, appends);
+  }
+
+  private StorageQuota newQuota() {
+    return new StorageQuota(commit, tenants, this::measureStorage, inventories::holdingsOf);
   }
 
   private long measureStorage(UUID tenant) {

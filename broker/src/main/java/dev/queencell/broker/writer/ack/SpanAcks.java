@@ -359,7 +359,7 @@ final class SpanAcks implements Acks {
     var lease = cursor.lease;
     return lease != null
         && lease.isLive(leases.nanoTime())
-        && offsets[index] > cursor.committed
+        && offsets[index] > cursor.committed()
         && offsets[index] <= lease.end;
   }
 

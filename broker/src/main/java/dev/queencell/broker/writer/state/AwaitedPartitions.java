@@ -8,20 +8,22 @@ import java.util.Set;
 /**
  * The names of a queue's partitions for which pops are parked, with the groups of those pops. So
  * neither a push nor paging has to ask every group.
+ *
+ * @param <G> a consumer group
  */
-public final class AwaitedPartitions {
-  private Map<String, Set<Group>> groups = Map.of();
+public final class AwaitedPartitions<G> {
+  private Map<String, Set<G>> groups = Map.of();
 
-  public void add(String partition, Group group) {
+  public void add(String partition, G group) {
     groups = groups.isEmpty() ? new HashMap<>(2) : groups;
     groups.computeIfAbsent(partition, _ -> new LinkedHashSet<>(2)).add(group);
   }
 
-  public void remove(String partition, Group group) {
+  public void remove(String partition, G group) {
     groups.computeIfPresent(partition, (_, all) -> all.remove(group) && all.isEmpty() ? null : all);
   }
 
-  public Set<Group> groupsAt(String partition) {
+  public Set<G> groupsAt(String partition) {
     return groups.getOrDefault(partition, Set.of());
   }
 }

@@ -51,7 +51,7 @@ public final class Queue {
   public QueueOptions options;
 
   public final FilledPartitions filled = new FilledPartitions();
-  public final AwaitedPartitions awaitedPartitions = new AwaitedPartitions();
+  public final AwaitedPartitions<Group> awaitedPartitions = new AwaitedPartitions<>();
   public final QueueSize size = new QueueSize(this::pending);
   public final QueueCharge charge;
   public final IdlePartitions idle;
