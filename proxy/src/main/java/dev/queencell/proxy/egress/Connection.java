@@ -71,13 +71,18 @@ final class Connection implements AutoCloseable {
   }
 
   /** Begins TLS, and verifies that the certificate names the origin's host. */
-  void secure(SSLSocketFactory sockets, Origin origin) throws IOException {
+  void secure(SSLSocketFactory sockets, Origin origin, HandshakeTurns turns) throws IOException {
     plain.allow(HANDSHAKE_BYTES_MAX);
     var tls = (SSLSocket) sockets.createSocket(plain, origin.host(), origin.port(), true);
     var parameters = tls.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     tls.setSSLParameters(parameters);
-    tls.startHandshake();
+    long beganNs = System.nanoTime() - plain.readingNs();
+    try {
+      tls.startHandshake();
+    } finally {
+      turns.ended(System.nanoTime() - plain.readingNs() - beganNs);
+    }
     speakOver(tls);
   }
 

@@ -196,7 +196,7 @@ public final class Endpoints implements AutoCloseable {
         connection.tunnel(origin);
       }
       if (origin.isSecure()) {
-        connection.secure(tls, origin);
+        connection.secure(tls, origin, handshakes);
       }
     } catch (IOException | HttpException | RuntimeException e) {
       connection.close();

@@ -6,28 +6,34 @@ import java.net.SocketTimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Paces new TLS connections to the CPU time of a {@link HandshakeShare}. Tenants take turns, so an
- * endpoint that closes every connection delays only its own tenant's calls.
+ * Paces new TLS connections to the CPU time of a {@link HandshakeShare}. Tenants take turns, and
+ * every second turn goes to one that had no other handshake waiting. So endpoints that close every
+ * connection hardly delay a tenant that needs just one.
  *
  * <p>Thread-safe.
  */
 final class HandshakeTurns {
-  /** An estimate: a handshake runs on a virtual thread, which has no CPU clock. */
-  private static final long HANDSHAKE_NS = 5_000_000;
+  /** Charged when a handshake begins; what it takes beyond that is charged at its end. */
+  private static final long ADVANCE_NS = 4_000_000;
+
+  /** A virtual thread has no CPU clock, and the wall clock also runs in a pause of the process. */
+  private static final long CHARGE_NS_MAX = 40_000_000;
 
   private record Waiter(String tenant, Thread thread) {}
 
   // Guarded by the monitor.
-  private final FairQueue<String, Waiter> waiting = new FairQueue<>(Waiter::tenant);
+  private final FairQueue<String, Waiter> first = new FairQueue<>(Waiter::tenant);
+  private final FairQueue<String, Waiter> further = new FairQueue<>(Waiter::tenant);
   private final HandshakeShare share =
       new HandshakeShare(Runtime.getRuntime().availableProcessors(), System.nanoTime());
+  private boolean wasFirst;
   private long nextAtNs = System.nanoTime();
 
   /** Returns when the tenant may begin a handshake. */
   void await(String tenant, CallDeadline deadline) throws SocketTimeoutException {
     var waiter = new Waiter(tenant, Thread.currentThread());
     synchronized (this) {
-      waiting.add(waiter);
+      (first.waits(tenant) || further.waits(tenant) ? further : first).add(waiter);
     }
     try {
       for (long waitNs = tryBegin(waiter); waitNs > 0; waitNs = tryBegin(waiter)) {
@@ -41,24 +47,44 @@ final class HandshakeTurns {
     }
   }
 
+  /** Charges a handshake that has ended, for its time without the waits for the server. */
+  synchronized void ended(long busyNs) {
+    if (busyNs > ADVANCE_NS) {
+      charge(Math.min(busyNs, CHARGE_NS_MAX) - ADVANCE_NS);
+    }
+  }
+
+  private void charge(long ns) {
+    long nowNs = System.nanoTime();
+    nextAtNs = nowNs + share.charge(ns, nowNs);
+  }
+
+  private FairQueue<String, Waiter> inTurn() {
+    return further.isEmpty() || (!wasFirst && !first.isEmpty()) ? first : further;
+  }
+
   /** Takes the turn and returns 0, or returns how long to wait before the next try. */
   private synchronized long tryBegin(Waiter waiter) {
-    if (!waiter.equals(waiting.peek())) {
+    var queue = inTurn();
+    if (!waiter.equals(queue.peek())) {
       return Long.MAX_VALUE;
     }
-    long nowNs = System.nanoTime();
-    if (nextAtNs - nowNs > 0) {
-      return nextAtNs - nowNs;
+    long waitNs = nextAtNs - System.nanoTime();
+    if (waitNs > 0) {
+      return waitNs;
     }
-    waiting.poll(_ -> true);
-    nextAtNs = nowNs + share.charge(HANDSHAKE_NS, nowNs);
+    queue.poll(_ -> true);
+    wasFirst = queue.equals(first);
+    charge(ADVANCE_NS);
     return 0;
   }
 
   private synchronized void leave(Waiter waiter) {
-    waiting.remove(waiter);
-    if (!waiting.isEmpty()) {
-      LockSupport.unpark(waiting.peek().thread);
+    first.remove(waiter);
+    further.remove(waiter);
+    var next = inTurn().peek();
+    if (next != null) {
+      LockSupport.unpark(next.thread);
     }
   }
 }

@@ -15,6 +15,7 @@ import java.nio.channels.SocketChannel;
 final class MeteredSocket extends Socket {
   private final Socket socket;
   private int leftBytes;
+  private long readingNs;
 
   MeteredSocket(SocketChannel channel) {
     socket = channel.socket();
@@ -23,6 +24,11 @@ final class MeteredSocket extends Socket {
   /** Sets how many more bytes may be read. */
   void allow(int bytes) {
     leftBytes = bytes;
+  }
+
+  /** The time that all reads have taken, most of it in waits. */
+  long readingNs() {
+    return readingNs;
   }
 
   @Override
@@ -39,9 +45,14 @@ final class MeteredSocket extends Socket {
         if (leftBytes <= 0) {
           throw new IOException("the endpoint sends too much");
         }
-        int read = in.read(into, offset, Math.min(length, leftBytes));
-        leftBytes -= Math.max(0, read);
-        return read;
+        long beganNs = System.nanoTime();
+        try {
+          int read = in.read(into, offset, Math.min(length, leftBytes));
+          leftBytes -= Math.max(0, read);
+          return read;
+        } finally {
+          readingNs += System.nanoTime() - beganNs;
+        }
       }
     };
   }
