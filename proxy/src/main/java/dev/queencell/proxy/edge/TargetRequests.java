@@ -9,9 +9,11 @@ import dev.queencell.http.Status;
 import dev.queencell.http.link.RequestBytes;
 import dev.queencell.http.server.HttpServer;
 import dev.queencell.http.server.LocalExchange;
+import dev.queencell.platform.Json;
 import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.ClusterStatus;
 import dev.queencell.proxy.directory.ClusterView;
+import dev.queencell.proxy.heap.ProxyHeapPlan;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -27,6 +29,7 @@ public final class TargetRequests {
   private static final String POP_PATH = "/api/v1/pop/queue/";
   private static final Route POP = RouteTable.row("GET", POP_PATH + "{queue}");
   private static final Route ACK = RouteTable.row("POST", "/api/v1/ack");
+  private static final Route REPORT = RouteTable.row("POST", TargetCall.REPORT_PATH);
 
   /** The broker ends a response behind the message that reaches the route's size. */
   private static final long RESPONSE_BYTES_MAX = 4L * POP.responseBytesMax();
@@ -34,9 +37,13 @@ public final class TargetRequests {
   private final Edge edge;
   private final HttpServer server;
 
+  /** Apart from that of requests: an endpoint may hold a payload for minutes, unlike an upload. */
+  private final BodyMemory memory = new BodyMemory(ProxyHeapPlan.OWN.targetBodyBytes(), () -> 0);
+
   TargetRequests(Edge edge, HttpServer server) {
     this.edge = edge;
     this.server = server;
+    edge.metrics.budget("target_body_bytes", memory::use);
   }
 
   /** Whether a cluster's status and plan let its targets be called. */
@@ -55,6 +62,11 @@ public final class TargetRequests {
     return edge.cell.of(cluster).mayPark();
   }
 
+  /** An empty reservation for the response of a pop. */
+  public BodyMemory.Share share(ClusterView cluster) {
+    return memory.share(cluster.id());
+  }
+
   /**
    * Pops from a queue.
    *
@@ -71,7 +83,7 @@ public final class TargetRequests {
           == Status.NO_CONTENT) {
         return null;
       }
-      return edge.memory.read(http.responseBody(), http.responseBytes(), RESPONSE_BYTES_MAX, share);
+      return memory.read(http.responseBody(), http.responseBytes(), RESPONSE_BYTES_MAX, share);
     }
   }
 
@@ -81,8 +93,23 @@ public final class TargetRequests {
    * @throws IOException when the broker has not confirmed it
    */
   public void acknowledge(ClusterView cluster, TargetCall call, byte[] json) throws IOException {
-    try (var http = server.local("POST", ACK.path(), null, json)) {
-      send(http, ACK, new TargetWire(cluster, call), json);
+    post(ACK, cluster, call, json);
+  }
+
+  /**
+   * Tells the broker how a call without a message has ended.
+   *
+   * @param error null for none
+   */
+  public void report(ClusterView cluster, String queue, TargetCall call, String error)
+      throws IOException {
+    post(REPORT, cluster, call, Json.bytes(Json.object().put("queue", queue).put("error", error)));
+  }
+
+  private void post(Route route, ClusterView cluster, TargetCall call, byte[] json)
+      throws IOException {
+    try (var http = server.local("POST", route.path(), null, json)) {
+      send(http, route, new TargetWire(cluster, call), json);
       http.responseBody().readAllBytes();
     }
   }

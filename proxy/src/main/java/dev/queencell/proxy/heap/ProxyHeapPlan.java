@@ -34,6 +34,11 @@ public record ProxyHeapPlan(long heapBytes) {
     return Math.clamp(heapBytes / (300 << 10), 16, 4_096);
   }
 
+  /** The payloads that wait to be sent to targets; like the overflow, it has no part of its own. */
+  public long targetBodyBytes() {
+    return heapBytes / 16;
+  }
+
   public long bodyBytes() {
     return heapBytes / 8;
   }

@@ -12,7 +12,6 @@ import dev.queencell.proxy.edge.Edge;
 import dev.queencell.proxy.edge.TargetRequests;
 import dev.queencell.proxy.egress.Endpoints;
 import dev.queencell.proxy.heap.ProxyHeapPlan;
-import dev.queencell.proxy.upstream.HttpCalls;
 import dev.queencell.proxy.upstream.Owners;
 import java.io.IOException;
 import java.net.URI;
@@ -36,6 +35,9 @@ public final class Deliverer implements AutoCloseable {
 
   /** A lease outlasts its call by the time that the acknowledgement may wait for a broker. */
   private static final int LEASE_MARGIN_SECONDS = 30;
+
+  /** A response is held whole, so a pop takes no more of the plan's largest payloads than this. */
+  private static final long POP_BYTES_MAX = 16 * 1024 * 1024;
 
   /** How long the pop of a busy target waits for its next message. */
   private static final long LINGER_MS = 1_500;
@@ -63,14 +65,14 @@ public final class Deliverer implements AutoCloseable {
    * @param replicas the number of proxies, which divide a plan's calls among them
    * @throws IllegalStateException when the operator's certificates can't be read
    */
-  public Deliverer(Edge edge, TargetRequests broker, HttpCalls calls, Owners owners, int replicas) {
+  public Deliverer(Edge edge, TargetRequests broker, Owners owners, int replicas) {
     int callsMax = ProxyHeapPlan.OWN.targetCallsMax();
     this.edge = edge;
     this.broker = broker;
     this.replicas = replicas;
     tenants = new Tenants(edge.directory);
     endpoints = new Endpoints(edge.policy.targets(), callsMax);
-    consent = new Consent(endpoints, calls, owners, clock);
+    consent = new Consent(endpoints, clock);
     counts = new CallCounts(edge.metrics);
     places = new Places(callsMax, this::placesOf, turn -> start(() -> take(turn)));
     edge.metrics.budget("target_calls", places::use);
@@ -113,9 +115,7 @@ public final class Deliverer implements AutoCloseable {
   private List<Job> jobs(ClusterView cluster, Places.Turn turn) throws IOException {
     var target = turn.target();
     if (edge.policy.targets().isPublic() && !target.consented()) {
-      turn.keepOnePlace();
-      count(cluster, target, consent.ask(cluster, target));
-      turn.challenged();
+      challenge(cluster, turn);
       return List.of();
     }
     long pauseMs = broker.pauseMs(cluster);
@@ -124,15 +124,8 @@ public final class Deliverer implements AutoCloseable {
       Interrupts.sleep(Math.min(pauseMs, PAUSE_MS_MAX));
       return List.of();
     }
-    var query =
-        "batch="
-            + turn.places()
-            + "&partitions="
-            + turn.places()
-            + "&leaseSeconds="
-            + (target.timeoutSeconds() + LEASE_MARGIN_SECONDS)
-            + (turn.mayWait() && broker.mayWait(cluster) ? "&wait=true&timeout=" + LINGER_MS : "");
-    var share = edge.memory.share(cluster.id());
+    var query = query(cluster, turn);
+    var share = broker.share(cluster);
     List<Job> jobs = List.of();
     try {
       var json =
@@ -144,6 +137,26 @@ public final class Deliverer implements AutoCloseable {
         share.close();
       }
     }
+  }
+
+  private void challenge(ClusterView cluster, Places.Turn turn) throws IOException {
+    var target = turn.target();
+    turn.keepOnePlace();
+    var verdict = consent.ask(target).orElse(null);
+    turn.challenged();
+    if (verdict != null) {
+      count(cluster, target, verdict.outcome());
+      broker.report(cluster, target.queue(), verdict.call(target), verdict.error());
+    }
+  }
+
+  private String query(ClusterView cluster, Places.Turn turn) {
+    long payloadBytes = Math.max(1, cluster.limits().get(PlanLimit.MAX_PAYLOAD_BYTES));
+    int batch = Math.clamp(POP_BYTES_MAX / payloadBytes, 1, turn.places());
+    int leaseSeconds = turn.target().timeoutSeconds() + LEASE_MARGIN_SECONDS;
+    var query = "batch=" + batch + "&partitions=" + batch + "&leaseSeconds=" + leaseSeconds;
+    boolean waits = turn.mayWait() && broker.mayWait(cluster);
+    return waits ? query + "&wait=true&timeout=" + LINGER_MS : query;
   }
 
   private void deliver(ClusterView cluster, Places.Turn turn, Job job) {

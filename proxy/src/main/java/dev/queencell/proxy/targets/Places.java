@@ -110,7 +110,7 @@ final class Places {
     /** Drops a listing from the time of the challenge, which would lead to a second one. */
     void challenged() {
       synchronized (Places.this) {
-        lane.isListed &= lane.target.consented() || lane.target.revision() != target.revision();
+        lane.isListed &= lane.target.revision() != target.revision();
       }
     }
 
