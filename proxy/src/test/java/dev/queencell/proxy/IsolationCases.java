@@ -56,11 +56,17 @@ final class IsolationCases {
       GET    /internal/api/inter-instance/stats          |  |
       POST   /internal/api/inventory                     |  | {"tenants":[]}
       GET    /internal/api/inventory/changes             |  |
+      GET    /internal/api/targets/due                   | ?timeout=0 |
+      POST   /internal/api/targets/report                |  | {"queue":"{queue}"}
       POST   /internal/api/spool                         |  | {}
       POST   /internal/api/moves/{step}                  |  | {}
       GET    /api/v1/resources/queues                    | ?stats=cached |
       GET    /api/v1/resources/queues/{queue}            |  |
       GET    /api/v1/resources/queues/{queue}/depth      | ?group={group} |
+      GET    /api/v1/resources/targets                   |  |
+      GET    /api/v1/resources/queues/{queue}/target     |  |
+      PUT    /api/v1/resources/queues/{queue}/target     |  | {}
+      DELETE /api/v1/resources/queues/{queue}/target     |  |
       GET    /api/v1/resources/namespaces                |  |
       GET    /api/v1/resources/tasks                     |  |
       GET    /api/v1/metrics                             |  |
