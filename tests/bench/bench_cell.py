@@ -119,13 +119,13 @@ def stats(folder: Path) -> Iterator[tuple[int, str, list[str]]]:
 
 
 @contextlib.contextmanager
-def new_cell(checkout: Path, port_base: int) -> Iterator[Cell]:
+def new_cell(checkout: Path, port_base: int, memory_gib: int = 2) -> Iterator[Cell]:
     """Runs a built checkout's cell in a temporary folder, and deletes it afterwards."""
     folder = Path(tempfile.mkdtemp(prefix="queencell-bench-"))
     # Started by root, a cell runs as another user.
     folder.chmod(0o755)
     script, home = checkout.resolve() / "vm-cell.sh", folder / "cell"
-    size = ("--cell-cpus", "1", "--cell-mem", "2", "--enforce", "1")
+    size = ("--cell-cpus", "1", "--cell-mem", str(memory_gib), "--enforce", "1")
     try:
         run(script, "up", "--no-build", "--home", home, "--port-base", str(port_base), *size)
         yield Cell(home)
