@@ -20,6 +20,9 @@ import java.util.UUID;
  * challenges that go unanswered. Thread-safe.
  */
 final class Consent {
+  /** The time between a target's unanswered challenges, so that one target can't use up all. */
+  static final long PAUSE_MS = 7_000;
+
   private static final int UNANSWERED_MAX = 10;
   private static final Duration WINDOW = Duration.ofMinutes(1);
   private static final int NONCE_BYTES = 16;

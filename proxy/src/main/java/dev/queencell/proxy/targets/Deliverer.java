@@ -141,12 +141,16 @@ public final class Deliverer implements AutoCloseable {
 
   private void challenge(ClusterView cluster, Places.Turn turn) throws IOException {
     var target = turn.target();
-    turn.keepOnePlace();
+    turn.keep(1);
     var verdict = consent.ask(target).orElse(null);
     turn.challenged();
     if (verdict != null) {
       count(cluster, target, verdict.outcome());
       broker.report(cluster, target.queue(), verdict.call(target), verdict.error());
+      if (verdict.outcome() != Outcome.CONSENTED) {
+        turn.keep(0);
+        Interrupts.sleep(Consent.PAUSE_MS);
+      }
     }
   }
 

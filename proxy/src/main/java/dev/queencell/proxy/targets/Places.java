@@ -88,22 +88,20 @@ final class Places {
       return mayWait;
     }
 
-    /** Frees the places of a pop that is put off; no other pop of the target begins meanwhile. */
-    void putOff() {
+    /** Frees the places beyond a number. No other turn of the target begins meanwhile. */
+    void keep(int count) {
       synchronized (Places.this) {
-        budget.giveBack(target.tenant(), places);
-        places = 0;
-        lane.isListed = true;
+        budget.giveBack(target.tenant(), places - count);
+        places = count;
         dispatch();
       }
     }
 
-    /** Frees the places that a single call without a pop does not need. */
-    void keepOnePlace() {
+    /** Frees all places of a pop that has to wait; the target gets another turn after this one. */
+    void putOff() {
       synchronized (Places.this) {
-        budget.giveBack(target.tenant(), places - 1);
-        places = 1;
-        dispatch();
+        lane.isListed = true;
+        keep(0);
       }
     }
 

@@ -93,7 +93,7 @@ class PlacesTest {
   void aListingDuringAChallengeLeadsToNoSecondOne() {
     list(1, "q", 10);
     var turn = turns.remove();
-    turn.keepOnePlace();
+    turn.keep(1);
     assertEquals(1, places.use().used());
     list(1, "q", 10);
     turn.challenged();
