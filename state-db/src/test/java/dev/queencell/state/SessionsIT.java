@@ -145,7 +145,7 @@ class SessionsIT extends FrontFixture {
     assertEquals("acme", overview.get("slug").stringValue());
     assertEquals("admin", overview.get("role").stringValue());
     assertEquals(PlanLimit.columns().size() - 1, overview.get("limits").size());
-    assertEquals(6, overview.get("features").size(), "what the plan lacks is said too");
+    assertEquals(7, overview.get("features").size(), "what the plan lacks is said too");
     assertTrue(overview.get("push_block").isNull());
     assertEquals("free", overview.at("/plan/code").stringValue());
 
