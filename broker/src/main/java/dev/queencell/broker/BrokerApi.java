@@ -272,12 +272,14 @@ public final class BrokerApi implements AutoCloseable {
       ReplayRunner replays,
       Analytics analytics) {
     new ConfigureRoute(api.engine()).register(api);
-    new QueueRoutes(api.engine(), new QueueCalls(calls), store::bytesOf, calls::sumsOf)
-        .register(api);
+    var queues =
+        new QueueRoutes(api.engine(), new QueueCalls(calls), store::bytesOf, calls::sumsOf);
+    queues.register(api);
     var schedules = new Schedules(store);
-    new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls), schedules)
-        .register(api);
-    new TargetRoutes(new QueueCalls(calls)).register(api);
+    var removals =
+        new QueueRemovals(api.engine(), new QueueCalls(calls), new DeletedNames(calls), schedules);
+    removals.register(api);
+    new TargetRoutes(api.engine(), new QueueCalls(calls), queues, removals).register(api);
     new DelivererRoutes(new QueueCalls(calls), gates.cipher(), gates.maintenance()::popPaused)
         .register(api);
     new InventoryRoutes(calls, schedules).register(api);

@@ -91,7 +91,9 @@ class BrokerArchitectureTest {
               Map.entry("retention", List.of("writer", "engine", "store")),
               Map.entry(
                   "queues", List.of("http", "json", "timers", "writer", "rule", "engine", "store")),
-              Map.entry("targets", List.of("http", "writer", "rule", "engine", "crypto", "store")),
+              Map.entry(
+                  "targets",
+                  List.of("queues", "http", "writer", "rule", "engine", "crypto", "store")),
               Map.entry(
                   "groups",
                   List.of("http", "json", "maintenance", "writer", "rule", "engine", "store")),

@@ -93,6 +93,19 @@ class TargetsIT {
     return ann.send("PUT", path(queue), "{" + fields.replace('\'', '"') + "}");
   }
 
+  @Test
+  void aQueueWhoseNameEndsLikeTheRouteIsReadAndDeletedByItsPath() {
+    for (var queue : List.of("ads/target", "q/target", "q")) {
+      ann.send("POST", "/api/v1/configure", "{\"queue\":\"%s\"}".formatted(queue));
+    }
+
+    assertEquals("ads/target", ann.get(path("ads")).json().path("name").asString());
+    assertEquals("ads/target", ann.delete(path("ads")).json().path("queue").asString());
+    assertEquals(404, ann.get(path("ads")).status());
+    assertEquals(409, ann.delete(path("q")).status());
+    assertEquals(200, ann.delete("/api/v1/resources/queues/q%2Ftarget").status());
+  }
+
   private JsonNode putOk(String fields) {
     var response = put("q", fields);
     assertEquals(200, response.status(), response.body());

@@ -38,7 +38,8 @@ public record QueueRemovals(
     routes.delete(ONE + PURGE_SUFFIX, this::purgeByPath);
   }
 
-  private Document delete(UUID tenant, String queue) {
+  /** Deletes a queue with its schedules. */
+  public Document delete(UUID tenant, String queue) {
     if (exists(tenant, queue)) {
       if (hasSecondReading(tenant, queue)) {
         deletedNames.remember(tenant, queue);

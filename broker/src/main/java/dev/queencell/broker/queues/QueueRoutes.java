@@ -2,6 +2,7 @@ package dev.queencell.broker.queues;
 
 import dev.queencell.broker.engine.Engine;
 import dev.queencell.broker.engine.PartitionFilter;
+import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.QueueView.PartitionView;
 import dev.queencell.broker.engine.TenantTotals;
 import dev.queencell.broker.http.ApiRequest;
@@ -35,11 +36,12 @@ public record QueueRoutes(
 
   public void register(ApiRoutes routes) {
     routes.get("/api/v1/resources/queues", request -> list(request.tenant()));
-    routes.get(ONE, request -> withPartitions(request, null, QueueDocuments::detail));
+    routes.get(ONE, request -> detail(request, request.queue(null)));
     routes.get(ONE + "/depth", this::depth);
     routes.get(STATUS, request -> statuses(request.tenant(), request.query()));
     routes.get(
-        STATUS + "/{queue}", request -> withPartitions(request, null, QueueDocuments::status));
+        STATUS + "/{queue}",
+        request -> withPartitions(request, request.queue(null), null, QueueDocuments::status));
   }
 
   private Document list(UUID tenant) {
@@ -69,18 +71,28 @@ public record QueueRoutes(
         .put("pagination", pagination.put("total", found.size()));
   }
 
+  /** The description of a queue, with the partitions that a request chooses. */
+  public Object detail(ApiRequest request, QueueView queue) {
+    return withPartitions(request, queue, null, QueueDocuments::detail);
+  }
+
   private Object depth(ApiRequest request) {
     var group = request.query().storable("group");
-    return withPartitions(request, group, (queue, partitions) -> queue.depth(group, partitions));
+    return withPartitions(
+        request,
+        request.queue(group),
+        group,
+        (queue, partitions) -> queue.depth(group, partitions));
   }
 
   /** A document that lists partitions. With paged-out partitions it is streamed in chunks. */
   private Object withPartitions(
       ApiRequest request,
+      QueueView queue,
       String group,
       BiFunction<QueueDocuments, Stream<PartitionView>, Document> describe) {
     var filter = request.query().partitionFilter();
-    var queue = request.queue(group);
+
     var documents = new QueueDocuments(queue);
     return filter.equals(PartitionFilter.ALL) && queue.partitions().size() >= queue.partitionCount()
         ? describe.apply(documents, queue.partitions().stream())

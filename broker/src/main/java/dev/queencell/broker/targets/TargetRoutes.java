@@ -1,18 +1,30 @@
 package dev.queencell.broker.targets;
 
+import dev.queencell.broker.engine.Engine;
+import dev.queencell.broker.engine.QueueView;
 import dev.queencell.broker.engine.TargetCommands.View;
 import dev.queencell.broker.http.ApiRequest;
 import dev.queencell.broker.http.ApiRoutes;
 import dev.queencell.broker.http.Document;
 import dev.queencell.broker.http.Names;
+import dev.queencell.broker.queues.QueueRemovals;
+import dev.queencell.broker.queues.QueueRoutes;
 import dev.queencell.broker.rule.TargetRules;
 import dev.queencell.broker.writer.calls.QueueCalls;
 import dev.queencell.platform.HttpProblem;
 import java.net.URI;
+import java.util.Optional;
 
-/** The HTTP routes by which a tenant sets, reads and removes the targets of its queues. */
-public record TargetRoutes(QueueCalls queues) {
-  private static final String PATH = "/api/v1/resources/queues/{queue}/target";
+/**
+ * The HTTP routes by which a tenant sets, reads and removes the targets of its queues.
+ *
+ * <p>A queue's name may have slashes, so {@code ads/target} also is the path of a queue of that
+ * name, its <em>namesake</em>. While {@code ads} has no target, a GET or DELETE means the namesake.
+ */
+public record TargetRoutes(
+    Engine engine, QueueCalls queues, QueueRoutes descriptions, QueueRemovals removals) {
+  private static final String SUFFIX = "/target";
+  private static final String PATH = "/api/v1/resources/queues/{queue}" + SUFFIX;
 
   public void register(ApiRoutes routes) {
     routes.put(PATH, this::put);
@@ -32,16 +44,35 @@ public record TargetRoutes(QueueCalls queues) {
     return document(result.view()).put("changed", result.changed());
   }
 
-  private Document get(ApiRequest request) {
+  private Object get(ApiRequest request) {
     return queues
         .target(request.tenant(), request.queueName())
-        .map(TargetRoutes::document)
+        .<Object>map(TargetRoutes::document)
+        .or(() -> namesake(request).map(queue -> descriptions.detail(request, queue)))
         .orElseThrow(() -> new HttpProblem(404, "the queue has no target", "target_not_found"));
   }
 
   private Document delete(ApiRequest request) {
     var queue = request.queueName();
-    return Document.of("queue", queue).put("deleted", queues.deleteTarget(request.tenant(), queue));
+    boolean deleted = queues.deleteTarget(request.tenant(), queue);
+    var namesake = deleted ? null : namesake(request).map(QueueView::name).orElse(null);
+    if (namesake == null) {
+      return Document.of("queue", queue).put("deleted", deleted);
+    }
+    if (engine.queue(request.tenant(), queue, null).isEmpty()) {
+      return removals.delete(request.tenant(), namesake);
+    }
+    // The request may be the retry of one that has removed the target.
+    throw new HttpProblem(
+        409,
+        "'%s' has no target; write %%2Ftarget to delete '%s'".formatted(queue, namesake),
+        "ambiguous_path");
+  }
+
+  private Optional<QueueView> namesake(ApiRequest request) {
+    return Optional.of(request.path("queue") + SUFFIX)
+        .filter(name -> Names.textProblemOf(name) == null)
+        .flatMap(name -> engine.queue(request.tenant(), name, null));
   }
 
   private static Document document(View view) {
