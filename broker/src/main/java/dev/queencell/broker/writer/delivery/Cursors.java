@@ -198,7 +198,8 @@ public record Cursors(
   private void subscribe(Group group, PopRequest request) {
     boolean conflates =
         request.conflation() && !group.isQueueMode() && group.queue.options.leasesSpans();
-    if (group.isQueueMode() || (request.from() == null && !request.fromNew())) {
+    boolean readsAll = group.isQueueMode() && !request.terms().isForTarget();
+    if (readsAll || (request.from() == null && !request.fromNew())) {
       group.register(Group.MODE_ALL, 0, conflates);
     } else if (request.from() == null) {
       // A queue's only group takes over from the deleted one, whose waiting jobs nobody else holds.
