@@ -36,13 +36,16 @@ final class CallServer implements AutoCloseable {
   private static final int SECRET_BYTES = 32;
 
   private final Bench bench;
+  private final int callMs;
   private final String secret = newSecret();
   private final TargetReceiver receiver = new TargetReceiver(secret);
   private final List<CalledWorker> workers;
   private final List<Member> withTarget = new ArrayList<>();
   private final HttpServer server;
 
-  CallServer(Bench bench) throws IOException {
+  /** Starts a server whose handler takes {@code callMs} for each call. */
+  CallServer(Bench bench, int callMs) throws IOException {
+    this.callMs = callMs;
     this.bench = bench;
     workers = bench.members.stream().map(member -> new CalledWorker(bench, member)).toList();
     // By default the server closes all but 200 idle connections, and the run would measure that.
@@ -93,7 +96,7 @@ final class CallServer implements AutoCloseable {
                 if (!workers.get(member).receive(message.popped())) {
                   throw new RetryLaterException(Duration.ofSeconds(1), "the run is not under way");
                 }
-                Interrupts.sleep(bench.options.get(CloudOptions.CALL_MS));
+                Interrupts.sleep(callMs);
               });
       response.headers().forEach(call.getResponseHeaders()::add);
       call.sendResponseHeaders(response.status(), -1);
@@ -110,6 +113,6 @@ final class CallServer implements AutoCloseable {
       }
     }
     // The last calls get their responses, so that their messages are not left in the queues.
-    server.stop(1 + bench.options.get(CloudOptions.CALL_MS) / 1_000);
+    server.stop(1 + callMs / 1_000);
   }
 }

@@ -66,6 +66,8 @@ public final class CloudMode {
 
   private final boolean isCrowd;
   private final Crowd crowd;
+  private final String callDelivery;
+  private final int callMs;
 
   private CloudMode(RunFrame frame) {
     this.frame = frame;
@@ -75,6 +77,8 @@ public final class CloudMode {
         sides.isEmpty()
             ? new Target(frame)
             : new Target(frame, sides.contains("proxy") ? "proxy" : "broker");
+    callDelivery = options.get(CloudOptions.CALL_DELIVERY);
+    callMs = options.get(CloudOptions.CALL_MS);
     isCrowd = options.get(RunOptions.CROWD);
     crowd =
         new Crowd(
@@ -108,11 +112,11 @@ public final class CloudMode {
       members = members.stream().map(member -> isolated(member, tenants, transport)).toList();
     }
     boolean verify = options.get(RunOptions.VERIFY);
-    boolean isOrdered = !isCalled() || options.get(CloudOptions.CALL_DELIVERY).equals("ordered");
+    boolean isOrdered = !isCalled() || callDelivery.equals("ordered");
     var tracker = new DeliveryTracker(members.size(), partitions, verify, 1, isOrdered);
     var bench = new Bench(options, members, tracker);
     if (isCalled()) {
-      try (var server = new CallServer(bench)) {
+      try (var server = new CallServer(bench, callMs)) {
         frame.load(load(bench, tenants.size(), partitions), server.setTargets());
       }
       return frame.conclude(verify);
@@ -298,7 +302,7 @@ public final class CloudMode {
       var suffix = options.get(CloudOptions.SHARED_QUEUE) ? "" : "-" + tenant.index();
       // A queue's delivery can't change once it has been popped, and a target reads without a
       // group.
-      var kind = isCalled() ? "-" + options.get(CloudOptions.CALL_DELIVERY) : "";
+      var kind = isCalled() ? "-" + callDelivery : "";
       var queue = options.get(RunOptions.QUEUE) + suffix + side + kind;
       var group = isCalled() ? "" : options.get(RunOptions.GROUP);
       var client = transport.client(to.caller(tenant));
@@ -360,7 +364,7 @@ public final class CloudMode {
   private Member configure(Member member) {
     var queueOptions = frame.queueOptions().minPopWaitMs(options.get(CloudOptions.MIN_POP_WAIT));
     if (isCalled()) {
-      queueOptions = queueOptions.with("delivery", options.get(CloudOptions.CALL_DELIVERY));
+      queueOptions = queueOptions.with("delivery", callDelivery);
     }
     try {
       if (options.get(CloudOptions.SKIP_CONFIGURE)) {
