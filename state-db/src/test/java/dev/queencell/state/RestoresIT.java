@@ -54,6 +54,14 @@ class RestoresIT extends ControlPlaneFixture {
   }
 
   @Test
+  void aCopyHasItsOriginalsPresentOverrides() {
+    var path = "/api/cp/clusters/" + client.get("/api/cp/clusters/acme").text("id") + "/overrides";
+    assertEquals(200, client.put(path, "{\"max_queues\": 7}").status());
+
+    assertEquals("{\"max_queues\":7}", restore().body().at("/cluster/overrides").toString());
+  }
+
+  @Test
   void aDeletedTenantReturnsWithTheBackupsTermsAndWithoutItsKeys() {
     deleteAcme();
     var prepared = restore().body();

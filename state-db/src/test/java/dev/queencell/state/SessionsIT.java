@@ -237,7 +237,12 @@ class SessionsIT extends FrontFixture {
 
   @Test
   void aBearerForScriptsIsGoodForItsClusterOnly() throws Exception {
-    var cookie = "queen_session=" + session("ann@acme.test");
+    var second = plane("POST", "/clusters", "tenant_slug", "acme", "slug", "second").text("id");
+    plane("PUT", "/clusters/second/members", "email", "ann@acme.test", "role", "admin");
+    var session = session("ann@acme.test");
+    assertEquals("admin", verify(session, second, null).text("role"));
+
+    var cookie = "queen_session=" + session;
     var made =
         front("GET", "/auth/session-token", null, "Cookie", cookie, "x-queen-edge-cluster", acme)
             .json();
@@ -245,6 +250,8 @@ class SessionsIT extends FrontFixture {
     var token = made.get("token").stringValue();
     assertEquals(200, verify(token, acme, null).status());
     assertEquals(403, verify(token, other, null).status());
+    assertEquals(403, verify(token, second, null).status(), "although its user has a role there");
+    assertEquals(403, verify(token, acme, "second").status());
   }
 
   @Test

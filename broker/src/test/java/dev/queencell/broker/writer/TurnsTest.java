@@ -180,6 +180,22 @@ class TurnsTest {
   }
 
   @Test
+  void partitionsThatArePagedOutJustBeforeTheirTurnsKeepThem() {
+    start(1, "span", 0);
+    int keptInLine = SIZES.windowStep() / 2;
+    simulation.restartWith(new PagingSizes(0, 4, false, 4, 8, keptInLine, 4, 4, 300));
+    IntStream.range(0, 2).forEach(_ -> push(IntStream.range(0, ENTITIES)));
+    for (int turn = 0; turn < ENTITIES; turn++) {
+      if (turn % 15 == 0) {
+        simulation.pass(Duration.ofMinutes(3));
+      }
+      work(1, 0);
+    }
+
+    assertEquals(List.of(1), pending.values().stream().map(ArrayDeque::size).distinct().toList());
+  }
+
+  @Test
   void noPartitionWaitsForMoreThanTwoLapsInDrawnHistories() {
     Seeds.run("TURNS", 6, this::runHistory);
   }

@@ -115,6 +115,18 @@ class WindowTest {
   }
 
   @Test
+  void aTenantThatHasReceivedMoreGoesAfterOneThatHasSentLess() {
+    call("reader", Kind.POP, 0).end(2 * MIB);
+    push("writer", MIB).end(0);
+    var holder = push("holder", MIB);
+    push("reader", MIB);
+    push("writer", MIB);
+    holder.end(0);
+
+    assertEquals(List.of("writer"), running.stream().map(request -> request.tenant).toList());
+  }
+
+  @Test
   void aHugeBodyGetsItsTurnAmongManySmallerOnes() {
     IntStream.range(0, 400).forEach(n -> push("busy" + n % 100, 100 * KIB));
     push("huge", 60 * MIB);
