@@ -1,17 +1,12 @@
 package dev.queencell.proxy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.queencell.proxy.SqsRequest.Pair;
 import dev.queencell.proxy.TenantState.Tenant;
 import dev.queencell.testsupport.Await;
-import dev.queencell.testsupport.JavaProcess;
-import dev.queencell.testsupport.SharedService;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -24,15 +19,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests tenants that send more concurrent requests than the proxy admits. */
 @Timeout(180)
 class FullCellIT extends EdgeFixture {
-  @RegisterExtension static final SharedService<JavaProcess> BROKER = EdgeBench.SHARED_BROKER;
-
   /** The window grows with the CPUs. */
   private static final int CPUS = Runtime.getRuntime().availableProcessors();
 
@@ -42,28 +34,50 @@ class FullCellIT extends EdgeFixture {
     restart(Map.of("QUEEN_PROXY_ENFORCE", "true", "QUEEN_PROXY_METER_FLUSH_MS", "50"));
   }
 
-  /** Counts, because times differ with the machine. A pause of the test spoils single trips. */
   @Test
-  void aSmallPushWaitsForFewOfTheLargePushesOfTwelveTenants() {
-    state.useBroker(BROKER.get().awaitReady().getPort());
-    var light = state.tenant("bench");
+  void aSmallPushReachesTheBrokerBeforeTheWaitingLargePushesOfTwelveTenants() {
+    state.useBroker(bench.broker.port());
+    tenant = state.tenant("bench");
     var busy = Stream.generate(() -> state.tenant("bench")).limit(12).toList();
-    Stream.concat(busy.stream(), Stream.of(light)).forEach(each -> push(each, ONE));
-    var item = "{\"queue\":\"orders\",\"payload\":\"" + "x".repeat(200_000) + "\"}";
-    var large = "{\"items\":[" + String.join(",", Collections.nCopies(10, item)) + "]}";
+    Stream.concat(busy.stream(), Stream.of(tenant)).forEach(each -> push(each, ONE));
 
-    var pushes = atOnce(36, n -> () -> push(busy.get(n % busy.size()), large));
-    var waitedFor = new ArrayList<Long>();
-    for (long done = 0; done < pushes.size(); ) {
-      long before = done;
-      assertEquals(201, push(light, ONE).status());
-      done = pushes.stream().filter(CompletableFuture::isDone).count();
-      waitedFor.add(done - before);
+    // After a pause of the test, no large push may be left to overtake.
+    Await.until("a small push overtakes large ones", () -> overtaken(busy) >= 3 * CPUS);
+  }
+
+  /**
+   * Sends a small push once the proxy has many large ones, which the broker holds.
+   *
+   * @return how many of the large ones reach the broker after it
+   */
+  private int overtaken(List<Tenant> busy) {
+    int count = 12 * CPUS;
+    var large = pushOf(1_000_000);
+    var arrived = new AtomicInteger();
+    var aheadOfSmall = new AtomicInteger();
+    var over = new CountDownLatch(1);
+    bench.broker.reset();
+    bench.broker.respondWith(
+        (ctx, seen) -> {
+          if (seen.body().length < large.length() / 2) {
+            aheadOfSmall.set(arrived.get());
+          } else {
+            arrived.incrementAndGet();
+            over.await();
+          }
+          RecordingBroker.json(ctx, 201, "[]");
+        });
+    var pushes = atOnce(count, n -> () -> push(busy.get(n % busy.size()), large));
+    try {
+      Await.until(
+          "each large push waits in the proxy or at the broker",
+          () -> arrived.get() + EdgeBench.metric(proxy, "queencell_proxy_calls_waiting") >= count);
+      assertEquals(201, push(tenant, ONE).status());
+    } finally {
+      over.countDown();
     }
-
     pushes.forEach(push -> assertEquals(201, push.join().status()));
-    long inLongWaits = waitedFor.stream().mapToLong(n -> n > 3 + CPUS ? n : 0).sum();
-    assertTrue(inLongWaits < pushes.size() / 2, "large pushes during each small one: " + waitedFor);
+    return count - aheadOfSmall.get();
   }
 
   @ParameterizedTest
