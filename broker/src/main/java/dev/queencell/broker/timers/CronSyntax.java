@@ -23,7 +23,6 @@ final class CronSyntax {
   private static final int DAY = 2;
   private static final int WEEKDAY = 4;
   private static final List<Integer> LOWEST = List.of(0, 0, 1, 1, 0);
-  private static final List<Integer> HIGHEST = List.of(59, 23, 31, 12, 7);
   private static final List<Integer> PERIODS = List.of(60, 24, 31, 12, 7);
   private static final List<String> PERIOD_NAMES = List.of("hour", "day", "month", "year", "week");
   private static final List<String> WEEKDAYS =
@@ -130,7 +129,7 @@ final class CronSyntax {
     return new Field(plain, relativeBits, !text.startsWith("*"));
   }
 
-  /** As in cron(8), a step beyond the field's range selects the first value alone. */
+  /** As in cron(8), a step of the field's period or more selects the first value alone. */
   private static String plainPart(int index, String part) {
     var match = PART.matcher(part);
     if (!match.matches()) {
@@ -138,8 +137,7 @@ final class CronSyntax {
           "has the part '%s'; a part is *, a value or a range, with /step if needed. The day fields also take ?, L, L-3, LW, FRIL and FRI#1 to FRI#5"
               .formatted(part));
     }
-    if (match.group("step") == null
-        || Integer.parseInt(match.group("step")) <= HIGHEST.get(index)) {
+    if (match.group("step") == null || Integer.parseInt(match.group("step")) < PERIODS.get(index)) {
       return part;
     }
     return match.group("first") == null ? LOWEST.get(index).toString() : match.group("first");
