@@ -11,7 +11,7 @@ import dev.queencell.proxy.body.BodyMemory;
 import dev.queencell.proxy.directory.CacheMissException;
 import dev.queencell.proxy.directory.ClusterLimits;
 import dev.queencell.proxy.directory.ClusterView;
-import dev.queencell.proxy.edge.Window.Kind;
+import dev.queencell.proxy.edge.WindowAccounts.Kind;
 import dev.queencell.proxy.limit.Allowance;
 import dev.queencell.proxy.limit.Allowance.Purpose;
 import dev.queencell.proxy.limit.Denial;

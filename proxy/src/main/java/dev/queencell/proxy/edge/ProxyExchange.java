@@ -172,7 +172,7 @@ public final class ProxyExchange implements Deadline {
    */
   public void countAsUnverified(String clusterId) {
     share = edge.memory.share(WindowAccounts.UNVERIFIED + clusterId);
-    place = edge.window.place(WindowAccounts.UNVERIFIED + clusterId, Window.Kind.PUSH);
+    place = edge.window.place(WindowAccounts.UNVERIFIED + clusterId, WindowAccounts.Kind.PUSH);
   }
 
   /** Reads a small body without blocking. */

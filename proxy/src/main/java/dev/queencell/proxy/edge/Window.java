@@ -3,6 +3,7 @@ package dev.queencell.proxy.edge;
 import dev.queencell.platform.process.BudgetUse;
 import dev.queencell.platform.share.Budget;
 import dev.queencell.proxy.edge.WindowAccounts.Account;
+import dev.queencell.proxy.edge.WindowAccounts.Kind;
 import dev.queencell.proxy.edge.WindowAccounts.Lane;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -60,16 +61,6 @@ final class Window {
   private static final long SWEEP_INTERVAL_MS = 5;
   private static final long DEADLINE_CHECK_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The kinds of request, from highest to lowest priority among one tenant's waiting requests. */
-  enum Kind {
-    SETTLE,
-    POP,
-    LIST_OF_PERSON,
-    LIST,
-    OTHER,
-    PUSH
-  }
-
   /** The phase that a request is in, which decides how long it may keep its place in the window. */
   enum Step {
     /** A body or a response passes between client and proxy. */
@@ -99,14 +90,14 @@ final class Window {
   private final Executor afterInterval;
 
   // Guarded by this object's monitor, as are all places, lanes and accounts.
-  private final WindowAccounts accounts;
-  private final Budget<Lane> calls = new Budget<>(CALLS_MAX);
+  private final WindowAccounts<Place> accounts;
+  private final Budget<Lane<Place>> calls = new Budget<>(CALLS_MAX);
   private final Set<Place> holders = new HashSet<>();
 
   /** The accounts whose requests wait. Rank and sequence change only outside this set. */
-  private final NavigableSet<Account> turns =
+  private final NavigableSet<Account<Place>> turns =
       new TreeSet<>(
-          Comparator.<Account>comparingLong(account -> account.rank)
+          Comparator.<Account<Place>>comparingLong(account -> account.rank)
               .thenComparingLong(account -> account.sequence));
 
   private long heldBytes;
@@ -127,14 +118,14 @@ final class Window {
     this.nanoTime = nanoTime;
     this.afterInterval = afterInterval;
     this.deadlinesCheckedNs = nanoTime.getAsLong();
-    this.accounts = new WindowAccounts(deadlinesCheckedNs);
+    this.accounts = new WindowAccounts<>(deadlinesCheckedNs);
   }
 
   /** One request's reservation of bytes in the window, or its entry in the queue for one. */
   final class Place {
     private final String tenant;
     private final Kind kind;
-    private Lane lane;
+    private Lane<Place> lane;
 
     /** Null once the response has begun, or the request has left. */
     private Step step;
@@ -334,7 +325,7 @@ final class Window {
   }
 
   /** Raises the bytes that the tenant is charged for the request to the given number. */
-  private void charge(Place place, Account account, long bytes, long now) {
+  private void charge(Place place, Account<Place> account, long bytes, long now) {
     if (bytes > place.chargedBytes) {
       account.movedBytes += bytes - place.chargedBytes;
       place.chargedBytes = bytes;
@@ -347,7 +338,7 @@ final class Window {
    * request's size is halved for each second of its wait, so that smaller ones can't overtake it
    * for ever.
    */
-  private void rank(Account account, long now) {
+  private void rank(Account<Place> account, long now) {
     if (account.sequence > 0) {
       turns.remove(account);
       account.sequence = 0;
@@ -374,7 +365,7 @@ final class Window {
   }
 
   /** A lane's small requests replace each other without waiting for their tenant's turn. */
-  private void admitAfter(Lane lane, long now) {
+  private void admitAfter(Lane<Place> lane, long now) {
     for (var next = lane.first(); next != null && passes(next) && mayCall(next); ) {
       grant(next, now);
       next = lane.first();

@@ -1,7 +1,5 @@
 package dev.queencell.proxy.edge;
 
-import dev.queencell.proxy.edge.Window.Kind;
-import dev.queencell.proxy.edge.Window.Place;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -17,8 +15,10 @@ import java.util.stream.Stream;
  * requests. A tenant's entry is evicted after a period without requests.
  *
  * <p>Guarded by the window's lock.
+ *
+ * @param <R> a waiting request
  */
-final class WindowAccounts {
+final class WindowAccounts<R> {
   /** The prefix of the account for bodies whose sender is not yet authenticated. */
   static final String UNVERIFIED = "unverified ";
 
@@ -33,6 +33,16 @@ final class WindowAccounts {
   /** One empty response says little about the next, so a large one fades by this factor. */
   private static final int RESPONSE_FADE = 4;
 
+  /** The kinds of request, from highest to lowest priority among one tenant's waiting requests. */
+  enum Kind {
+    SETTLE,
+    POP,
+    LIST_OF_PERSON,
+    LIST,
+    OTHER,
+    PUSH
+  }
+
   /** A tenant's recent load on the proxy: requests, bytes and time queued, each per second. */
   record Load(String tenant, double requests, double bytes, double waitSeconds) {}
 
@@ -40,7 +50,7 @@ final class WindowAccounts {
    * One tenant's recently transferred bytes, its rank in the window's queue, and its waiting
    * requests.
    */
-  static final class Account {
+  static final class Account<R> {
     long movedBytes;
     long rank;
 
@@ -48,7 +58,7 @@ final class WindowAccounts {
     long sequence;
 
     private final String tenant;
-    private final Map<Kind, Lane> lanes = new EnumMap<>(Kind.class);
+    private final Map<Kind, Lane<R>> lanes = new EnumMap<>(Kind.class);
     private long seenNs;
 
     // The counts of the current period.
@@ -61,8 +71,8 @@ final class WindowAccounts {
     }
 
     /** The request that gets the tenant's next turn, among those that are ready; null for none. */
-    Place next(Predicate<Place> ready, long nowNs) {
-      Lane best = null;
+    R next(Predicate<R> ready, long nowNs) {
+      Lane<R> best = null;
       for (var lane : lanes.values()) {
         if (lane.first() != null && ready.test(lane.first())) {
           boolean isOverdue = nowNs - lane.movedOnNs >= LANE_WAIT_NS_MAX;
@@ -74,7 +84,7 @@ final class WindowAccounts {
       return best == null ? null : best.first();
     }
 
-    Stream<Place> waiting() {
+    Stream<R> waiting() {
       return lanes.values().stream()
           .filter(lane -> lane.first() != null)
           .flatMap(lane -> lane.line.stream());
@@ -86,8 +96,8 @@ final class WindowAccounts {
   }
 
   /** The FIFO queue of one tenant's waiting requests of one kind, such as pushes or pops. */
-  static final class Lane {
-    final Account account;
+  static final class Lane<R> {
+    final Account<R> account;
 
     /** The bytes of the small requests in flight that have bypassed the window. */
     long passedBytes;
@@ -98,34 +108,34 @@ final class WindowAccounts {
     private final boolean reads;
 
     /** Null while no request waits. */
-    private ArrayDeque<Place> line;
+    private ArrayDeque<R> line;
 
     private long movedOnNs;
 
-    private Lane(Account account, Kind kind) {
+    private Lane(Account<R> account, Kind kind) {
       this.account = account;
       this.reads = kind != Kind.PUSH && kind != Kind.SETTLE;
     }
 
-    Place first() {
+    R first() {
       return line == null ? null : line.peek();
     }
 
     /** Queues a request; one that has had a place before goes to the front. */
-    void add(Place place, boolean returns, long nowNs) {
+    void add(R request, boolean returns, long nowNs) {
       if (line == null) {
         line = new ArrayDeque<>(2);
         movedOnNs = nowNs;
       }
       if (returns) {
-        line.addFirst(place);
+        line.addFirst(request);
       } else {
-        line.addLast(place);
+        line.addLast(request);
       }
     }
 
-    void remove(Place place, long waitedNs, long nowNs) {
-      line.remove(place);
+    void remove(R request, long waitedNs, long nowNs) {
+      line.remove(request);
       line = line.isEmpty() ? null : line;
       movedOnNs = nowNs;
       account.seenNs = nowNs;
@@ -139,13 +149,13 @@ final class WindowAccounts {
     }
   }
 
-  private final Map<String, Account> accounts = new HashMap<>();
+  private final Map<String, Account<R>> accounts = new HashMap<>();
   private List<Load> loads = List.of();
   private long halvedNs;
   private long periodStartNs;
 
   /** The tenant of the last request, and the last request of any other. */
-  private Account last;
+  private Account<R> last;
 
   private long otherSeenNs;
 
@@ -156,7 +166,7 @@ final class WindowAccounts {
   }
 
   /** Notes a request of a tenant, and returns its lane. */
-  Lane lane(String tenant, Kind kind, long nowNs) {
+  Lane<R> lane(String tenant, Kind kind, long nowNs) {
     var account = accounts.computeIfAbsent(tenant, Account::new);
     account.seenNs = nowNs;
     if (!account.equals(last) && !tenant.startsWith(UNVERIFIED)) {
@@ -165,7 +175,7 @@ final class WindowAccounts {
     }
     var lane = account.lanes.get(kind);
     if (lane == null) {
-      lane = new Lane(account, kind);
+      lane = new Lane<>(account, kind);
       account.lanes.put(kind, lane);
     }
     return lane;
@@ -205,7 +215,7 @@ final class WindowAccounts {
     accounts.values().removeIf(account -> nowNs - account.seenNs >= PERIOD_NS && !account.isBusy());
   }
 
-  private static Load takeLoad(Account of, double seconds) {
+  private static Load takeLoad(Account<?> of, double seconds) {
     double waitedSeconds = (double) of.waitedNs / SECOND_NS;
     var load =
         new Load(of.tenant, of.requests / seconds, of.bytes / seconds, waitedSeconds / seconds);

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.queencell.proxy.edge.Window.Kind;
 import dev.queencell.proxy.edge.Window.Step;
+import dev.queencell.proxy.edge.WindowAccounts.Kind;
 import dev.queencell.proxy.edge.WindowAccounts.Load;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
